@@ -11,11 +11,13 @@ export const stopProcess = processFault({
   parameters: { process: PROCESS_PARAMETER },
   down: () => ({ how: 'stopped' }),
   scripts: (shell, { id }) => {
-    const { unit, isChild, pids, remember, forget, withdrawManifest, restoreManifest } = shell;
+    const { unit, isChild, pids, remember, states, forget, withdrawManifest, restoreManifest } = shell;
+    // A parent may start the next child at once, so there may never be a moment without one.
+    const isRunning = isChild ? `${states} | grep -v ' gone$'` : pids;
     const stop = unit
       ? `systemctl stop ${unit}`
       : `${isChild ? keepEnding('TERM', shell, id) : withdrawManifest}
-for second in $(seq ${GONE_WITHIN_S}); do { ${pids}; } > /dev/null || break; sleep 1; done`;
+for second in $(seq ${GONE_WITHIN_S}); do { ${isRunning}; } > /dev/null || break; sleep 1; done`;
     const start = unit ? startUnit(unit) : isChild ? endLoop(id) : restoreManifest;
     return { inject: `${remember}\n${stop}`, undo: `${start}\n${forget}` };
   },
