@@ -3,6 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { parse } from 'yaml';
 import { podRunning, podsIn } from '../../cluster/survey/manifests.ts';
 import { isSectionKeyword, splitWords } from '../../design/haproxy-syntax.ts';
+import { type K0sConfig, parseK0sConfig } from '../../design/k0s-config.ts';
 import {
   listTopologies,
   type LoadedTopology,
@@ -40,6 +41,11 @@ export function readKubeVip(file: string): KubeVipManifest | undefined {
     .flatMap(podsIn);
   const pod = podRunning(pods, 'kube-vip');
   return pod && { file, image: pod.images.join(), env: pod.env };
+}
+
+/** A k0s.yaml or k0sctl.yaml; undefined for any other file. */
+export function readK0s(file: string): K0sConfig | undefined {
+  return /\.ya?ml$/.test(file) && existsSync(file) ? parseK0sConfig(readText(file), file) : undefined;
 }
 
 /** Keywords outside of all blocks (keepalived.conf(5)). A line for one host only starts with @; nginx ends an include with a semicolon. */

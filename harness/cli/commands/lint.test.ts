@@ -180,3 +180,49 @@ function exitCodeOf(path: string): Promise<number | null> {
     spawn(process.execPath, [program, 'lint', path], { stdio: 'ignore' }).once('close', resolve);
   });
 }
+
+describe('lint of k0s', () => {
+  const k0s = (spec: string): string =>
+    `apiVersion: k0s.k0sproject.io/v1beta1\nkind: ClusterConfig\nspec: ${spec}\n`;
+  const withVip = (instance: string): string =>
+    k0s(`{ api: { externalAddress: 10.0.0.10 }, network: { controlPlaneLoadBalancing: { enabled: true,
+      keepalived: { vrrpInstances: [{ virtualIPs: [10.0.0.10/24], ${instance} }] } } } }`);
+  const findingsOf = (...texts: readonly string[]): ReturnType<typeof lint>[number]['findings'] => {
+    const files = Object.fromEntries(texts.map((text, index) => [`${index}/k0s.yaml`, text]));
+    const folder = folderWith(files);
+    return lint(Object.keys(files).map((name) => join(folder, name))).flatMap(({ findings }) => findings);
+  };
+  const k0sctl = (role: string): string =>
+    `apiVersion: k0sctl.k0sproject.io/v1beta1\nspec: { hosts: [{ role: controller+worker }, { role: ${role} }] }\n`;
+  const OWN_BALANCERS = 'network: { nodeLocalLoadBalancing: { enabled: true } }';
+
+  test.each([
+    [k0s(''), ['k0s-workers-use-one-controller']],
+    [k0s(`{ ${OWN_BALANCERS} }`), []],
+    [k0s(`{ ${OWN_BALANCERS}, api: { externalAddress: lb.example } }`), ['k0s-two-ways-to-the-api']],
+    [k0s(`{ ${OWN_BALANCERS}, storage: { type: kine } }`), ['k0s-sqlite']],
+    [k0s(`{ ${OWN_BALANCERS}, storage: { type: kine, kine: { dataSource: 'postgres://db' } } }`), []],
+    [k0sctl('controller'), ['k0s-workers-use-one-controller']],
+    [k0sctl('worker'), []],
+    [`${k0sctl('controller')}---\n${k0s(`{ ${OWN_BALANCERS} }`)}`, []],
+    [withVip('authPass: one'), ['k0s-proxy-keeps-lost-apiserver']],
+    [
+      `kind: Other\n---\napiVersion: k0sctl.k0sproject.io/v1beta1\nspec: { k0s: { config: { spec: { ${OWN_BALANCERS}, storage: { type: kine } } } } }`,
+      ['k0s-sqlite'],
+    ],
+  ])('%s: %j', (text, ids) => {
+    expect(findingsOf(text).map(({ id }) => id)).toEqual(ids);
+  });
+
+  test('compares the files of all controllers, and names the keys of k0s', () => {
+    const [first, ...others] = findingsOf(withVip('authPass: one'), withVip('authPass: two'));
+    expect(first).toMatchObject({ id: 'passwords-differ', remedy: 'set the same authPass on every host' });
+    expect(others.map(({ id }) => id)).toEqual(['k0s-proxy-keeps-lost-apiserver']);
+  });
+
+  test('names the line of an invalid value', () => {
+    expect(() => findingsOf(`a: b\n---\n${k0s('{ api: 5 }')}`)).toThrow(
+      /k0s\.yaml:5:\d+: spec\.api: found 5, expected a mapping/,
+    );
+  });
+});

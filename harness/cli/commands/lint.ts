@@ -8,6 +8,7 @@ import { bySeverity, type LintFinding, lintTopology, type Severity } from '../..
 import type { Topology } from '../../design/topology.ts';
 import { DEFAULT_PROFILE } from '../../images/profiles/index.ts';
 import { lintHaproxyFiles } from '../../judge/lint/lint-haproxy.ts';
+import { lintK0s } from '../../judge/lint/lint-k0s.ts';
 import { type ConfFile, lintConfFiles } from '../../judge/lint/lint-keepalived.ts';
 import { lintKubeVip, lintLease } from '../../judge/lint/lint-kube-vip.ts';
 import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
@@ -18,7 +19,7 @@ import { count } from '../../util/text.ts';
 import { CLUSTER_FLAG } from '../flags/cluster-flag.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
-import { readKubeVip, readSubject, type Subject } from './lint-subject.ts';
+import { readK0s, readKubeVip, readSubject, type Subject } from './lint-subject.ts';
 
 const HELP = `
 Files are recognised by their content. Pass the files of all hosts together to check them against each other.
@@ -35,6 +36,7 @@ Examples:
   holdfast lint master1/keepalived.conf master2/keepalived.conf master3/keepalived.conf
   holdfast lint keepalived.conf haproxy.cfg
   holdfast lint /etc/kubernetes/manifests/kube-vip.yaml
+  holdfast lint k0sctl.yaml
   holdfast lint --cluster prod                           check a running cluster, see holdfast attach
   holdfast lint --context prod                           the same with a kubeconfig alone, as far as it goes`;
 
@@ -58,7 +60,7 @@ export function defineCommand(command: Command): void {
   command
     .argument(
       '[subject...]',
-      'topology name or file, keepalived.conf and haproxy.cfg files, or the manifest of kube-vip (default: reference)',
+      'topology name or file, keepalived.conf and haproxy.cfg files, the manifest of kube-vip, or k0s.yaml files (default: reference)',
     )
     .option(CLUSTER_FLAG, 'check the running cluster with this name or run ID')
     .option('--context <name>', 'check the running cluster of this context of the kubeconfig')
@@ -99,12 +101,14 @@ async function lintRunning(
 }
 
 /**
- * Checks each topology by itself, and all files of keepalived and HAProxy together.
+ * Checks each topology by itself, and all files of keepalived and HAProxy together, and all of k0s.
  * @throws UsageError for a subject that cannot be read
  */
 export function lint(names: readonly string[]): LintReport[] {
   const manifests = names.flatMap((name) => readKubeVip(name) ?? []);
-  const subjects = names.filter((name) => !manifests.some(({ file }) => file === name)).map(readSubject);
+  const k0s = names.flatMap((name) => readK0s(name) ?? []);
+  const known = [...manifests, ...k0s].map(({ file }) => file);
+  const subjects = names.filter((name) => !known.includes(name)).map(readSubject);
   const files = subjects.filter((subject) => subject.kind !== 'topology');
   return [
     ...subjects.flatMap((subject) =>
@@ -112,6 +116,7 @@ export function lint(names: readonly string[]): LintReport[] {
     ),
     ...(files.length > 0 ? [lintFiles(files)] : []),
     ...manifests.map((manifest) => ({ subject: manifest.file, findings: lintKubeVip(manifest) })),
+    ...(k0s.length > 0 ? [{ subject: k0s.map(({ file }) => file).join(' '), findings: lintK0s(k0s) }] : []),
   ];
 }
 
