@@ -131,6 +131,10 @@ function vipFindings({ vip, network }: Topology): LintFinding[] {
       what: `the VIP is a /${vip.prefixLength} on a /${hostsPrefix} network`,
       consequence: `the holder gets a more specific route and uses the VIP as its source address in that /${vip.prefixLength}, so its own connections break when the VIP moves`,
       remedy: `configure the VIP as ${vip.address}/32, or with the hosts' prefix length /${hostsPrefix}`,
+      seenIn: [
+        'https://github.com/openshift-metal3/dev-scripts/pull/377',
+        'https://github.com/kube-vip/kube-vip/issues/1198',
+      ],
     },
   ];
 }

@@ -8,6 +8,8 @@ type Peers = readonly VrrpInstance[];
 type Found = (peers: Peers, finding: Omit<LintFinding, 'where'>) => void;
 
 const BOTH_HOLD_THE_VIP = 'hosts ignore the adverts of the others, so several hold the VIP';
+/** A host that the others did not hear claimed the VIP, too. */
+const SEEN_IN = ['https://github.com/openshift/machine-config-operator/pull/3342'];
 
 /**
  * The instances of each virtual router. Router IDs are separate for IPv4 and IPv6, and on each interface. An interface may have
@@ -27,7 +29,7 @@ export function lintPeers(all: Peers, placeOf: (instance: VrrpInstance) => strin
   const findings: LintFinding[] = [];
   const found: Found = (peers, finding) => {
     const where = [...new Set(peers.map((peer) => placeOf(peer)))].join(', ');
-    findings.push({ ...finding, where });
+    findings.push({ ...finding, where, ...(finding.severity === 'mistake' && { seenIn: SEEN_IN }) });
   };
   for (const peers of virtualRouters(instances)) {
     if (lintIds(peers, found)) continue;
