@@ -25,12 +25,16 @@ export async function makeMachine(): Promise<string> {
   return folder;
 }
 
-/** Shell: all that holdfast does on a host to inject the fault. */
-export async function commandsOf(name: FaultName, params: FaultParams = {}): Promise<string> {
-  const lab = fakeLab(TOPOLOGY);
-  const target = TOPOLOGY.hosts.find(({ roles }) => roles.includes('node'))?.name ?? '';
+/** Shell: all that holdfast does on the first host of etcd to inject the fault. */
+export async function commandsOf(
+  name: FaultName,
+  params: FaultParams = {},
+  topology = TOPOLOGY,
+): Promise<string> {
+  const lab = fakeLab(topology);
+  const target = topology.hosts.find(({ roles }) => roles.includes('etcd'))?.name ?? '';
   const host = lab.host(target).when('', {});
-  const call = { lab, topology: TOPOLOGY, targets: [target], params, id: `${name}-1`, limitMs: 60_000 };
+  const call = { lab, topology, targets: [target], params, id: `${name}-1`, limitMs: 60_000 };
   await faultNamed(name).inject(call);
   const uploads = [...host.files].map(
     ([path, { content }]) =>
