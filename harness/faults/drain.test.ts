@@ -17,6 +17,16 @@ function drained(unschedulable: string, kubernetesVersion: string): readonly str
 }
 
 describe('drain', () => {
+  test('of a worker is done by a control-plane node that is not protected', () => {
+    const [first, second] = STACKED.hosts.map(({ name }) => name);
+    const worker = STACKED.hosts.find(({ roles }) => roles.includes('node'))?.name ?? '';
+    const plan = { topology: { ...STACKED, protect: [first ?? ''] }, targets: [worker], params: {} };
+    const [action, ...others] = drain.scripts?.({ ...plan, id: 'drain-1' }) ?? [];
+    expect([action?.host, others]).toEqual([second, []]);
+    expect(action?.inject).toContain(`drain ${worker} `);
+    expect(drain.effect(plan).impaired).toMatchObject([{ host: worker }]);
+  });
+
   test('uncordons the node once, and only if it was not cordoned before', () => {
     expect(drained('', 'v1.34.3').slice(1)).toEqual(['uncordon cp-1']);
     expect(drained('true', 'v1.34.3').slice(1)).toEqual([]);
@@ -26,6 +36,6 @@ describe('drain', () => {
     ['v1.19.16', '--delete-local-data'],
     ['v1.20.2', '--delete-emptydir-data'],
   ])('uses the flag of %s', (version, flag) => {
-    expect(drained('', version)[0]).toBe(`drain cp-1 --ignore-daemonsets ${flag} --timeout 25s`);
+    expect(drained('', version)[0]).toBe(`drain cp-1 --ignore-daemonsets ${flag} --timeout 120s`);
   });
 });

@@ -1,12 +1,13 @@
-// Drains a control-plane node, as before maintenance: no new pods start there, and its pods move to other nodes.
+// Drains a node, as before maintenance: no new pods start there, and its pods move to other nodes.
 import { type Facts, kubeconfigOf, releaseOf } from '../design/facts.ts';
-import { hostsWithRole } from '../design/topology.ts';
-import { firstReason, onEachTarget } from './fault.ts';
+import { clusterMembers, hostsWithRole, type Topology } from '../design/topology.ts';
+import { groupedBy } from '../util/grouped.ts';
+import { firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
 import { UNDO_FOLDER, writeDurably } from './own-undo.ts';
 
-/** Less than the time limit of an injection. */
-const DRAIN_TIMEOUT_S = 25;
+/** Pods take their grace period, and after a move of the VIP, kubelets may notice the eviction 45 s late. */
+const DRAIN_TIMEOUT_S = 120;
 /** The undo also runs at boot, before the API is available, and is retried until it succeeds. */
 function kubectl(facts: Facts): string {
   return `kubectl --kubeconfig "${kubeconfigOf(facts)}" --request-timeout 5s`;
@@ -15,38 +16,53 @@ function kubectl(facts: Facts): string {
 export const drain = onHosts({
   name: 'drain',
   summary:
-    'Drains a control-plane node, as before maintenance. Healing allows new pods there again, unless it was cordoned before.',
+    'Drains a node, as before maintenance. Healing allows new pods there again, unless it was cordoned before.',
   // Everything that control-plane nodes do for clients runs in static pods, which stay.
-  effect: () => ({}),
+  effect: ({ targets, topology }) => {
+    const workers = targets.filter((target) => drainedBy(target, topology) !== target);
+    return workers.length > 0 ? impaired(workers, 'its pods are evicted') : {};
+  },
   unavailable: firstReason(async ({ topology, lab }, target) => {
-    const plan = hostsWithRole(topology, 'master').find(({ name }) => name === target);
-    if (!plan)
-      return `${target} is a worker; only control-plane nodes have the credentials to drain themselves`;
-    if (plan.isNode === false) return `${target} is not a node of the cluster`;
+    if (!clusterMembers(topology).some(({ name }) => name === target))
+      return `${target} is not a node of the cluster`;
+    const host = drainedBy(target, topology);
     const script = `command -v kubectl > /dev/null && [ -r "${kubeconfigOf(topology)}" ] || echo missing`;
-    const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
-    return stdout === '' ? undefined : `${target} has no kubectl or no kubeconfig`;
+    const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    return stdout === '' ? undefined : `${host} has no kubectl or no kubeconfig`;
   }),
   scripts: ({ targets, topology, id }) => {
-    /** Exists if the fault itself cordons the node. */
-    const cordoned = `${UNDO_FOLDER}/${id}.cordoned`;
     const { drainFlag } = releaseOf(topology);
-    return targets.map((host) => ({
+    /** Exists if the fault itself cordons the node. */
+    const cordoned = (node: string): string => `${UNDO_FOLDER}/${id}.${node}.cordoned`;
+    const inject = (node: string): string => `before=$(${isUnschedulable(node, topology)})
+[ "$before" = true ] || ${writeDurably(cordoned(node))} < /dev/null
+${kubectl(topology)} drain ${node} --ignore-daemonsets ${drainFlag} --timeout ${DRAIN_TIMEOUT_S}s`;
+    const undo = (
+      node: string,
+    ): string => `[ ! -e ${cordoned(node)} ] || ${kubectl(topology)} uncordon ${node}
+rm -f ${cordoned(node)}`;
+    return [...groupedBy(targets, (target) => drainedBy(target, topology))].map(([host, nodes]) => ({
       host,
-      inject: `before=$(${isUnschedulable(host, topology)})
-[ "$before" = true ] || ${writeDurably(cordoned)} < /dev/null
-${kubectl(topology)} drain ${host} --ignore-daemonsets ${drainFlag} --timeout ${DRAIN_TIMEOUT_S}s`,
-      undo: `[ ! -e ${cordoned} ] || ${kubectl(topology)} uncordon ${host}
-rm -f ${cordoned}`,
+      inject: nodes.map(inject).join('\n'),
+      undo: nodes.map(undo).join('\n'),
+      timeoutMs: nodes.length * (DRAIN_TIMEOUT_S + 10) * 1000,
     }));
   },
   evidence: onEachTarget(async ({ lab, topology }, target) => {
     const script = isUnschedulable(target, topology);
-    const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    const host = lab.host(drainedBy(target, topology));
+    const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
     const holds = stdout === 'true';
     return { witness: 'the API', holds, detail: `${target} ${holds ? 'accepts no' : 'accepts'} new pods` };
   }),
 });
+
+/** Only control-plane hosts have the credentials. */
+function drainedBy(node: string, topology: Topology): string {
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
+  if (masters.includes(node)) return node;
+  return masters.find((name) => !topology.protect?.includes(name)) ?? masters[0] ?? node;
+}
 
 /** Shell: prints "true" for a cordoned node. */
 function isUnschedulable(node: string, facts: Facts): string {

@@ -36,6 +36,8 @@ export interface HostAction {
   readonly inject: string;
   /** Idempotent; does nothing where `inject` never ran. It is retried if it fails. */
   readonly undo: string;
+  /** Of `inject`. Default: 30 s. */
+  readonly timeoutMs?: number;
 }
 
 export interface Parameter {

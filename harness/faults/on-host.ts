@@ -38,9 +38,9 @@ async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): P
   );
   const fromNs = process.hrtime.bigint();
   await Promise.all(
-    scripts.map(({ host, inject }) => {
+    scripts.map(({ host, inject, timeoutMs = TIMEOUT_MS }) => {
       const argv = ['sh', '-eu', '-c', `${beginInjection(call.id)}\n${inject}`];
-      return call.lab.host(host).run(argv, { timeoutMs: TIMEOUT_MS });
+      return call.lab.host(host).run(argv, { timeoutMs });
     }),
   );
   return { fromNs, toNs: process.hrtime.bigint() };
