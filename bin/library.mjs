@@ -4,6 +4,7 @@ import { compiled } from './compile.mjs';
 
 export const {
   WORKLOAD_FIRST,
+  clearEtcdSnapshot,
   clearUpgrade,
   create,
   deleteNode,
@@ -11,7 +12,6 @@ export const {
   destroy,
   expiredToken,
   forgetNode,
-  giveUpNode,
   hasIdentity,
   heal,
   inject,

@@ -19,8 +19,8 @@ export {
   notReady,
 } from './cluster/rejoin.ts';
 export { renewCertificates } from './cluster/renew-certificates.ts';
-export { giveUpNode, replaceNode } from './cluster/replace-node.ts';
-export { restoreEtcd, saveEtcd } from './cluster/restore-etcd.ts';
+export { replaceNode } from './cluster/replace-node.ts';
+export { clearEtcdSnapshot, restoreEtcd, saveEtcd } from './cluster/restore-etcd.ts';
 export { upgradeKubelet, upgradePods } from './cluster/upgrade.ts';
 export { clearUpgrade, outdatedMasters, prepareUpgrade } from './cluster/upgrade-programs.ts';
 export { demandNewService } from './scenario/new-service.ts';

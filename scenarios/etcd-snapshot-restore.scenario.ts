@@ -1,5 +1,5 @@
 // All members of etcd are lost, and the cluster continues from a snapshot, in the order that the documentation of Kubernetes gives.
-import { restoreEtcd, saveEtcd, scenario } from '../harness/index.ts';
+import { clearEtcdSnapshot, restoreEtcd, saveEtcd, scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
@@ -10,8 +10,11 @@ export default scenario({
     stop: { fault: 'kill-process', target: 'masters', params: { process: 'kube-apiserver', stays: true } },
   },
   losesQuorum: true,
-  needs: ['own build'],
-  lastingChanges: ['etcd is restored from a snapshot, so everything written after it is lost'],
+  needs: ['kubeadm'],
+  setting: { prepare: clearEtcdSnapshot, clear: clearEtcdSnapshot },
+  lastingChanges: [
+    'etcd is restored from a snapshot, so everything written after it is lost; each member keeps its former data in member.before-restore',
+  ],
   async body({ cluster, inject, observe, perform }) {
     const snapshot = await saveEtcd(cluster);
     await observe(5_000);

@@ -6,7 +6,7 @@ export default scenario({
     'When the certificates of all control-plane nodes have expired, new clients are rejected, and kubeadm certs renew on one node ' +
     'after another brings the API back without the loss of an acknowledged write.',
   faults: { expiry: { fault: 'expired-certs', target: 'masters' } },
-  needs: ['own build'],
+  needs: ['kubeadm'],
   losesQuorum: true,
   lastingChanges: ['kubeadm renews the certificates of each control-plane node'],
   bodyTimeoutMs: 600_000,

@@ -7,7 +7,7 @@ export default scenario({
     'a restart of its apiserver costs.',
   faults: {},
   faultless: false,
-  needs: ['own build'],
+  needs: ['kubeadm'],
   lastingChanges: ['kubeadm renews the certificates of each control-plane node'],
   bodyTimeoutMs: 600_000,
   async body({ cluster, hosts, perform, steadyAgain }) {

@@ -1,23 +1,20 @@
-// A control-plane node is lost for good, and a new machine takes its place.
-import { giveUpNode, replaceNode, scenario } from '../harness/index.ts';
+// A new machine takes the place of a control-plane node.
+import { replaceNode, scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'After the VIP holder is lost for good, clients continue with another control-plane node, and a new machine with the ' +
-    'same name and address takes its place.',
-  faults: { loss: { fault: 'power-off', target: 'vip-holder' } },
-  checks: ['vip-moved-within-budget'],
-  needs: ['own build', 'vip'],
-  lastingChanges: ['the node is deleted from the API, its part of the cluster is erased, and it joins again'],
+    'When a control-plane node is drained, removed from the cluster and joins again as a new machine, clients lose at most one ' +
+    'failover each time the VIP moves, and no acknowledged write.',
+  faults: { drain: { fault: 'drain', target: 'master1' } },
+  needs: ['kubeadm'],
+  lastingChanges: [
+    'the first control-plane node leaves etcd and the API, and joins again with new certificates and manifests; it keeps its former ' +
+      '/etc/kubernetes in /var/lib/holdfast/replaced-node',
+  ],
   bodyTimeoutMs: 600_000,
-  async body({ cluster, hosts, inject, observe, perform, vipLeaves }) {
-    for (const node of await hosts('vip-holder')) {
-      const profile = await giveUpNode(cluster, node);
-      const loss = await inject('loss');
-      await vipLeaves(loss.targets, 15_000);
-      await observe(5_000);
-      await loss.heal();
-      await perform(replaceNode(cluster, node, profile));
-    }
+  async body({ cluster, inject, perform }) {
+    const drain = await inject('drain');
+    for (const node of drain.targets) await perform(replaceNode(cluster, node));
+    await drain.heal();
   },
 });

@@ -12,7 +12,7 @@ export default scenario({
     move: { fault: 'stop-process', target: 'vip-holder', params: { process: 'keepalived' } },
   },
   sameHost: true,
-  needs: ['own build', 'vrrp'],
+  needs: ['upgrade', 'vrrp'],
   setting: { prepare: prepareUpgrade, clear: clearUpgrade },
   lastingChanges: ['kubeadm upgrades the VIP holder to the next minor release'],
   bodyTimeoutMs: 900_000,

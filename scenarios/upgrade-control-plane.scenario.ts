@@ -14,7 +14,7 @@ export default scenario({
     'most one failover, and no acknowledged write is lost.',
   faults: { drain: { fault: 'drain', oneOf: 'masters' } },
   sameHost: true,
-  needs: ['own build'],
+  needs: ['upgrade'],
   setting: { prepare: prepareUpgrade, clear: clearUpgrade },
   lastingChanges: ['kubeadm upgrades each control-plane node to the next minor release'],
   bodyTimeoutMs: 1_200_000,

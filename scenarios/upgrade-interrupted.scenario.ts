@@ -21,7 +21,7 @@ export default scenario({
     powerCut: { fault: 'power-off', oneOf: 'masters' },
   },
   sameHost: true,
-  needs: ['own build'],
+  needs: ['upgrade'],
   setting: { prepare: prepareUpgrade, clear: clearUpgrade },
   lastingChanges: ['kubeadm upgrades one control-plane node to the next minor release'],
   bodyTimeoutMs: 900_000,

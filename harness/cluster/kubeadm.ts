@@ -18,7 +18,7 @@ export interface JoinSecrets {
 }
 
 /** On every host, for the versions of kubeadm that apply patches. */
-const PATCHES = '/run/kubeadm-patches';
+export const PATCHES = '/run/kubeadm-patches';
 
 /**
  * Path → content. By default, kubelet asks only every 10 s whether a control-plane process has started, so its pod becomes Ready up

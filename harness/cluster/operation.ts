@@ -1,5 +1,6 @@
 // A step of maintenance. It changes the cluster for good, so it is completed and not undone.
-import type { ProcessName } from '../design/topology.ts';
+import { supervisorOf, vipKeeper } from '../design/facts.ts';
+import { hostsWithRole, type ProcessName, type Topology } from '../design/topology.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 
 export interface Operation {
@@ -20,4 +21,16 @@ export interface Operation {
 /** The effect of a step that stops programs of a host and starts them again. */
 export function restarting(host: string, programs: readonly ProcessName[]): FaultEffect {
   return { processesDown: programs.map((process) => ({ host, process, how: 'stopped', comesBack: true })) };
+}
+
+/** etcd, if it is one of the static pods that kubeadm manages on this host. */
+export function stackedEtcd(topology: Topology, host: string): readonly 'etcd'[] {
+  const isMember = hostsWithRole(topology, 'etcd').some(({ name }) => name === host);
+  return isMember && supervisorOf('etcd', topology, host) === 'static-pod' ? ['etcd'] : [];
+}
+
+/** The program that moves the VIP between control-plane nodes, if there is one. */
+export function keeperOf(topology: Topology): readonly ('keepalived' | 'kube-vip')[] {
+  const keeper = vipKeeper(topology);
+  return keeper === 'other' ? [] : [keeper];
 }

@@ -1,128 +1,179 @@
-// Replaces a control-plane node of a lab that is lost for good by a new machine with the same name and address.
+// Replaces a control-plane node as kubeadm's documentation describes it: the node leaves etcd and the API, everything that kubeadm made on
+// it is erased, and it joins again under the same name and address.
 //
-// The machine with its programs and images is what an administrator installs anyway. Everything that belonged to the cluster is gone.
-import { randomBytes } from 'node:crypto';
-import { hostsWithRole, type Topology } from '../design/topology.ts';
-import { profileNamed } from '../images/profiles/index.ts';
-import type { Evidence } from '../record/events.ts';
-import { EnvironmentError, HoldfastError } from '../util/errors.ts';
+// What an administrator installs on a new machine stays: programs, images, the configuration of the VIP and of the pod network, and the
+// authorities that all control-plane nodes share.
+import type { V1Node } from '@kubernetes/client-node';
+import { stringify } from 'yaml';
+import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
+import { etcdCurl, remoteEtcdCurl } from '../design/etcd-shell.ts';
+import { apiPort, endpointUrl, isLab, supervisorOf, unitOf } from '../design/facts.ts';
+import { restartStaticPods } from '../design/static-pods.ts';
+import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
+import { type Host, shellQuote } from '../hosts/host.ts';
+import { releaseProfile } from '../images/profiles/index.ts';
+import { EnvironmentError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import type { Cluster } from './cluster.ts';
-import { type ClusterContext, initMaster } from './context.ts';
-import { preferredHolder } from './keepalived.ts';
-import { initConfiguration } from './kubeadm.ts';
-import { readMarker, removeMarker, writeMarker } from './marker.ts';
-import type { Operation } from './operation.ts';
-import { deleteNode, notReady } from './rejoin.ts';
-import { joinMasters, label } from './steps/control-plane.ts';
-import { configureHost } from './steps/hosts.ts';
-import { startKeepalived } from './steps/services.ts';
+import { type HostJob, JOB_SCRIPT, jobScript, startJob, untilStage } from './host-job.ts';
+import { findObject } from './kube-client.ts';
+import { PATCHES, podPatches, randomToken } from './kubeadm.ts';
+import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
+import { notReady } from './rejoin.ts';
+import { hashOfCa } from './steps/control-plane.ts';
 
-const JOIN_TIMEOUT_MS = 240_000;
+/** On the host. It keeps a copy of the former /etc/kubernetes. */
+const REPLACEMENT_FOLDER = '/var/lib/holdfast/replaced-node';
+const [LEAVING, JOINED] = ['leaving', 'joined'];
 const READY_TIMEOUT_MS = 120_000;
-const UPLOAD_CONF = '/run/holdfast-upload-certs.yaml';
+/** Of requests that fail while the VIP moves or etcd elects a leader. */
+const ATTEMPTS = 30;
 
-/** When the host boots again, nothing of the cluster starts. */
-const FORGET = 'systemctl disable --quiet kubelet keepalived';
+const OWN_CERTIFICATES = ['apiserver', 'apiserver-kubelet-client', 'front-proxy-client'];
+const ETCD_CERTIFICATES = ['apiserver-etcd-client', 'etcd/server', 'etcd/peer', 'etcd/healthcheck-client'];
+const KUBECONFIGS = ['admin', 'super-admin', 'kubelet', 'controller-manager', 'scheduler'];
 
-/** The images stay, because a lab has no registry. kubelet removes the containers of the former node. */
-const ERASE = 'rm -rf /etc/kubernetes /etc/keepalived/keepalived.conf /etc/cni/net.d/* /var/lib/kubelet/*';
-
-/**
- * Prepares the host so that its part of the cluster does not return after the next power cut. Until `replaceNode` has finished, no later
- * run uses this lab.
- * @returns the profile for `replaceNode`
- * @throws EnvironmentError if the host cannot be replaced; then nothing was changed
- */
-export async function giveUpNode({ lab, topology }: Cluster, name: string): Promise<string> {
-  const profile = await readMarker(lab);
-  if (profile === undefined) throw new EnvironmentError('this cluster is incomplete, so no node can join it');
-  if (hostsWithRole(topology, 'etcd').some((member) => member.name === name))
-    throw new EnvironmentError(
-      `${name} also runs etcd; replace its member with the scenario etcd-member-replaced`,
-    );
-  await removeMarker(lab);
-  await lab.host(name).run(['sh', '-euc', FORGET]);
-  return profile;
-}
-
-/** Requires `giveUpNode` and a reboot of the host. */
-export function replaceNode(cluster: Cluster, name: string, profileName: string): Operation {
-  const { lab } = cluster;
+/** The host does it by itself, so it also finishes without holdfast. */
+export function replaceNode(cluster: Cluster, name: string): Operation {
+  const { lab, topology } = cluster;
   const host = lab.host(name);
+  const job: HostJob = {
+    host,
+    name: 'replacement',
+    folder: REPLACEMENT_FOLDER,
+    lastStage: JOINED,
+    canResume: false,
+  };
   return {
     kind: 'replace-node',
     host: name,
-    effect: { hostsDown: [name], hostsComeBack: [name] },
-    changes: [],
+    effect: restarting(name, [
+      ...keeperOf(topology),
+      'kubelet',
+      ...CONTROL_PLANE,
+      ...stackedEtcd(topology, name),
+    ]),
+    changes: ['manifests'],
     begin: async () => {
-      const fromNs = process.hrtime.bigint();
-      await host.run(['sh', '-euc', ERASE]);
-      return { fromNs, toNs: process.hrtime.bigint() };
+      await prepare(cluster, host);
+      await startJob(job);
+      return untilStage(job, [LEAVING]);
     },
     finish: async () => {
-      try {
-        return [await joinAgain(cluster, name, profileName)];
-      } catch (thrown) {
-        throw new HoldfastError(`${name} was erased, but did not join again`, {
-          cause: thrown,
-          hint: `remove this incomplete cluster with holdfast down --cluster ${lab.descriptor.runId}`,
-        });
-      }
+      await untilStage(job, [JOINED]);
+      await waitFor(`${name} to be Ready`, { timeoutMs: READY_TIMEOUT_MS, intervalMs: 500 }, async () => {
+        const missing = await notReady(cluster, name);
+        return missing === undefined ? { done: undefined } : { missing };
+      });
+      return [{ witness: 'the API', holds: true, detail: `${name} joined again and is Ready` }];
     },
   };
 }
 
-async function joinAgain(cluster: Cluster, name: string, profileName: string): Promise<Evidence> {
-  const { lab, topology } = cluster;
-  const host = lab.host(name);
-  const signal = AbortSignal.timeout(JOIN_TIMEOUT_MS);
-  const place = {
-    lab,
-    topology: withoutPriority(topology, name),
-    profile: profileNamed(profileName),
-    signal,
+/** Changes nothing of the cluster. @throws EnvironmentError if the node cannot be replaced */
+async function prepare(cluster: Cluster, host: Host): Promise<void> {
+  const { topology } = cluster;
+  const masters = hostsWithRole(topology, 'master');
+  const plan = masters.find(({ name }) => name === host.name);
+  const node = await findObject<V1Node>(cluster, `/api/v1/nodes/${host.name}`);
+  if (!plan || !node) throw new EnvironmentError(`${host.name} is not a control-plane node`);
+  if (masters.length < 2)
+    throw new EnvironmentError(`${host.name} is the only control-plane node, so it could not join again`);
+  const token = randomToken();
+  const files = {
+    [JOB_SCRIPT]: jobScript(REPLACEMENT_FOLDER, replacement(topology, plan, token)),
+    'labels.json': JSON.stringify({ metadata: { labels: node.metadata?.labels } }),
+    'join.yaml': await joinConfiguration(topology, host, node, token),
   };
-  const failure = await deleteNode(cluster, name);
-  if (failure !== undefined) throw new HoldfastError(`cannot remove it from the API: ${failure}`);
-  const context = { ...place, secrets: await newSecrets(place) };
-  const plans = hostsWithRole(topology, 'master').filter((plan) => plan.name === name);
-  for (const plan of plans) await configureHost({ ...context, topology }, host, plan);
-  await joinMasters(context, plans);
-  await label(context, 'master');
-  await host.run(['systemctl', 'enable', '--quiet', 'kubelet']);
-  await startKeepalived(host, signal);
-  const limit = { timeoutMs: READY_TIMEOUT_MS, intervalMs: 500 };
-  await waitFor(`${name} to be Ready`, limit, async () => {
-    const missing = await notReady(cluster, name);
-    return missing === undefined ? { done: undefined } : { missing };
+  await host.run(['sh', '-euc', `rm -rf ${REPLACEMENT_FOLDER}; mkdir -p -m 700 ${REPLACEMENT_FOLDER}`]);
+  for (const [name, text] of Object.entries(files)) await host.upload(`${REPLACEMENT_FOLDER}/${name}`, text);
+}
+
+/** With the taints and the flags of kubelet that the node has now. */
+async function joinConfiguration(
+  topology: Topology,
+  host: Host,
+  node: V1Node,
+  token: string,
+): Promise<string> {
+  const { stdout: version } = await host.run(['kubeadm', 'version', '-o', 'short']);
+  const profile = releaseProfile(version.trim());
+  const flags = [
+    ...(await host.download('/var/lib/kubelet/kubeadm-flags.env'))
+      .toString()
+      .matchAll(/--([\w-]+)=([^\s"]*)/g),
+  ].map(([, name = '', value = '']) => ({ name, value }));
+  const patches = isLab(topology) ? [...podPatches(profile)] : [];
+  for (const [path, text] of patches) await host.upload(path, text);
+  const caCertHashes = [hashOfCa(await host.download('/etc/kubernetes/pki/ca.crt'))];
+  return stringify({
+    apiVersion: profile.kubeadm.apiVersion,
+    kind: 'JoinConfiguration',
+    discovery: {
+      bootstrapToken: {
+        apiServerEndpoint: endpointUrl(topology).replace('https://', ''),
+        token,
+        caCertHashes,
+      },
+    },
+    nodeRegistration: {
+      name: host.name,
+      criSocket: node.metadata?.annotations?.['kubeadm.alpha.kubernetes.io/cri-socket'],
+      // The others are set by Kubernetes itself, for example while a node is drained.
+      taints: (node.spec?.taints ?? []).filter(({ key }) => !key.startsWith('node.kubernetes.io/')),
+      kubeletExtraArgs:
+        profile.kubeadm.extraArgs === 'mapping'
+          ? Object.fromEntries(flags.map(({ name, value }) => [name, value]))
+          : flags,
+    },
+    controlPlane: { localAPIEndpoint: { advertiseAddress: host.address, bindPort: apiPort(topology) } },
+    ...(patches.length > 0 && { patches: { directory: PATCHES } }),
   });
-  await writeMarker(lab, profileName);
-  return { witness: 'the API', holds: true, detail: `${name} joined again and is Ready` };
 }
 
-/** Steps that need a working control-plane node use the one with the highest priority. */
-function withoutPriority(topology: Topology, name: string): Topology {
-  return {
-    ...topology,
-    hosts: topology.hosts.map((one) => (one.name === name ? { ...one, priority: 0 } : one)),
-  };
+function replacement(topology: Topology, plan: HostPlan, token: string): string {
+  const { name } = plan;
+  const [keeper] = keeperOf(topology);
+  const isUnit = keeper && supervisorOf(keeper, topology, name) === 'systemd';
+  const unit = isUnit ? unitOf(keeper, topology, name) : undefined;
+  const etcd = stackedEtcd(topology, name);
+  const certificates = [...OWN_CERTIFICATES, ...(etcd.length > 0 ? ETCD_CERTIFICATES : [])];
+  const erased = [
+    ...certificates.flatMap((one) => [`pki/${one}.crt`, `pki/${one}.key`]),
+    ...KUBECONFIGS.map((one) => `${one}.conf`),
+    ...[...CONTROL_PLANE, ...etcd].map((one) => `manifests/${one}.yaml`),
+  ];
+  return `retry() { for attempt in $(seq ${ATTEMPTS}); do "$@" && return; sleep 1; done; return 1; }
+cp -a /etc/kubernetes former
+export KUBECONFIG=$PWD/former/admin.conf
+kubeadm token create ${token} --ttl 15m --kubeconfig "$KUBECONFIG"
+touch ${LEAVING}
+systemctl stop kubelet ${unit ?? ''}
+${keeper && !unit ? restartStaticPods([keeper]) : ''}
+${restartStaticPods(CONTROL_PLANE)}
+${etcd.length > 0 ? leaveEtcd(topology, plan) : ''}
+retry kubectl --request-timeout 5s delete node ${name} --ignore-not-found
+(cd /etc/kubernetes && rm -f ${erased.join(' ')})
+rm -rf /var/lib/kubelet/pki /var/lib/kubelet/config.yaml
+kubeadm join --config join.yaml --skip-phases=preflight
+retry kubectl --request-timeout 5s patch node ${name} --type merge --patch "$(cat labels.json)"
+${unit ? `systemctl start ${unit}` : ''}
+retry kubeadm token delete ${token} --kubeconfig "$KUBECONFIG"
+touch ${JOINED}`;
 }
 
-/** Those of the installation have expired by the time a node is lost. */
-async function newSecrets(place: Omit<ClusterContext, 'secrets'>): Promise<ClusterContext['secrets']> {
-  const { topology, profile, signal } = place;
-  const working = initMaster(place);
-  const limit = { timeoutMs: 30_000, signal };
-  const { stdout } = await working.run(['kubeadm', 'token', 'create', '--ttl', '10m'], limit);
-  const secrets = { bootstrapToken: stdout.trim(), certificateKey: randomBytes(32).toString('hex') };
-  // Without a configuration, kubeadm would also look for the certificates of a stacked etcd.
-  const configuration = initConfiguration(topology, preferredHolder(topology), profile, secrets);
-  await working.upload(UPLOAD_CONF, configuration, { mode: 0o600 });
-  await working.run(
-    ['kubeadm', 'init', 'phase', 'upload-certs', '--upload-certs', '--config', UPLOAD_CONF],
-    limit,
-  );
-  await working.run(['rm', UPLOAD_CONF], limit);
-  return secrets;
+/** Shell. Another member removes this one, because a member that removes itself ends before it answers. */
+function leaveEtcd(topology: Topology, { name, etcdDataDir = '/var/lib/etcd' }: HostPlan): string {
+  const other = hostsWithRole(topology, 'etcd').find((member) => member.name !== name);
+  const ofOther = (path: string): string =>
+    `${remoteEtcdCurl(topology, other?.name ?? name, `v3/cluster/member/${path}`)} -f`;
+  return `id=$(${etcdCurl(topology, name, 'v3/maintenance/status')} -f -d '{}' | sed -n 's/.*"member_id":"\\([0-9]*\\)".*/\\1/p')
+[ -n "$id" ]
+leave() {
+  members=$(${ofOther('list')} -d '{}') || return 1
+  case $members in *\\"ID\\":\\"$id\\"*) ${ofOther('remove')} -d "{\\"ID\\": \\"$id\\"}" ;; esac
+}
+retry leave
+${restartStaticPods(['etcd'])}
+rm -rf ${shellQuote([`${etcdDataDir}/member`])}`;
 }

@@ -1,24 +1,28 @@
-// Brings the programs of the next minor release to the control-plane nodes of a lab, with the script that installs them.
+// Prepares the control-plane nodes for an upgrade: the script that installs the new programs and runs kubeadm, and in a lab these programs.
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { Host } from '../hosts/host.ts';
+import type { UpgradePlan } from '../design/topology.ts';
+import { type Host, shellQuote } from '../hosts/host.ts';
 import { releaseProfile } from '../images/profiles/index.ts';
 import { nextPackaged, packagedSource } from '../images/profiles/packaged.ts';
 import { ensurePackages, releaseFolder } from '../images/release/index.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { silentProgress } from '../util/progress.ts';
 import type { Cluster } from './cluster.ts';
+import { JOB_SCRIPT, jobScript, jobUnit } from './host-job.ts';
 import { podPatches } from './kubeadm.ts';
 
 /** On the hosts. */
 export const UPGRADE_FOLDER = '/opt/holdfast/next';
-export const UPGRADE_UNIT = 'holdfast-upgrade';
+export const UPGRADE_JOB = 'upgrade';
 /** Files that the script creates: the control-plane pods are new; kubelet is new, too. */
 export const PODS_UPGRADED = 'pods-upgraded';
 export const KUBELET_UPGRADED = 'kubelet-upgraded';
 /** The script waits for this file before it upgrades kubelet, for at most this time. */
 export const PROCEED = 'proceed';
 const PROCEEDS_AFTER_S = 60;
+/** After a power cut. */
+const API_BACK_WITHIN_S = 300;
 
 const UNPACK_TIMEOUT_MS = 240_000;
 
@@ -38,29 +42,36 @@ CONFIG
   echo "[{ \\"Config\\": \\"config.json\\", \\"RepoTags\\": [\\"$1/$name:$2\\"], \\"Layers\\": [\\"layer.tar\\"] }]" > image/manifest.json
   tar -C image -c manifest.json config.json layer.tar | ctr --namespace k8s.io images import - > /dev/null
   rm -r image
-done
-echo "$2" > version`;
+done`;
 
-/** The first node sets the version of the cluster. The lab has its own etcd and DNS. It can be started again after a power cut. */
-const UPGRADE = `set -eu
-cd ${UPGRADE_FOLDER}
-exec >> log 2>&1
-version=$(cat version)
-export KUBECONFIG=/etc/kubernetes/admin.conf
+/** A lab has its own etcd and DNS. */
+const IN_LABS: Omit<UpgradePlan, 'to'> = {
+  kubeadm: 'install kubeadm /usr/bin/kubeadm',
+  kubelet: 'install kubelet kubectl /usr/bin/',
+  flags: '--etcd-upgrade=false --skip-phases=preflight,addon/coredns,addon/kube-proxy --patches patches',
+};
+
+/** The first node sets the version of the cluster. The script can be started again after a power cut. */
+function upgradeScript({ to, kubeadm, kubelet, flags = '' }: UpgradePlan): string {
+  return `export KUBECONFIG=/etc/kubernetes/admin.conf
 if [ ! -e ${PODS_UPGRADED} ]; then
-  install kubeadm /usr/bin/kubeadm
-  until config=$(kubectl --request-timeout 5s -n kube-system get configmap kubeadm-config -o yaml); do sleep 1; done
-  what="apply $version --yes"
-  if echo "$config" | grep -q "kubernetesVersion: $version"; then what=node; fi
-  kubeadm upgrade $what --etcd-upgrade=false --skip-phases=preflight,addon/coredns,addon/kube-proxy --patches patches
+  ${shellQuote(['sh', '-ec', kubeadm])}
+  found=$(kubeadm version -o short)
+  [ "$found" = ${to} ] || { echo "the command for kubeadm installed $found instead of ${to}"; exit 1; }
+  for second in $(seq ${API_BACK_WITHIN_S}); do
+    config=$(kubectl --request-timeout 5s -n kube-system get configmap kubeadm-config -o yaml) && break || sleep 1
+  done
+  what="apply ${to} --yes"
+  if echo "$config" | grep -qx " *kubernetesVersion: ${to}"; then what=node; fi
+  kubeadm upgrade $what ${flags}
   touch ${PODS_UPGRADED}
 fi
 for second in $(seq ${PROCEEDS_AFTER_S}); do [ ! -e ${PROCEED} ] || break; sleep 1; done
-systemctl stop kubelet
-install kubelet kubectl /usr/bin/
-systemctl start kubelet
-touch ${KUBELET_UPGRADED}
-`;
+${shellQuote(['sh', '-ec', kubelet])}
+systemctl daemon-reload
+systemctl restart kubelet
+touch ${KUBELET_UPGRADED}`;
+}
 
 /** The control-plane nodes that have the oldest release of all, with this release. An interrupted upgrade leaves some of them. */
 export async function outdatedMasters(
@@ -72,19 +83,41 @@ export async function outdatedMasters(
       return { name: host.name, version: stdout.trim().split(' ').at(-1) ?? '' };
     }),
   );
-  const byAge = found.toSorted((one, other) =>
-    one.version.localeCompare(other.version, 'en', { numeric: true }),
-  );
-  const version = byAge[0]?.version ?? '';
+  const [version = ''] = found.map((one) => one.version).toSorted(byAge);
   return { version, names: found.filter((one) => one.version === version).map(({ name }) => name) };
 }
 
 /**
  * For all control-plane nodes that have the oldest release. Idempotent.
- * @throws EnvironmentError if there is no next release
+ * @throws EnvironmentError if there is no release to upgrade them to
  */
 export async function prepareUpgrade(cluster: Cluster): Promise<void> {
+  const { lab, topology } = cluster;
   const { version, names } = await outdatedMasters(cluster);
+  if (topology.upgrade) requireNext(version, topology.upgrade.to);
+  const hosts = names.map((name) => lab.host(name));
+  await clearUpgrade(cluster);
+  const plan = topology.upgrade ?? { ...IN_LABS, to: await copyNextRelease(hosts, version) };
+  const files = { [JOB_SCRIPT]: jobScript(UPGRADE_FOLDER, upgradeScript(plan)), version: plan.to };
+  for (const [name, text] of Object.entries(files))
+    await Promise.all(hosts.map((host) => host.upload(`${UPGRADE_FOLDER}/${name}`, text, { mode: 0o600 })));
+}
+
+/** kubeadm neither downgrades nor skips a minor release. */
+function requireNext(version: string, to: string): void {
+  const [from = 0, wanted = 0] = [version, to].map((one) => Number(one.split('.')[1]));
+  if (byAge(version, to) < 0 && wanted - from <= 1) return;
+  throw new EnvironmentError(`cannot upgrade the control plane from ${version} to ${to}`, {
+    hint: `set upgrade.to in the inventory to a newer release of v1.${from} or v1.${from + 1}, and attach the cluster again`,
+  });
+}
+
+function byAge(one: string, other: string): number {
+  return one.localeCompare(other, 'en', { numeric: true });
+}
+
+/** @returns its version */
+async function copyNextRelease(hosts: readonly Host[], version: string): Promise<string> {
   const next = nextPackaged(version) ?? '';
   const source = packagedSource(next);
   if (!source) {
@@ -96,20 +129,21 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
   const { signal } = new AbortController();
   const stored = await ensurePackages({ ...source, folder, progress: silentProgress, signal });
   const profile = releaseProfile(next);
-  const prepare = async (host: Host): Promise<void> => {
+  const copy = async (host: Host): Promise<void> => {
     for (const [name, file] of Object.entries(stored))
       await host.upload(`${UPGRADE_FOLDER}/${name}`, await readFile(join(folder, file)));
     for (const [path, text] of podPatches(profile))
       await host.upload(`${UPGRADE_FOLDER}/patches/${basename(path)}`, text);
-    await host.upload(`${UPGRADE_FOLDER}/upgrade`, UPGRADE);
     const argv = ['sh', '-euc', UNPACK, 'sh', profile.images.repository, next];
     await host.run(argv, { timeoutMs: UNPACK_TIMEOUT_MS });
   };
-  await Promise.all(names.map((name) => prepare(cluster.lab.host(name))));
+  await Promise.all(hosts.map(copy));
+  return next;
 }
 
-/** Removes what `prepareUpgrade` left on the hosts, except where an upgrade is still under way. Idempotent. */
+/** Removes what `prepareUpgrade` left on the hosts, except where an upgrade is still under way or has failed. Idempotent. */
 export async function clearUpgrade({ masters }: Cluster): Promise<void> {
-  const script = `systemctl is-active --quiet ${UPGRADE_UNIT} || rm -rf ${UPGRADE_FOLDER}`;
+  const unit = jobUnit(UPGRADE_JOB);
+  const script = `systemctl is-active --quiet ${unit} || systemctl is-failed --quiet ${unit} || rm -rf ${UPGRADE_FOLDER}`;
   await Promise.all(masters.map((host) => host.run(['sh', '-c', script])));
 }

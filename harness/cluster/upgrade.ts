@@ -1,118 +1,95 @@
 // The two steps in which a control-plane node gets the next minor release: kubeadm replaces the control-plane pods, then kubelet is
-// replaced. The new kubelet restarts these pods once more, because it calculates their UIDs differently (kubernetes/kubernetes,
+// replaced. The new kubelet restarts all static pods, because it calculates their UIDs differently (kubernetes/kubernetes,
 // pkg/kubelet/config/common.go: a hash of all fields of the pod).
 import type { V1Node } from '@kubernetes/client-node';
 import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
-import { apiPort } from '../design/facts.ts';
+import { etcdCurl } from '../design/etcd-shell.ts';
+import { apiPort, isLab, supervisorOf } from '../design/facts.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Evidence } from '../record/events.ts';
 import { HoldfastError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import type { Cluster } from './cluster.ts';
+import { type HostJob, startJob, untilStage } from './host-job.ts';
 import { findObject } from './kube-client.ts';
 import { removeMarker } from './marker.ts';
-import { type Operation, restarting } from './operation.ts';
+import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
 import {
   KUBELET_UPGRADED,
   outdatedMasters,
   PODS_UPGRADED,
   PROCEED,
   UPGRADE_FOLDER,
-  UPGRADE_UNIT,
+  UPGRADE_JOB,
 } from './upgrade-programs.ts';
 
-const STEP_TIMEOUT_MS = 480_000;
 const BACK_TIMEOUT_MS = 120_000;
 /** A new kubelet restarts the pods within 5 s, if at all. */
 const RESTARTS_WITHIN_S = 30;
 
-/** Prints the state of the unit, the files of the script, and whether the apiserver refuses connections (curl's exit code 7). */
-function lookScript(port: number): string {
-  return `cd ${UPGRADE_FOLDER}
-systemctl show --property=SubState --value ${UPGRADE_UNIT}
-ls
-[ -z "$(find ${KUBELET_UPGRADED} -mmin +${RESTARTS_WITHIN_S / 60} 2> /dev/null)" ] || echo settled
-curl -sk -m 1 -o /dev/null https://127.0.0.1:${port}/livez || [ $? != 7 ] || echo refused`;
+/** Its stage "refused": the apiserver or etcd refuses connections (curl's exit code 7). "settled": the new kubelet restarted nothing. */
+function upgradeJob({ lab, topology }: Cluster, name: string): HostJob {
+  const requests = [
+    `curl -sk -m 1 https://127.0.0.1:${apiPort(topology)}/livez`,
+    ...stackedEtcd(topology, name).map(() => etcdCurl(topology, name, 'version', 1)),
+  ];
+  const look = [
+    `[ -z "$(find ${KUBELET_UPGRADED} -mmin +${RESTARTS_WITHIN_S / 60} 2> /dev/null)" ] || echo settled`,
+    ...requests.map((request) => `${request} > /dev/null || [ $? != 7 ] || echo refused`),
+  ].join('\n');
+  const place = { host: lab.host(name), name: UPGRADE_JOB, folder: UPGRADE_FOLDER };
+  return { ...place, lastStage: KUBELET_UPGRADED, canResume: true, look };
 }
 
 /**
  * kubeadm replaces the control-plane pods. Requires `prepareUpgrade`. The host upgrades itself, so it also finishes without holdfast, and then
  * upgrades kubelet, too.
- * @param meanwhile runs after the apiserver has ended. If the host loses its power, the upgrade is continued afterwards
+ * @param meanwhile runs after the first of these pods has ended. If the host loses its power, the upgrade is continued afterwards
  */
 export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Promise<void>): Operation {
-  const host = cluster.lab.host(name);
+  const { lab, topology } = cluster;
+  const job = upgradeJob(cluster, name);
   return {
     kind: 'kubeadm-upgrade',
     host: name,
-    effect: restarting(name, CONTROL_PLANE),
+    effect: restarting(name, [...CONTROL_PLANE, ...stackedEtcd(topology, name)]),
     changes: ['manifests'],
     begin: async () => {
       const { version, names } = await outdatedMasters(cluster);
       if (!names.includes(name))
         throw new HoldfastError(`${name} is newer than ${version}: upgrade ${names.join(', ')} first`);
-      // No later run may take the cluster for one of its former release.
-      await removeMarker(cluster.lab);
-      await startUnit(host);
-      return untilSeen(cluster, host, ['refused']);
+      // No later run may take the lab for one of its former release.
+      if (isLab(topology)) await removeMarker(lab);
+      await startJob(job);
+      return untilStage(job, ['refused', PODS_UPGRADED]);
     },
     finish: async () => {
       await meanwhile?.();
-      await untilSeen(cluster, host, [PODS_UPGRADED]);
-      return [await apiserverVersion(cluster, host)];
+      await untilStage(job, [PODS_UPGRADED]);
+      return [await apiserverVersion(cluster, job.host)];
     },
   };
 }
 
 /** Requires `upgradePods`. */
 export function upgradeKubelet(cluster: Cluster, name: string): Operation {
-  const host = cluster.lab.host(name);
+  const { topology } = cluster;
+  const job = upgradeJob(cluster, name);
+  const keeper = keeperOf(topology).filter((one) => supervisorOf(one, topology, name) === 'static-pod');
   return {
     kind: 'kubelet-upgrade',
     host: name,
-    effect: restarting(name, [...CONTROL_PLANE, 'kubelet']),
+    effect: restarting(name, [...CONTROL_PLANE, ...stackedEtcd(topology, name), ...keeper, 'kubelet']),
     changes: ['manifests'],
     begin: async () => {
-      await host.run(['touch', `${UPGRADE_FOLDER}/${PROCEED}`]);
-      return untilSeen(cluster, host, ['refused', 'settled']);
+      await job.host.run(['touch', `${UPGRADE_FOLDER}/${PROCEED}`]);
+      return untilStage(job, ['refused', 'settled']);
     },
     finish: async () => {
-      await untilSeen(cluster, host, [KUBELET_UPGRADED]);
-      return [await kubeletVersion(cluster, name), await apiserverVersion(cluster, host)];
+      await untilStage(job, [KUBELET_UPGRADED]);
+      return [await kubeletVersion(cluster, name), await apiserverVersion(cluster, job.host)];
     },
   };
-}
-
-async function startUnit(host: Host): Promise<void> {
-  await host.run(['systemd-run', '--quiet', `--unit=${UPGRADE_UNIT}`, 'sh', `${UPGRADE_FOLDER}/upgrade`]);
-}
-
-/**
- * Waits for one of these lines of `lookScript`. After a power cut, starts the upgrade again.
- * @returns bounds of the moment at which it appeared. @throws HoldfastError if the upgrade failed
- */
-async function untilSeen(
-  { topology }: Cluster,
-  host: Host,
-  wanted: readonly string[],
-): Promise<{ readonly fromNs: bigint; readonly toNs: bigint }> {
-  let fromNs = process.hrtime.bigint();
-  const argv = ['sh', '-c', lookScript(apiPort(topology))];
-  const limit = { timeoutMs: STEP_TIMEOUT_MS, intervalMs: 100 };
-  const hasFailed = await waitFor(`the upgrade of ${host.name}`, limit, async () => {
-    const askedNs = process.hrtime.bigint();
-    const { stdout } = await host.run(argv, { timeoutMs: 10_000 });
-    const [state = '', ...seen] = stdout.trim().split('\n');
-    if (seen.some((line) => wanted.includes(line))) return { done: false };
-    if (state === 'failed') return { done: true };
-    if (state === 'dead' && !seen.includes(KUBELET_UPGRADED)) await startUnit(host);
-    fromNs = askedNs;
-    return { missing: state };
-  });
-  const toNs = process.hrtime.bigint();
-  if (!hasFailed) return { fromNs, toNs };
-  const { stdout } = await host.run(['tail', '-n', '5', `${UPGRADE_FOLDER}/log`]);
-  throw new HoldfastError(`the upgrade of ${host.name} failed: ${stdout.trim()}`);
 }
 
 async function apiserverVersion({ topology }: Cluster, host: Host): Promise<Evidence> {

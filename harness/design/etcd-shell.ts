@@ -10,12 +10,32 @@ const TIMEOUT_S = 5;
  * @param host one that runs etcd
  */
 export function etcdCurl(topology: Topology, host: string, path: string, timeoutS = TIMEOUT_S): string {
+  return `curl -s -m ${timeoutS} ${loginFlags(topology)}${ownUrl(topology, host)}/${path}`;
+}
+
+/** Shell: the same for the member on another host. */
+export function remoteEtcdCurl(topology: Topology, host: string, path: string): string {
+  return `curl -s -m ${TIMEOUT_S} ${loginFlags(topology)}${memberUrl(topology, host)}/${path}`;
+}
+
+/** Shell: the flags with which etcdctl reaches the member on its own host. */
+export function etcdctlFlags(topology: Topology, host: string): string {
+  return `${loginFlags(topology)}--endpoints ${ownUrl(topology, host)}`;
+}
+
+/** curl and etcdctl have the same. */
+function loginFlags(topology: Topology): string {
   const tls = etcdTls(topology);
+  return tls ? `--cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key} ` : '';
+}
+
+function ownUrl(topology: Topology, host: string): string {
+  return topology.cluster?.etcd.localUrl ?? memberUrl(topology, host);
+}
+
+function memberUrl(topology: Topology, host: string): string {
   const address = topology.hosts.find(({ name }) => name === host)?.address ?? '127.0.0.1';
-  const login = tls ? `--cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key} ` : '';
-  const url =
-    topology.cluster?.etcd.localUrl ?? `${tls ? 'https' : 'http'}://${inUrl(address)}:${CLIENT_PORT}`;
-  return `curl -s -m ${timeoutS} ${login}${url}/${path}`;
+  return `${etcdTls(topology) ? 'https' : 'http'}://${inUrl(address)}:${CLIENT_PORT}`;
 }
 
 /** Shell: defines `etcd <path> <JSON>`, which prints the answer of the gateway. */

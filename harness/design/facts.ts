@@ -17,7 +17,10 @@ import {
 } from './topology.ts';
 
 /** The part of a topology that these functions read. */
-export type Facts = Pick<Topology, 'cluster' | 'kubernetesVersion' | 'balancer' | 'etcd' | 'kubeVip'> &
+export type Facts = Pick<
+  Topology,
+  'cluster' | 'kubernetesVersion' | 'balancer' | 'etcd' | 'kubeVip' | 'upgrade'
+> &
   Partial<Pick<Topology, 'hosts'>>;
 
 const ADMIN_CONF = DISTRIBUTIONS.kubeadm.kubeconfig;
@@ -209,8 +212,19 @@ export function asksOwnMemberOnly(topology: Topology, master: string): boolean {
  * - vip apiserver: clients of the VIP use the apiserver on that node
  * - vip limit: the settings say how long the VIP may take to move
  * - own build: holdfast built the cluster
+ * - kubeadm: kubeadm alone manages the control plane
+ * - upgrade: the same, and holdfast can install a newer release
  */
-export type Need = 'vip' | 'vip apiserver' | 'vip limit' | 'vrrp' | 'kube-vip' | 'workload' | 'own build';
+export type Need =
+  | 'vip'
+  | 'vip apiserver'
+  | 'vip limit'
+  | 'vrrp'
+  | 'kube-vip'
+  | 'workload'
+  | 'own build'
+  | 'kubeadm'
+  | 'upgrade';
 
 /** The reason why a cluster does not meet the needs; undefined when it does. */
 export function missingRequirement(facts: Facts, needs: readonly Need[] = []): string | undefined {
@@ -232,7 +246,13 @@ export function missingRequirement(facts: Facts, needs: readonly Need[] = []): s
     return 'the test workload logapi is not deployed on this cluster';
   if (needs.includes('own build') && !isLab(facts))
     return 'holdfast did not build this cluster and does not know how its parts are installed';
-  if (needs.includes('own build') && !releaseOf(facts).hasOwnSteps)
+  const needsKubeadm = needs.includes('kubeadm') || needs.includes('upgrade');
+  const { distribution = 'kubeadm' } = facts.cluster ?? {};
+  if (needsKubeadm && distribution !== 'kubeadm')
+    return `${distribution} has its own commands for this; measure them with holdfast watch`;
+  if (needs.includes('upgrade') && !isLab(facts) && !facts.upgrade)
+    return 'no commands are configured that install a newer release ("upgrade" in the inventory)';
+  if ((needsKubeadm || needs.includes('own build')) && !releaseOf(facts).hasOwnSteps)
     return 'this cluster was installed as in the design document, which describes no way to replace its hosts';
   return undefined;
 }

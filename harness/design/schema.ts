@@ -63,12 +63,28 @@ export const ssh = z.strictObject(
   { error: 'a mapping, such as { user: admin, identityFile: ~/.ssh/lab, sudo: true }' },
 );
 
+const A_RELEASE = 'a release, such as v1.34.3';
+
 /** `off` must cut the power, not shut down. */
 export const power = z.strictObject(
   { off: text, on: text },
   {
     error:
       'a mapping of commands, such as { off: ipmitool -H bmc1 chassis power off, on: ipmitool -H bmc1 chassis power on }',
+  },
+);
+
+/** How the programs of a newer release get onto the control-plane nodes of an attached cluster. */
+export const upgrade = z.strictObject(
+  {
+    to: z.string({ error: A_RELEASE }).regex(/^v1\.\d+\.\d+$/, { error: A_RELEASE }),
+    kubeadm: text,
+    kubelet: text,
+    flags: text.exactOptional(),
+  },
+  {
+    error:
+      'a release and the commands that install it, such as { to: v1.34.3, kubeadm: apt-get install -y kubeadm=1.34.3-1.1, kubelet: … }',
   },
 );
 

@@ -1,7 +1,7 @@
 // The types of a topology. read-topology.ts reads and validates the files.
 import type { z } from 'zod';
 import type { KubeVipTimes } from './kube-vip.ts';
-import type { power, ssh } from './schema.ts';
+import type { power, ssh, upgrade } from './schema.ts';
 
 /** balancer: runs HAProxy, and holds the VIP. */
 export type HostRole = 'master' | 'node' | 'etcd' | 'balancer';
@@ -16,6 +16,9 @@ export type SshSettings = Readonly<z.infer<typeof ssh>> & {
 
 /** Shell commands that switch an existing host off and on; they run on the machine where holdfast runs. */
 export type PowerCommands = Readonly<z.infer<typeof power>>;
+
+/** A release, the shell commands that install its kubeadm and its kubelet on a host, and further flags of `kubeadm upgrade`. */
+export type UpgradePlan = Readonly<z.infer<typeof upgrade>>;
 
 export interface HostPlan {
   readonly name: string;
@@ -214,6 +217,8 @@ export interface Topology {
   readonly cluster?: ClusterDescription;
   /** Hosts that faults must not affect. */
   readonly protect?: readonly string[];
+  /** Of attached clusters. Labs get the next packaged release. */
+  readonly upgrade?: UpgradePlan;
 }
 
 export interface ObserverPlan {

@@ -23,6 +23,27 @@ function linesOf(events: readonly JournalEvent[]): string[] {
 }
 
 describe('progress lines', () => {
+  it('announce a step of maintenance before it begins, and do not call it a fault', () => {
+    const prepared = {
+      type: 'fault.prepared',
+      atMs: 0,
+      kind: 'upgrade',
+      target: 'cp-1',
+      params: {},
+    } as const;
+    const lines = linesOf([
+      { ...prepared, id: 'fault' },
+      { ...prepared, id: 'step', changes: [] },
+      { type: 'fault.injected', atMs: 0, id: 'step', fromMs: 0, toMs: 0 },
+      { type: 'fault.healed', atMs: 0, id: 'step', by: 'scenario' },
+    ]);
+    expect(lines.map((line) => line.replace('+  0.00 s ', ''))).toEqual([
+      'next step, which cannot be undone: upgrade on cp-1',
+      'step: upgrade on cp-1',
+      'completed: upgrade on cp-1',
+    ]);
+  });
+
   it('report the start and the end of an API outage once each', () => {
     const lines = linesOf([
       sampleAt(0, true),

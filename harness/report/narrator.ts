@@ -34,15 +34,19 @@ export class Narrator {
     this.live.see(event);
     const changes = this.#changes?.see(event) ?? [];
     if (changes.length > 0) return changes.map(changeText).join('; ');
+    const what = fault ? `${fault.kind} on ${fault.target}` : 'id' in event && event.id;
+    const isStep = fault?.changes !== undefined;
     switch (event.type) {
+      case 'fault.prepared':
+        return event.changes && `next step, which cannot be undone: ${event.kind} on ${event.target}`;
       case 'steady':
         return `steady state (${event.when}): ${event.ok ? 'ok' : event.findings.join('; ')}`;
       case 'fault.injected':
-        return `fault: ${fault ? `${fault.kind} on ${fault.target}` : event.id}`;
+        return `${isStep ? 'step' : 'fault'}: ${what}`;
       case 'fault.evidence':
-        return `the fault ${event.evidence.every(({ holds }) => holds) ? 'took' : 'did NOT take'} effect`;
+        return `the ${isStep ? 'step' : 'fault'} ${event.evidence.every(({ holds }) => holds) ? 'took' : 'did NOT take'} effect`;
       case 'fault.healed':
-        return `healed: ${fault ? `${fault.kind} on ${fault.target}` : event.id}`;
+        return `${isStep ? 'completed' : 'healed'}: ${what}`;
       case 'vip.address':
         if (event.source !== 'event') return undefined;
         return `VIP ${event.present ? 'added to' : 'removed from'} ${event.host}`;

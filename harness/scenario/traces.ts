@@ -3,8 +3,8 @@ import type { Lab } from '../hosts/provider.ts';
 import { dismantleLedger } from '../probes/workload/ledger.ts';
 import { waitFor } from '../util/wait.ts';
 
-/** Kubernetes deletes namespaces asynchronously. */
-const REMOVAL_TIMEOUT_MS = 30_000;
+/** Kubernetes deletes the records one by one, and a scenario of ten minutes writes 3,000. */
+const REMOVAL_TIMEOUT_MS = 180_000;
 
 /**
  * Idempotent.

@@ -58,7 +58,7 @@ function factsOf(
     ['at worst', worst && lasting.length === 0 ? `${outageText(worst.outage)} (${worst.scenario})` : ''],
     ['undone', longestMs === 0 ? '' : `by the scenario, or by the hosts after ${formatDuration(longestMs)}`],
     ['other changes', changing.length > 0 ? `in ${namesIn(changing.map(({ scenario }) => scenario))}` : ''],
-    ['not undone', lasting.join('; ')],
+    ['not undone', [...new Set(lasting)].join('; ')],
     ['load', load === undefined ? '' : `${load}, in a namespace that is removed afterwards`],
     ['limits', ['what the design promises', ...own].join('; ')],
     ['settings', settings ?? ''],

@@ -89,7 +89,8 @@ export async function verifyLeaderElection(context: ClusterContext): Promise<voi
   }
 }
 
-export async function joinMasters(context: ClusterContext, masters = otherMasters(context)): Promise<void> {
+export async function joinMasters(context: ClusterContext): Promise<void> {
+  const masters = otherMasters(context);
   if (context.profile.kubelet.asksOwnApiServer) await issueKubeletCredentials(context, masters);
   await join(context, masters);
 }
@@ -143,7 +144,7 @@ function skipPhases({ profile }: ClusterContext, more: readonly string[] = []): 
 }
 
 /** SHA-256 of the CA's public key in kubeadm's format; joining hosts use it to verify the cluster. */
-function hashOfCa(certificate: Buffer): string {
+export function hashOfCa(certificate: Buffer): string {
   const publicKey = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
   return `sha256:${createHash('sha256').update(publicKey).digest('hex')}`;
 }

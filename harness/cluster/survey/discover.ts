@@ -36,7 +36,7 @@ export async function discover(
 }
 
 function topologyOf(
-  { name, observer, protect, hosts: entries }: Inventory,
+  { name, observer, protect, upgrade, hosts: entries }: Inventory,
   { address }: Host,
   { kubernetes, surveys, vip }: Findings,
 ): Topology {
@@ -55,6 +55,7 @@ function topologyOf(
     keepalived: keepalivedOf(vip),
     hosts,
     observer: { ...observer, address: observer.address ?? address },
+    ...(upgrade && { upgrade }),
     ...(protect && {
       protect: protect.map((one) => hosts[surveys.findIndex((survey) => survey.name === one)]?.name ?? one),
     }),

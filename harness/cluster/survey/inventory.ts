@@ -4,8 +4,8 @@ import { z } from 'zod';
 import { LocatedYaml } from '../../design/located-yaml.ts';
 import { completedSsh, nameOf, readText } from '../../design/read-topology.ts';
 import { checkProtected, type Problem } from '../../design/rules.ts';
-import { address, clusterName, inventoryName, power, ssh } from '../../design/schema.ts';
-import type { ObserverPlan, PowerCommands, SshSettings } from '../../design/topology.ts';
+import { address, clusterName, inventoryName, power, ssh, upgrade } from '../../design/schema.ts';
+import type { ObserverPlan, PowerCommands, SshSettings, UpgradePlan } from '../../design/topology.ts';
 import { hostsOfConfig } from '../../hosts/ssh/openssh.ts';
 import { UsageError } from '../../util/errors.ts';
 
@@ -23,6 +23,7 @@ export interface Inventory {
   readonly protect?: readonly string[];
   /** "host" or "host:port" that clients use for the API; default: the server in the administrator's kubeconfig. */
   readonly endpoint?: string;
+  readonly upgrade?: UpgradePlan;
 }
 
 const host = z.strictObject(
@@ -57,6 +58,7 @@ export const inventorySchema = z.strictObject(
         error: 'a name or address with an optional port, such as 10.0.0.10:6443',
       })
       .exactOptional(),
+    upgrade: upgrade.exactOptional(),
   },
   { error: 'a mapping with the key hosts' },
 );

@@ -1,0 +1,75 @@
+// A script of maintenance that a host runs in a unit of its own, so that it also finishes if holdfast is killed. It creates a file in its
+// folder for each stage that it has reached.
+import type { Host } from '../hosts/host.ts';
+import { HoldfastError } from '../util/errors.ts';
+import { waitFor } from '../util/wait.ts';
+
+const STAGE_TIMEOUT_MS = 480_000;
+
+/** Files in the folder of a job. */
+export const JOB_SCRIPT = 'script';
+const LOG = 'log';
+
+export interface HostJob {
+  readonly host: Host;
+  /** For messages: "upgrade". */
+  readonly name: string;
+  readonly folder: string;
+  /** The file that the script creates last. */
+  readonly lastStage: string;
+  /** Whether the script can be started again after a power cut. */
+  readonly canResume: boolean;
+  /** Shell: prints further stages, one on each line. */
+  readonly look?: string;
+}
+
+export function jobUnit(name: string): string {
+  return `holdfast-${name}`;
+}
+
+/** The text of `JOB_SCRIPT`. */
+export function jobScript(folder: string, body: string): string {
+  return `set -eu\ncd ${folder}\nexec >> ${LOG} 2>&1\n${body}\n`;
+}
+
+export async function startJob({ host, name, folder }: HostJob): Promise<void> {
+  const unit = jobUnit(name);
+  // A failed unit keeps its name.
+  await host.run(['systemctl', 'reset-failed', unit], { acceptExitCodes: [0, 1] });
+  await host.run(['systemd-run', '--quiet', `--unit=${unit}`, 'sh', `${folder}/${JOB_SCRIPT}`]);
+}
+
+/**
+ * Waits for one of these stages.
+ * @returns bounds of the moment at which it was reached. @throws HoldfastError if the job failed
+ */
+export async function untilStage(
+  job: HostJob,
+  wanted: readonly string[],
+): Promise<{ readonly fromNs: bigint; readonly toNs: bigint }> {
+  const { host, name, folder, lastStage, canResume, look = '' } = job;
+  let fromNs = process.hrtime.bigint();
+  const argv = [
+    'sh',
+    '-c',
+    `cd ${folder}\nsystemctl show -p SubState ${jobUnit(name)} | cut -d = -f 2\nls\n${look}`,
+  ];
+  const limit = { timeoutMs: STAGE_TIMEOUT_MS, intervalMs: 100 };
+  const hasFailed = await waitFor(`the ${name} of ${host.name}`, limit, async () => {
+    const askedNs = process.hrtime.bigint();
+    const { stdout } = await host.run(argv, { timeoutMs: 10_000 });
+    const [state = '', ...seen] = stdout.trim().split('\n');
+    if (seen.some((line) => wanted.includes(line))) return { done: false };
+    const isInterrupted = state === 'dead' && !seen.includes(lastStage);
+    if (state === 'failed' || (isInterrupted && !canResume)) return { done: true };
+    if (isInterrupted) await startJob(job);
+    fromNs = askedNs;
+    return { missing: state };
+  });
+  const toNs = process.hrtime.bigint();
+  if (!hasFailed) return { fromNs, toNs };
+  const { stdout } = await host.run(['tail', '-n', '5', `${folder}/${LOG}`]);
+  throw new HoldfastError(`the ${name} of ${host.name} failed: ${stdout.trim()}`, {
+    hint: `the script and its log are on that host, in ${folder}`,
+  });
+}
