@@ -138,9 +138,19 @@ export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
     const isMeasured = (sample: Sample): boolean =>
       !(definition.loginExpires && sample.status === 401) && !isAway(sample, away);
     const samples = inOrder(away.length > 0 || definition.loginExpires ? all.filter(isMeasured) : all);
-    return { definition, samples, outages: outagesOf(samples, { mergeGapMs: MERGE_GAP_MS }) };
+    const judged = definition.slowMs === undefined ? samples : slowAsFailed(samples, definition.slowMs);
+    return { definition, samples, outages: outagesOf(judged, { mergeGapMs: MERGE_GAP_MS }) };
   });
 }, eventCount);
+
+/** The successful samples, of which the late ones count as failed. The wait for a connection belongs to the outage before it. */
+function slowAsFailed(samples: readonly Sample[], slowMs: number): readonly Sample[] {
+  return samples
+    .filter(({ ok }) => ok)
+    .map((sample) =>
+      (sample.firstByteMs ?? sample.durationMs) > slowMs ? { ...sample, ok: false, failure: 'slow' } : sample,
+    );
+}
 
 /** The VRRP instances as last read by a time; undefined when not read, empty without keepalived. */
 export function vrrpInstancesAt(

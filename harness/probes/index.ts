@@ -50,7 +50,7 @@ export interface Probe {
 
 /**
  * The probe settings of a scenario. Names are those of probes, as printed by `holdfast list` ("apiserver-<host>"), or of single
- * series ("apiserver-10-10-102-91.master"). The interval and timeout apply to all probes but new-pod.
+ * series ("apiserver-10-10-102-91.master"). The interval and timeout apply to all probes but new-pod and api-read-patient.
  */
 export interface ProbeSelection extends Partial<Cadence> {
   /** Default: all. */
@@ -75,6 +75,7 @@ const DNS_NAME = 'kubernetes.default.svc.cluster.local';
 const SECONDARY_CADENCE = { intervalMs: 200, timeoutMs: 1000 } as const;
 /** For probes that explain outages instead of measuring what clients see. */
 const COMPONENT_CADENCE = { intervalMs: 500, timeoutMs: 1000 } as const;
+const PATIENT_CADENCE = { intervalMs: 500, timeoutMs: 10_000 } as const;
 /** Starting a pod takes about a second, and a good part of it is CPU time of its node. */
 const NEW_POD_CADENCE = { intervalMs: 5_000, timeoutMs: 15_000 } as const;
 
@@ -117,6 +118,20 @@ export const probes: readonly Probe[] = [
       ({ collection, name }) => `${collection}?fieldSelector=metadata.name%3D${name}&resourceVersion=0`,
       { capability: 'api-read', cached: true },
     ),
+  },
+  {
+    name: 'api-read-patient',
+    cadence: PATIENT_CADENCE,
+    summary:
+      'The consistent read with a long timeout: shows when requests succeed, but later than other clients wait.',
+    series: (context) =>
+      context.readOnly
+        ? []
+        : readsThroughVip(({ collection, name }) => `${collection}/${name}`, {
+            capability: 'api-latency',
+            httpVersion: '2',
+            slowMs: SECONDARY_CADENCE.timeoutMs,
+          })(context),
   },
   {
     name: 'api-write',
@@ -235,7 +250,7 @@ function readyzThroughVip(how: Pick<ProbeDefinition, 'connection' | 'httpVersion
 
 function readsThroughVip(
   path: (object: ReadableObject) => string,
-  what: Pick<ProbeDefinition, 'capability' | 'task' | 'cached'>,
+  what: Pick<ProbeDefinition, 'capability' | 'task' | 'cached' | 'httpVersion' | 'slowMs'>,
 ): Probe['series'] {
   return ({ topology, readOnly = { collection: CONFIG_MAPS, name: PROBE_OBJECT } }) => [
     {

@@ -27,7 +27,7 @@ export function selectProbes(
     probe.series(context).map((series) => {
       const name = probe.name.replace(/<host>|<node>/, series.host ?? '');
       // In order of precedence.
-      const general = series.task === 'new-pod' ? undefined : selection;
+      const general = series.task === 'new-pod' || series.slowMs !== undefined ? undefined : selection;
       const settings = [each[name], each[probe.name], general, probe.cadence];
       const first = (key: keyof Cadence): number =>
         settings.find((one) => one?.[key] !== undefined)?.[key] ?? CLIENT_CADENCE[key];

@@ -4,6 +4,7 @@ export const CAPABILITIES = [
   'api-read',
   'api-write',
   'api-watch',
+  'api-latency',
   'apiserver',
   'etcd',
   'service',

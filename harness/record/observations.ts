@@ -15,6 +15,8 @@ export interface ProbeDefinition {
   readonly httpVersion?: '2';
   readonly intervalMs: number;
   readonly timeoutMs: number;
+  /** Its outages are the times in which requests succeed, but only after more than this. Other series count the failures. */
+  readonly slowMs?: number;
   /** What clients do with it. */
   readonly capability: Capability;
   /** The host that the series is about, if it is a single one. */
@@ -49,7 +51,8 @@ export interface ProbesStarted {
   readonly probes: readonly ProbeDefinition[];
 }
 
-export type FailureKind = 'refused' | 'timeout' | 'reset' | 'unreachable' | 'tls' | 'status' | 'other';
+export type FailureKind =
+  'refused' | 'timeout' | 'reset' | 'unreachable' | 'tls' | 'status' | 'slow' | 'other';
 
 /** The result of one request. `atMs` is its start. */
 export interface Sample extends Stamp {

@@ -117,6 +117,20 @@ function newPodFacts({ probes }: ScenarioResult): (string | undefined)[] {
   return [`${samples - failures} of ${samples} started`, times];
 }
 
+/** Nothing if all answers came in time. */
+function slowFacts({ probes, outages }: ScenarioResult): (string | undefined)[] {
+  const series = probes.find(({ capability }) => capability === 'api-latency');
+  const slow = outages.filter(({ probe }) => probe === series?.name);
+  const [longest] = slow.toSorted((one, other) => other.lowerMs - one.lowerMs);
+  if (!longest || !series?.latencyMs) return [];
+  const length = readableBounds(longest.lowerMs, longest.upperMs);
+  return [
+    `${count(slow.length, 'period')} in which requests succeeded later than clients wait`,
+    `longest period: ${length}`,
+    `slowest answer: ${readableTime(series.latencyMs.max)}`,
+  ];
+}
+
 function moreFacts(result: ScenarioResult): (string | undefined)[][] {
   const { budget, writes, findings } = result;
   const limit = budget?.terms.map((term) => `${term.name} ${readableTime(term.ms)}`).join(' + ');
@@ -131,6 +145,7 @@ function moreFacts(result: ScenarioResult): (string | undefined)[][] {
       ...list('Duplicated', writes?.duplicated),
       ...list('Out of order', writes?.reordered),
     ],
+    ['Slow answers', ...slowFacts(result)],
     ['New pods', ...newPodFacts(result)],
     ['Load', ...loadFacts(result)],
     ['Findings', ...findings],
