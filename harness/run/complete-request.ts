@@ -12,7 +12,7 @@ import type { ProbeDefinition, ShardOfRun } from '../record/events.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { scenarioFile, scenarioName, scenarioNames, scenariosOf } from '../scenario/files.ts';
 import { parseAbortCondition, unobservableReason } from '../scenario/safety/abort-when.ts';
-import { requireConsent, type SafetyPolicy, safetyPolicyOf } from '../scenario/safety/policy.ts';
+import { loadLimit, requireConsent, type SafetyPolicy, safetyPolicyOf } from '../scenario/safety/policy.ts';
 import { EnvironmentError, UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 import { type Construction, constructionFrom } from './construction.ts';
@@ -102,6 +102,7 @@ async function complete(
   requireMeasured(limits, subjectsOf(topology, ownProbes));
   const kind = providerKind(attached?.provider ?? request.provider ?? PROVIDERS[0]?.name ?? '');
   const build = await constructionFrom(request, kind, !attached && !isPreview);
+  const { load, notes } = allowedLoad(request, loadLimit({ provider: kind.name, topology }, request));
   return {
     scenarios: chosenScenarios(request.scenarios ?? []),
     repeat: request.repeat ?? 1,
@@ -115,7 +116,7 @@ async function complete(
     limits,
     ownProbes,
     ...(request.probeImage !== undefined && { probeImage: request.probeImage }),
-    ...(request.load !== undefined && { load: loadFrom(request.load, request.objects) }),
+    ...(load && { load }),
     ...(durationMs !== undefined && { durationMs }),
     reports,
     keep: request.keep === true,
@@ -125,8 +126,20 @@ async function complete(
     ...(instance !== undefined && { instance }),
     command: request.command ?? commandOf(request),
     selection: [],
-    warnings: [...warnings, ...build.notes],
+    warnings: [...warnings, ...build.notes, ...notes],
   };
+}
+
+/** A load above the limit is replaced by the highest allowed rate, under whose name it is reported. */
+function allowedLoad(
+  { load: name, objects }: RunRequest,
+  limitPerS: number,
+): { readonly load?: Load; readonly notes: readonly string[] } {
+  if (name === undefined) return { notes: [] };
+  const load = loadFrom(name, objects);
+  if (load.perS <= limitPerS) return { load, notes: [] };
+  const note = `--load ${name} is limited to ${limitPerS} requests/s; add --allow-load ${load.perS} to send all`;
+  return { load: loadFrom(`${limitPerS}/s`, objects), notes: [note] };
 }
 
 function commandOf({ scenarios = [], ...options }: RunRequest): string {

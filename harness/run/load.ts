@@ -1,13 +1,16 @@
 // The load of --load: clients beside the scenarios of a run, in a namespace of their own.
+import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
 import { endpointUrl } from '../design/facts.ts';
 import type { Lab } from '../hosts/provider.ts';
+import { lintSize, mebibytes } from '../judge/lint/lint-etcd.ts';
 import type { Load, LoadReport } from '../load/levels.ts';
 import { type Clients, startClients } from '../load/start-clients.ts';
 import { type Journal, followJournal, sizeOf } from '../record/journal.ts';
 import type { RunClock } from '../util/clock.ts';
-import { explainError } from '../util/errors.ts';
+import { EnvironmentError, explainError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import { attachCluster } from './labs.ts';
+import { sizeOf as databaseSize } from './lint-cluster.ts';
 import { OwnNamespace, type Right } from './own-namespace.ts';
 
 const RIGHTS: readonly Right[] = [
@@ -20,6 +23,8 @@ const LONGEST_MS = 12 * 3_600_000;
 /** Then the run begins with fewer objects. Two busy cores create 200 to 500 a second. */
 const FILLED_WITHIN_MS = 40_000;
 const FOR_EACH_OBJECT_MS = 10;
+/** What an object of 2 KiB takes in etcd's database, whose pages are not full. */
+const OBJECT_BYTES = 4_096;
 
 export interface LoadedRun {
   readonly lab: Lab;
@@ -37,7 +42,7 @@ export interface LoadedRun {
 /**
  * Resolves when the objects of the load exist. The load ends at once if --abort-when ends the run.
  * @returns a function that ends it and removes its namespace
- * @throws EnvironmentError if the user may not create these objects
+ * @throws EnvironmentError if the user may not create these objects, or etcd has no space for them
  */
 export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>> {
   const { lab, load, journal, clock, signal } = loaded;
@@ -67,6 +72,7 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
   };
   try {
     await namespace.requireRights('--load', work.stored > 0 ? [...RIGHTS, STORING] : RIGHTS);
+    await requireSpace(lab, objects);
     await namespace.create();
     const { caPem, certPem, keyPem } = cluster.credentials;
     const config = {
@@ -93,6 +99,21 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
     throw thrown;
   }
   return stop;
+}
+
+/** A full etcd refuses the writes of all clients. */
+async function requireSpace(lab: Lab, objects: number): Promise<void> {
+  const { members } = await readEtcdState(lab);
+  const addedBytes = objects * OBJECT_BYTES;
+  const full = members.find(
+    (member) =>
+      lintSize({ ...member, sizeBytes: (member.usedBytes ?? member.sizeBytes ?? 0) + addedBytes }).length > 0,
+  );
+  if (!full) return;
+  throw new EnvironmentError(
+    `${objects} objects of --load would nearly fill etcd on ${full.host}: they take ${mebibytes(addedBytes)}, and it has ${databaseSize(full)}`,
+    { hint: 'choose fewer with --objects. Nothing was changed' },
+  );
 }
 
 function sayWhatWasCarried(reports: readonly LoadReport[], { load, say }: LoadedRun): void {

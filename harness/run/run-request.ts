@@ -103,6 +103,7 @@ export const RUN_KEYS: Keys<RunRequest> = {
     allowHosts: 'count',
     allowQuorumLoss: 'flag',
     allowLastingChanges: 'flag',
+    allowLoad: 'count',
     abortWhen: 'list',
   },
 };

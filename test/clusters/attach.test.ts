@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
 import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { runResultSchema } from '../../harness/judge/result.ts';
+import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { FOR_S, healed, kubeletState, LIMIT_S, injectThen, until } from './bad-days.ts';
@@ -207,6 +207,53 @@ describe('a cluster that holdfast did not build', () => {
       expect(await stranger.report('report.md')).toMatch(
         /the API was down for \d.* s while kube-apiserver on cp-a restarted/,
       );
+    });
+  });
+
+  describe('under load and in maintenance', () => {
+    const run = (...words: readonly string[]): Promise<Ended> =>
+      holdfast(
+        'run',
+        ...words,
+        '--cluster',
+        'foreign',
+        '--yes-break',
+        'foreign',
+        '--reports',
+        folder,
+        '--json',
+      );
+    const scenariosOf = ({ stdout }: Ended): readonly ScenarioResult[] =>
+      runResultSchema.parse(JSON.parse(stdout)).scenarios;
+
+    beforeAll(() => holdfast('attach', inventory));
+
+    test('gets no more load than was allowed, and keeps nothing of it', MEASURED, async () => {
+      const ended = await run('kill-kubelet-on-standby', '--load', 'heavy', '--allow-load', '10');
+      expect(ended.exitCode, ended.stderr).toBe(0);
+      expect(ended.stderr).toContain('--load heavy is limited to 10 requests/s; add --allow-load 200');
+      const { load } = scenariosOf(ended).at(-1) ?? {};
+      expect(load).toMatchObject({ level: '10/s', wantedPerS: 10 });
+      expect(load?.requests).toBeGreaterThan(0);
+      const argv = ['kubectl', '--kubeconfig', ADMIN, 'get', 'namespaces', '--no-headers'];
+      expect((await lab.host(HOLDER).run(argv)).stdout).not.toMatch(/^holdfast.* Active/m);
+    });
+
+    test('is not changed for good without consent to that', async () => {
+      const { exitCode, stderr } = await run('replace-control-plane-node');
+      expect(exitCode).toBe(3);
+      expect(stderr).toContain('it cannot be undone; allowed with --allow-lasting-changes');
+    });
+
+    test.each([
+      ['replace-control-plane-node', []],
+      ['etcd-snapshot-restore', ['--allow-hosts', '3', '--allow-quorum-loss']],
+    ])('passes %s', async (name, flags) => {
+      const ended = await run(name, '--allow-lasting-changes', ...flags);
+      expect(scenariosOf(ended).at(-1), ended.stderr).toMatchObject({
+        verdict: 'pass',
+        cleanliness: 'clean',
+      });
     });
   });
 

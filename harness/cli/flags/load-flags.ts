@@ -1,7 +1,8 @@
 // Flags for what a run does to a cluster beside its faults.
 import type { Command } from 'commander';
 import { loadFrom, MOST_OBJECTS } from '../../load/levels.ts';
-import { collected, countUpTo } from './options.ts';
+import { DEFAULT_LOAD_LIMIT } from '../../scenario/safety/policy.ts';
+import { collected, countUpTo, integerFrom } from './options.ts';
 
 export function addLoadFlags(command: Command): Command {
   return command
@@ -14,6 +15,11 @@ export function addLoadFlags(command: Command): Command {
       '--objects <n>',
       'with --load: number of objects in the cluster meanwhile, such as 50k',
       countUpTo(MOST_OBJECTS),
+    )
+    .option(
+      '--allow-load <n>',
+      `maximum requests per second of --load (default: ${DEFAULT_LOAD_LIMIT} on attached clusters)`,
+      integerFrom(1),
     )
     .option(
       '--probe-image <image>',

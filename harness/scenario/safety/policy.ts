@@ -13,6 +13,8 @@ export interface SafetyPolicy {
   readonly allowHosts?: number;
   readonly allowQuorumLoss?: true;
   readonly allowLastingChanges?: true;
+  /** How many requests per second the load may send. Default: 50 on attached clusters, unlimited on labs. */
+  readonly allowLoad?: number;
   /** Syntax: abort-when.ts. */
   readonly abortWhen?: readonly string[];
 }
@@ -23,6 +25,7 @@ export function safetyPolicyOf({
   allowHosts,
   allowQuorumLoss,
   allowLastingChanges,
+  allowLoad,
   abortWhen,
 }: SafetyPolicy): SafetyPolicy {
   return {
@@ -30,6 +33,7 @@ export function safetyPolicyOf({
     ...(allowHosts !== undefined && { allowHosts }),
     ...(allowQuorumLoss && { allowQuorumLoss }),
     ...(allowLastingChanges && { allowLastingChanges }),
+    ...(allowLoad !== undefined && { allowLoad }),
     ...(abortWhen && { abortWhen }),
   };
 }
@@ -46,6 +50,13 @@ export function needsConsent({ provider, topology }: Owned): boolean {
 
 export function hostLimit(owned: Owned, { allowHosts }: SafetyPolicy): number {
   return allowHosts ?? (needsConsent(owned) ? 1 : Infinity);
+}
+
+/** That of the level `busy`. */
+export const DEFAULT_LOAD_LIMIT = 50;
+
+export function loadLimit(owned: Owned, { allowLoad }: SafetyPolicy): number {
+  return allowLoad ?? (needsConsent(owned) ? DEFAULT_LOAD_LIMIT : Infinity);
 }
 
 /** Stops scenarios on attached clusters, unless the user sets another condition for the API. */
