@@ -53,7 +53,10 @@ const ANY_ENDPOINT = [
   'etcd-leader-down',
 ] as const;
 
-/** What happens to control planes at work: a client floods the API, etcd fills up or is maintained, CPU time, disks and memory run short. */
+/**
+ * What happens to control planes at work: a client floods the API, etcd fills up or is maintained, CPU time, disks and memory run short, the
+ * network degrades. Some need what a lab of containers lacks, such as clocks of their own.
+ */
 const BUSY = [
   'api-flood',
   'etcd-full',
@@ -61,23 +64,23 @@ const BUSY = [
   'slow-disk-of-etcd-leader',
   'memory-pressure-on-vip-holder',
   'cpu-overload-on-vip-holder',
-] as const;
-
-/** In no other suite. Some need what a lab of containers lacks, such as clocks of their own. */
-const OTHERS = [
+  'full-disk-on-standby',
+  'crash-loop-apiserver-on-standby',
   'silent-webhook-blocks-recovery',
   'small-mtu-on-vip-holder',
   'packet-loss-on-vip-holder',
   'low-bandwidth-on-vip-holder',
-  'full-disk-on-standby',
   'delay-on-etcd-leader',
   'interface-down-on-vip-holder',
-  'crash-loop-apiserver-on-standby',
   'clock-step-on-standby',
-  'hang-kube-vip-on-vip-holder',
 ] as const;
+
+/** In no other suite. */
+const OTHERS = ['hang-kube-vip-on-vip-holder'] as const;
+
 /** What administrators do to a cluster. Some of it cannot be undone. */
 const MAINTENANCE = [
+  'reboot-all-in-turn',
   'etcd-snapshot-restore',
   'renew-certificates',
   'expired-certificates',

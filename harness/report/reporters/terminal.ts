@@ -38,7 +38,13 @@ export function renderTerminal(report: RunReport, options: { readonly colors?: b
   const { change } = report.result;
   // The question was what a change gains. Details are on the page, and matter here only if something went wrong.
   const isShort = change !== undefined && verdict === 'pass';
-  const shown = scenarios.filter((_, index) => scenarios.length === 1 || isOpen(report.scenarios[index]));
+  const shown = scenarios.flatMap((section, index) => {
+    const scenario = report.scenarios[index];
+    if (scenarios.length > 1 && !isOpen(scenario)) return [];
+    // Its title has the reason. Its checks would only repeat that nothing was injected.
+    const isUnavailable = scenario?.result.unavailable !== undefined;
+    return isUnavailable ? { ...section, blocks: section.blocks.slice(0, 1) } : section;
+  });
   return [
     '',
     ...(isShort ? [] : blockLines([...shown, ...run], paint)),

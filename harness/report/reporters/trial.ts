@@ -212,6 +212,8 @@ function reasonOf(
   if (alive.length < needed) {
     return `etcd needs ${needed} of its ${members.length} members, and ${alive.length || 'none'} ${alive.length === 1 ? 'was' : 'were'} left`;
   }
+  // The expectation lists everything that an impaired host may cause, not what it did.
+  if (topology.hosts.some(({ name }) => damage.impairment(name) !== undefined)) return undefined;
   const expectation = expectations.find(({ capability }) => capability === 'api-write');
   if (!expectation) return undefined;
   const { expected, withinMs, reason } = expectation;
