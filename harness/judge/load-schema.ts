@@ -16,6 +16,9 @@ export const loadResult = z
     objects: count.optional().describe('that existed at the end'),
     requests: count,
     failures: count,
+    longestOutageMs: durationMs
+      .optional()
+      .describe('longest time in which requests failed and none succeeded, in whole reports of a second'),
     latencyMs: latencySummary.optional().describe('of good requests only'),
     cores: z.number().nonnegative().describe('CPU cores that the clients used'),
     heldBackToPerS: z

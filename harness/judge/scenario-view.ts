@@ -143,7 +143,7 @@ export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
   });
 }, eventCount);
 
-/** The successful samples, of which the late ones count as failed. The wait for a connection belongs to the outage before it. */
+/** Counts late answers as failed, and leaves out real failures. The wait for a connection belongs to the outage before it. */
 function slowAsFailed(samples: readonly Sample[], slowMs: number): readonly Sample[] {
   return samples
     .filter(({ ok }) => ok)

@@ -40,6 +40,7 @@ describe('the probes of a cluster', () => {
       'api-vip-reused-h2 reused https://10.10.102.21:6443/readyz',
       `api-read-quorum reused ${CONFIG_MAPS}/holdfast-probe`,
       `api-read-cached reused ${CONFIG_MAPS}?fieldSelector=metadata.name%3Dholdfast-probe&resourceVersion=0`,
+      `api-read-patient reused ${CONFIG_MAPS}/holdfast-probe`,
       `api-write reused ${CONFIG_MAPS}`,
       `api-watch reused ${CONFIG_MAPS}`,
       'apiserver-a.master reused https://10.10.102.91:6443/readyz',
@@ -80,6 +81,7 @@ describe('the probes of a cluster', () => {
       'api-vip-reused-h2',
       'api-read-quorum',
       'api-read-cached',
+      'api-read-patient',
       'api-write',
       'api-watch',
     ]);

@@ -21,3 +21,35 @@ test('the load of a scenario is summed up', () => {
     ...{ latencyMs: { p50: 5, p95: 5, p99: 200, max: 200 }, heldBackToPerS: 35, objects: 1_000 },
   });
 });
+
+test.each([
+  [
+    'seconds without a success',
+    [
+      [9, 0],
+      [0, 0],
+      [9, 9],
+      [9, 9],
+      [9, 1],
+      [9, 9],
+    ],
+    3_000,
+  ],
+  [
+    'no idle seconds',
+    [
+      [9, 0],
+      [0, 0],
+      [0, 0],
+      [9, 1],
+    ],
+    undefined,
+  ],
+] as const)('the outage of the load counts %s', (_, seconds, expected) => {
+  const record = recordOf(goodRun());
+  const events = seconds.map(([requests, failures], index): JournalEvent => ({
+    ...({ type: 'load', atMs: 1_000 * index, level: 'light', perS: 10, windowMs: 1_000 } as const),
+    ...{ requests, failures, latenciesMs: {}, cpuMs: 5, objects: 100, allowedPerS: 10 },
+  }));
+  expect(loadResult({ ...record, events })?.longestOutageMs).toBe(expected);
+});

@@ -1,5 +1,6 @@
 // What the clients of --load did during a scenario, and what that cost.
 import type { ScenarioRecord } from '../../record/events.ts';
+import type { LoadMeasured } from '../../record/observations.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { latencyOf } from './probe-results.ts';
@@ -20,6 +21,7 @@ export function loadResult({ events }: ScenarioRecord): ScenarioResult['load'] {
     objects: reports.at(-1)?.objects,
     requests: sum(({ requests }) => requests),
     failures: sum(({ failures }) => failures),
+    longestOutageMs: longestOutageMs(reports),
     // The first one of each latency is a sample, and the others are folded into it.
     latencyMs: latencyOf(
       latencies.map(([ms, count]) => {
@@ -33,6 +35,20 @@ export function loadResult({ events }: ScenarioRecord): ScenarioResult['load'] {
       reports.map(({ allowedPerS }) => allowedPerS),
     ),
   };
+}
+
+/** Requests that hang end later, so seconds without any belong to the outage. Without a failure, the clients were only idle. */
+function longestOutageMs(reports: readonly LoadMeasured[]): number | undefined {
+  let longestMs: number | undefined;
+  let sinceGood = { ms: 0, failures: 0 };
+  for (const { windowMs, requests, failures } of reports) {
+    sinceGood =
+      requests > failures
+        ? { ms: 0, failures: 0 }
+        : { ms: sinceGood.ms + windowMs, failures: sinceGood.failures + failures };
+    if (sinceGood.failures > 0) longestMs = Math.max(longestMs ?? 0, sinceGood.ms);
+  }
+  return longestMs;
 }
 
 /** The lowest rate, if the machine did not carry the whole load. */

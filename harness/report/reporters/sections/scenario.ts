@@ -97,6 +97,9 @@ function loadFacts({ load }: ScenarioResult): (string | undefined)[] {
     latencyMs && `latency p50 / p99 / max: ${latencies(latencyMs.p50, latencyMs.p99, latencyMs.max)}`;
   return [
     `${level}: ${perS} of ${wantedPerS} requests/s; ${failures} of ${requests} failed`,
+    load.longestOutageMs === undefined
+      ? undefined
+      : `longest outage: about ${readableTime(load.longestOutageMs)}`,
     objects === undefined ? undefined : count(objects, 'object'),
     seen,
     `cost: ${cores} cores for the clients`,
