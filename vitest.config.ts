@@ -27,7 +27,11 @@ export default defineConfig({
         plugins: [uncachedScenarios],
         test: {
           name: 'unit',
-          include: ['harness/**/*.test.ts', 'fixtures/**/*.test.ts', 'test/{unit,undo,support}/**/*.test.ts'],
+          include: [
+            'harness/**/*.test.ts',
+            'fixtures/**/*.test.ts',
+            'test/{unit,undo,support,compatibility}/**/*.test.ts',
+          ],
           globalSetup: ['test/compiled.mjs'],
           setupFiles: ['test/properties.ts'],
           // Loading the modules again for every file would take a third of the time.
