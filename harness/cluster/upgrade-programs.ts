@@ -96,6 +96,9 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
   const { version, names } = await outdatedMasters(cluster);
   if (topology.upgrade) requireNext(version, topology.upgrade.to);
   const hosts = names.map((name) => lab.host(name));
+  // The stages of a failed upgrade must not count for this one.
+  const forget = ['sh', '-c', `systemctl reset-failed ${jobUnit(UPGRADE_JOB)} 2> /dev/null || true`];
+  await Promise.all(hosts.map((host) => host.run(forget)));
   await clearUpgrade(cluster);
   const plan = topology.upgrade ?? { ...IN_LABS, to: await copyNextRelease(hosts, version) };
   const files = { [JOB_SCRIPT]: jobScript(UPGRADE_FOLDER, upgradeScript(plan)), version: plan.to };

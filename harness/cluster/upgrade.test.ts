@@ -79,9 +79,10 @@ describe('the upgrade of the control-plane pods', () => {
 describe('the upgrade of an attached cluster', () => {
   function attached(to: string): Upgrading {
     const { cluster, ...rest } = upgrading('');
+    const { lab, masters } = cluster;
     for (const host of rest.lab.hosts) host.when('sh -c', {});
     const upgrade = { to, kubeadm: 'install-kubeadm now', kubelet: 'install-kubelet now', flags: '--force' };
-    return { ...rest, cluster: { ...cluster, topology: { ...topology, upgrade } } as unknown as Cluster };
+    return { ...rest, cluster: { lab, masters, topology: { ...topology, upgrade } } as unknown as Cluster };
   }
 
   /** @returns what the script ran, on a host whose command installs this kubeadm in a cluster of that release */
