@@ -38,6 +38,7 @@ export const SCENARIO_SECONDS: Readonly<Record<string, number>> = {
   'worst-phase': 59,
   soak: 65,
   'reboot-masters-in-turn': 240,
+  'reboot-all-in-turn': 125,
   'silent-webhook-blocks-recovery': 115,
 };
 

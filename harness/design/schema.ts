@@ -157,7 +157,7 @@ export const kubeVip = z.strictObject({
     /^[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9._-]+)*(:[\w.-]+)?(@sha256:[0-9a-f]{64})?$/,
     'the name of an image, such as ghcr.io/kube-vip/kube-vip:v1.2.3',
   ),
-  /** A program on this machine, of which holdfast makes the image. */
+  /** A program on this machine; holdfast makes the image from it. */
   program: text.exactOptional(),
 });
 

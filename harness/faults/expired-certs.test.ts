@@ -46,7 +46,7 @@ function certificateOfScheduler(): X509Certificate {
   return new X509Certificate(Buffer.from(data, 'base64'));
 }
 
-test('certificates expire, and only those that nobody has renewed come back', () => {
+test('certificates expire, and only those that were not renewed come back', () => {
   makeCertificates();
   const was = apiserver();
   const plan = { topology: TOPOLOGY, targets: ['cp-1'], params: {}, id: 'fault-1' };

@@ -70,7 +70,7 @@ describe('a step of maintenance', () => {
     finish: () => Promise.resolve([{ witness: 'the API', holds: true, detail: 'runs v1.34.3' }]),
   };
 
-  it('is recorded like a fault, but nobody has to heal it', async () => {
+  it('is recorded like a fault, but needs no healing', async () => {
     const { events, injections } = injecting(fakeLab(topology));
     await injections.perform(upgrade);
     expect(events).toMatchObject([

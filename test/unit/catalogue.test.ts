@@ -1,4 +1,4 @@
-// Each fault is tried by a scenario: what no scenario uses is in no report, and nobody notices when it stops working.
+// Each fault is tried by a scenario: otherwise it is in no report, and can stop working unnoticed.
 import { expect, test } from 'vitest';
 import { FAULTS } from '../../harness/faults/index.ts';
 import { loadScenario, scenarioNames } from '../../harness/scenario/files.ts';
