@@ -99,7 +99,7 @@ type Judged = Pick<Comparison, 'verdict' | 'text'>;
 
 /**
  * An outage during the transition is measured from the injection of the fault. Any other outage is judged by its own length;
- * one that is shorter than the timeout goes unnoticed by clients that retry.
+ * one that is shorter than the timeout goes unnoticed by clients that retry, and the return of the VIP may cost what its departure may.
  */
 function judgeOutage(
   outage: Outage,
@@ -137,7 +137,9 @@ function judgeOutage(
   const overMs = Math.min(endMs ?? Infinity, nextFaultMs + uncertaintyMs);
   const upperMs = lastGoodMs === undefined || overMs === Infinity ? undefined : overMs - lastGoodMs;
   const text = `was down for ${bounds(lowerMs, upperMs)}, starting ${ms(startMs - fromMs)} after the ${effects.length === 0 ? 'start' : 'fault'} (${kinds})`;
-  const verdict = judgeAtMost({ lowerMs, upperMs }, definition.timeoutMs);
+  const { timeoutMs } = definition;
+  const isReturn = span.vipReturnsMs?.some((atMs) => Math.abs(atMs - startMs) <= timeoutMs + uncertaintyMs);
+  const verdict = judgeAtMost({ lowerMs, upperMs }, isReturn ? Math.max(timeoutMs, limitMs) : timeoutMs);
   return { verdict: unlessStarved(verdict, starved, { fromMs: startMs, toMs: lastMs }), text };
 }
 

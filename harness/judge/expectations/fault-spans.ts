@@ -35,6 +35,8 @@ export interface FaultSpan extends Span {
   readonly predictions: readonly Prediction[];
   /** When the faults are healed that keep VRRP peers from hearing each other; Infinity: not recorded. */
   readonly apartUntilMs: number;
+  /** When the VIP came back to the host of a step of maintenance. After a fault, that happens only once it is healed. */
+  readonly vipReturnsMs?: readonly number[];
   /** Times in the whole record during which other work slowed the machine down. */
   readonly starved: readonly Starved[];
 }
@@ -82,9 +84,17 @@ export function faultSpans(record: ScenarioRecord): readonly FaultSpan[] | { rea
               expecting(effects, electMaster(instances)?.host),
             ),
       apartUntilMs: apartUntilMs(inForce, (some) => expecting(effectsOf(some))),
+      ...(course.prepared.changes && { vipReturnsMs: vipReturnsMs(record, course) }),
       starved,
     };
   });
+}
+
+function vipReturnsMs({ events }: ScenarioRecord, { prepared, injected }: InjectedFault): readonly number[] {
+  return eventsOfType(events, 'vip.address')
+    .filter(({ host, present, source }) => host === prepared.target && present && source === 'event')
+    .map(({ atMs }) => atMs)
+    .filter((atMs) => atMs > injected.toMs);
 }
 
 /** Without the start of new pods in records that do not measure it, such as older ones. */
