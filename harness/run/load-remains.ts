@@ -16,6 +16,8 @@ const TIMEOUT_MS = 15_000;
 export async function removeLoadRemains(lab: Lab, note: (text: string) => void): Promise<void> {
   const { name } = lab.descriptor.topology;
   const removal = withCluster(lab, async (cluster) => {
+    // A user who may not list namespaces cannot start a load either.
+    if ((await cluster.request('GET', `${NAMESPACES}?limit=1`)).status === 403) return;
     const found = await listObjects<V1Namespace>(cluster, OWN_NAMESPACES);
     const left = found
       .filter(({ metadata }) => !metadata?.deletionTimestamp)

@@ -119,6 +119,7 @@ async function requireSpace(lab: Lab, objects: number): Promise<void> {
 function sayWhatWasCarried(reports: readonly LoadReport[], { load, say }: LoadedRun): void {
   // While the clients create the objects, they send no other requests.
   const working = reports.filter(({ requests }) => requests > 0);
+  if (working.length === 0) return;
   const seconds = working.reduce((sum, { windowMs }) => sum + windowMs, 0) / 1_000;
   const requests = working.reduce((sum, one) => sum + one.requests, 0);
   const perS = Math.round(requests / Math.max(1, seconds));

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
@@ -25,6 +25,7 @@ const EMPTY_DISK = 'rm -f /var/filler*';
 /** It has the VIP unless something fails. */
 const HOLDER = 'cp-a';
 const ADMIN = '/etc/kubernetes/admin.conf';
+const RESTRICTED = '/etc/kubernetes/holdfast.conf';
 /** Also cordons a worker. Ends when the API reports the new container. */
 const RESTART_APISERVER = `export KUBECONFIG=${ADMIN}
 kubectl cordon worker-2
@@ -229,6 +230,11 @@ describe('a cluster that holdfast did not build', () => {
     beforeAll(() => holdfast('attach', inventory));
 
     test('gets no more load than was allowed, and keeps nothing of it', MEASURED, async () => {
+      // The restricted rights of an earlier test take precedence, and do not allow a load.
+      const rename = (from: string, to: string): Promise<unknown> =>
+        Promise.all(lab.hosts.map((host) => host.run(['sh', '-c', `[ ! -e ${from} ] || mv ${from} ${to}`])));
+      await rename(RESTRICTED, `${RESTRICTED}.away`);
+      onTestFinished(async () => void (await rename(`${RESTRICTED}.away`, RESTRICTED)));
       const ended = await run('kill-kubelet-on-standby', '--load', 'heavy', '--allow-load', '10');
       expect(ended.exitCode, ended.stderr).toBe(0);
       expect(ended.stderr).toContain('--load heavy is limited to 10 requests/s; add --allow-load 200');
@@ -248,9 +254,14 @@ describe('a cluster that holdfast did not build', () => {
     test.each([
       ['replace-control-plane-node', []],
       ['etcd-snapshot-restore', ['--allow-hosts', '3', '--allow-quorum-loss']],
-    ])('passes %s', async (name, flags) => {
+    ])('passes %s', MEASURED, async (name, flags) => {
       const ended = await run(name, '--allow-lasting-changes', ...flags);
-      expect(scenariosOf(ended).at(-1), ended.stderr).toMatchObject({
+      const last = scenariosOf(ended).at(-1);
+      expect(
+        last?.checks.filter(({ verdict }) => verdict !== 'pass'),
+        ended.stderr,
+      ).toEqual([]);
+      expect(last).toMatchObject({
         verdict: 'pass',
         cleanliness: 'clean',
       });
