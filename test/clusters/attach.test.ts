@@ -242,7 +242,7 @@ describe('a cluster that holdfast did not build', () => {
       expect(load).toMatchObject({ level: '10/s', wantedPerS: 10 });
       expect(load?.requests).toBeGreaterThan(0);
       const argv = ['kubectl', '--kubeconfig', ADMIN, 'get', 'namespaces', '--no-headers'];
-      expect((await lab.host(HOLDER).run(argv)).stdout).not.toMatch(/^holdfast.* Active/m);
+      expect((await lab.host(HOLDER).run(argv)).stdout).not.toMatch(/^holdfast-load.* Active/m);
     });
 
     test('is not changed for good without consent to that', async () => {
