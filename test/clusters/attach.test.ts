@@ -2,17 +2,18 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
 import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
+import { runResultSchema } from '../../harness/judge/result.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { FOR_S, healed, kubeletState, LIMIT_S, injectThen, until } from './bad-days.ts';
 import { makeForeignCluster } from './foreign-cluster.ts';
 import { type Ended, MEASURED, startHoldfast } from './holdfast-command.ts';
+import { maintenanceTests } from './maintenance-tests.ts';
 import { stateOf } from './out-of-band.ts';
 import { addPodImage, POD_FLAGS } from './pod-access.ts';
 import { settleStranger, STRANGER, type Stranger, SUDOERS } from './stranger.ts';
@@ -25,7 +26,6 @@ const EMPTY_DISK = 'rm -f /var/filler*';
 /** It has the VIP unless something fails. */
 const HOLDER = 'cp-a';
 const ADMIN = '/etc/kubernetes/admin.conf';
-const RESTRICTED = '/etc/kubernetes/holdfast.conf';
 /** Also cordons a worker. Ends when the API reports the new container. */
 const RESTART_APISERVER = `export KUBECONFIG=${ADMIN}
 kubectl cordon worker-2
@@ -211,62 +211,7 @@ describe('a cluster that holdfast did not build', () => {
     });
   });
 
-  describe('under load and in maintenance', () => {
-    const run = (...words: readonly string[]): Promise<Ended> =>
-      holdfast(
-        'run',
-        ...words,
-        '--cluster',
-        'foreign',
-        '--yes-break',
-        'foreign',
-        '--reports',
-        folder,
-        '--json',
-      );
-    const scenariosOf = ({ stdout }: Ended): readonly ScenarioResult[] =>
-      runResultSchema.parse(JSON.parse(stdout)).scenarios;
-
-    beforeAll(() => holdfast('attach', inventory));
-
-    test('gets no more load than was allowed, and keeps nothing of it', MEASURED, async () => {
-      // The restricted rights of an earlier test take precedence, and do not allow a load.
-      const rename = (from: string, to: string): Promise<unknown> =>
-        Promise.all(lab.hosts.map((host) => host.run(['sh', '-c', `[ ! -e ${from} ] || mv ${from} ${to}`])));
-      await rename(RESTRICTED, `${RESTRICTED}.away`);
-      onTestFinished(async () => void (await rename(`${RESTRICTED}.away`, RESTRICTED)));
-      const ended = await run('kill-kubelet-on-standby', '--load', 'heavy', '--allow-load', '10');
-      expect(ended.exitCode, ended.stderr).toBe(0);
-      expect(ended.stderr).toContain('--load heavy is limited to 10 requests/s; add --allow-load 200');
-      const { load } = scenariosOf(ended).at(-1) ?? {};
-      expect(load).toMatchObject({ level: '10/s', wantedPerS: 10 });
-      expect(load?.requests).toBeGreaterThan(0);
-      const argv = ['kubectl', '--kubeconfig', ADMIN, 'get', 'namespaces', '--no-headers'];
-      expect((await lab.host(HOLDER).run(argv)).stdout).not.toMatch(/^holdfast-load.* Active/m);
-    });
-
-    test('is not changed for good without consent to that', async () => {
-      const { exitCode, stderr } = await run('replace-control-plane-node');
-      expect(exitCode).toBe(3);
-      expect(stderr).toContain('it cannot be undone; allowed with --allow-lasting-changes');
-    });
-
-    test.each([
-      ['replace-control-plane-node', []],
-      ['etcd-snapshot-restore', ['--allow-hosts', '3', '--allow-quorum-loss']],
-    ])('passes %s', MEASURED, async (name, flags) => {
-      const ended = await run(name, '--allow-lasting-changes', ...flags);
-      const last = scenariosOf(ended).at(-1);
-      expect(
-        last?.checks.filter(({ verdict }) => verdict !== 'pass'),
-        ended.stderr,
-      ).toEqual([]);
-      expect(last).toMatchObject({
-        verdict: 'pass',
-        cleanliness: 'clean',
-      });
-    });
-  });
+  maintenanceTests({ holdfast, folder, lab: () => lab, inventory: () => inventory });
 
   // The promises of docs/attach.md. Last, because these tests leave hosts that have to recover.
   describe('when a host fails during a fault', () => {
