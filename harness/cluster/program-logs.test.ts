@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../test/support/hosts/fake-host.ts';
@@ -73,7 +73,7 @@ msg="no component"
 LINES
 elif [ -n "$unit" ]; then echo "$since.5 cp-a $unit[7]: $unit failed"; else echo "1000.5 cp-a kernel: boot"; fi`;
 
-/** @param logs links in /var/log/containers → files → lines */
+/** @param logs links in /var/log/containers, or '' for none → files in /var/log → lines */
 function hostWith(logs: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>): FakeHost {
   const { folder, program } = workbench();
   program('journalctl', JOURNALCTL);
@@ -81,12 +81,13 @@ function hostWith(logs: Readonly<Record<string, Readonly<Record<string, readonly
   for (const [link, files] of Object.entries(logs)) {
     const [first = ''] = Object.keys(files);
     for (const [file, lines] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, file)), { recursive: true });
       writeFileSync(join(folder, file), lines.map((line) => `${line}\n`).join(''));
     }
-    symlinkSync(join(folder, first), join(folder, 'containers', link));
+    if (link !== '') symlinkSync(join(folder, first), join(folder, 'containers', link));
   }
   return new FakeHost('cp-a').when('nice sh -c', ({ argv: [nice = '', ...words] }) => {
-    const own = words.map((word) => word.replaceAll('/var/log/containers', join(folder, 'containers')));
+    const own = words.map((word) => word.replaceAll('/var/log', folder));
     const env = { PATH: `${folder}:/usr/bin:/bin`, TZ: 'IST-5:30' };
     return { stdout: spawnSync(nice, own, { env, encoding: 'utf8' }).stdout };
   });
@@ -141,6 +142,22 @@ test('the logs of units and of all containers are read, as far as they are from 
   ]);
   expect(begins.get('system journal')).toBe(1_000_500);
   expect(missing).toEqual(['kube-vip: its containers have no log files']);
+});
+
+test('a log is read once, with or without a link to it, and an empty one is not missing', async () => {
+  const host = hostWith({
+    '': { 'pods/kube-system_etcd-cp-a_31f0/etcd/0.log': [`${local(50)} stderr F without a link`] },
+    'kube-apiserver-cp-a_kube-system_kube-apiserver-7c2a.log': {
+      'pods/kube-system_kube-apiserver-cp-a_99aa/kube-apiserver/0.log': [`${local(50)} stderr F linked`],
+    },
+    'kube-vip-cp-a_kube-system_kube-vip-0d1e.log': { 'rotated.log': [] },
+  });
+  const { lines, missing } = await readProgramLogs(host, TOPOLOGY, { from: 100, to: 20 });
+  expect(lines.map(({ text }) => text).filter((text) => text.includes('link'))).toEqual([
+    'linked',
+    'without a link',
+  ]);
+  expect(missing).toEqual([]);
 });
 
 test('children of k0s are told apart in the log of their parent', async () => {

@@ -56,16 +56,18 @@ NR <= 2 || (second >= (isUtc ? from_utc : from) && second <= (isUtc ? to_utc : t
 /**
  * Arguments: the ends of the period, in seconds before now, so that the host's clock may be wrong; then the places.
  *
- * kubelet links the logs of all containers in /var/log/containers, in every version. It keeps those of the last dead container, and
- * compresses files only after it has started two more.
+ * kubelet links the logs of all containers in /var/log/containers, in every version, but only after they have started: if it is restarted
+ * just then, they are only in /var/log/pods. It keeps those of the last dead container, and compresses files only after it has started two
+ * more.
  */
 const SCRIPT = `now=$(date +%s); since=$((now - $1)); until=$((now - $2 + 1)); shift 2
 second() { date "$@" +%Y-%m-%dT%H:%M:%S; }
 from=$(second -d "@$since"); to=$(second -d "@$until")
 from_utc=$(second -u -d "@$since"); to_utc=$(second -u -d "@$until")
 journal() { journalctl --quiet --no-pager --output=short-unix "$@" 2> /dev/null; }
-files() { for log in $(readlink -f /var/log/containers/\${1}_*.log); do ls "$log" "$log".*; done 2> /dev/null | grep -v '\\.gz$'; }
-containers() { for file in $(files "$1"); do tail -c ${FILE_BYTES} "$file" |
+files() { for log in $(readlink -f /var/log/containers/\${1}_*.log /var/log/pods/*_\${1}_*/*/*.log); do ls "$log" "$log".*; done 2> /dev/null |
+  grep -v '\\.gz$' | sort -u; }
+containers() { for file in $(files "$1"); do echo "$file"; tail -c ${FILE_BYTES} "$file" |
   awk -v from="$from" -v to="$to" -v from_utc="$from_utc" -v to_utc="$to_utc" '${IN_PERIOD}'; done; }
 echo '@@ system journal'; journal | head -n 1
 for place in "$@"; do
@@ -101,7 +103,9 @@ export async function readProgramLogs(
     if (place.startsWith('pod=')) {
       const firstMs = found.reduce((least, { epochMs }) => Math.min(least, epochMs), Infinity);
       if (found.length > 0) begins.set(program, firstMs);
-      else if (!isOptional) missing.push(`${program}: its containers have no log files`);
+      // The names of its files are listed even if they are empty, as after a rotation.
+      else if (!isOptional && text.trim() === '')
+        missing.push(`${program}: its containers have no log files`);
     }
     return found.map((line) => ({ program, ...line }));
   });
@@ -113,6 +117,7 @@ function sourcesOn(host: string, topology: Topology): readonly LogSource[] {
   return [
     ...components.flatMap(({ program, supervisor, unit, pod = `${program}-${host}` }): LogSource[] => {
       if (supervisor === 'static-pod') return [{ program, place: `pod=${pod}` }];
+      if (program === 'kube-vip') return [{ program, place: 'pod=kube-vip-*' }];
       // Part of another program's process, such as that of k3s.
       return unit === undefined ? [] : [{ program, place: `unit=${unit}`, isChild: supervisor === 'parent' }];
     }),
