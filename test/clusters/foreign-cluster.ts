@@ -1,6 +1,6 @@
 // Creates a cluster that holdfast did not build, on hosts reached over SSH: bare containers on which
 // fixtures/foreign-cluster/build.sh installs Kubernetes.
-import { writeFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,7 @@ import type { Host } from '../../harness/hosts/host.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
-import { installHaproxy, startLoadBalancer } from './load-balancer.ts';
+import { type Balancing, installProxies, startLoadBalancer } from './load-balancer.ts';
 import {
   openToSsh,
   powerCommands,
@@ -20,10 +20,25 @@ import {
   writeSshConfig,
 } from '../hosts/ssh-lab.ts';
 
-export const FOREIGN_VARIANTS = ['systemd', 'static-pod', 'haproxy', 'kube-vip', 'balanced'] as const;
+export const STAND_INS = ['kubespray', 'kOps', 'RKE2', 'k3s', 'OpenShift', 'MicroK8s'] as const;
+
+/** Their hosts do not know the load balancer of their clients, so the inventory names it: by its address, or by this name. */
+const BALANCED: Readonly<Partial<Record<ForeignVariant, Balancing & { readonly name?: string }>>> = {
+  kOps: { name: 'api.foreign.test', port: 443, apiPort: 443, check: 'connection' },
+  MicroK8s: { port: 16443, apiPort: 16443, check: 'connection' },
+};
+
+export const FOREIGN_VARIANTS = [
+  'systemd',
+  'static-pod',
+  'haproxy',
+  'kube-vip',
+  'balanced',
+  ...STAND_INS,
+] as const;
 /**
- * How keepalived runs on the masters, or what has the API's address instead: a load balancer, or a stand-in for kube-vip. balanced:
- * keepalived, and HAProxy on each master.
+ * With kubeadm: how keepalived runs on the masters, or what has the API's address instead: a load balancer, or kube-vip. balanced:
+ * keepalived, and HAProxy on each master. Otherwise the stand-in for a distribution.
  */
 export type ForeignVariant = (typeof FOREIGN_VARIANTS)[number];
 
@@ -74,6 +89,8 @@ export interface ForeignClusterOptions {
   readonly way?: SshWay;
   /** A program that replaces the masters' etcd. */
   readonly etcd?: string | undefined;
+  /** The program kube-vip, for variants with it. Default: a stand-in. */
+  readonly kubeVip?: string | undefined;
   /** The program k0s, which then builds the cluster instead of kubeadm. The variant has no effect. */
   readonly k0s?: string | undefined;
   /** For ssh_config, known_hosts, the key and inventory.yaml; created if missing. */
@@ -95,20 +112,30 @@ const BUILD_TIMEOUT_MS = 600_000;
 
 /** @throws HoldfastError with the last output of build.sh */
 export async function makeForeignCluster(options: ForeignClusterOptions): Promise<ForeignCluster> {
-  const { progress, variant, etcd, k0s } = options;
+  const { progress, variant, etcd, k0s, kubeVip } = options;
   const bare = await makeForeignHosts(FOREIGN_TOPOLOGY, options);
-  if (k0s !== undefined) {
-    const program = await readFile(k0s);
-    const upload = (host: Host): Promise<void> => host.upload('/usr/local/bin/k0s', program, { mode: 0o755 });
-    await task(progress, 'k0s on every host', () => Promise.all(bare.lab.hosts.map(upload)));
-    await task(progress, 'build-k0s.sh', () => build(bare.lab, options));
-    return bare;
-  }
-  if (etcd !== undefined) await replaceEtcd(bare.lab, await readFile(etcd));
-  if (variant === 'haproxy') await task(progress, 'load balancer', () => startLoadBalancer(bare.lab));
-  if (variant === 'balanced') await task(progress, 'HAProxy on the masters', () => installHaproxy(bare.lab));
-  await task(progress, 'build.sh', () => build(bare.lab, options));
+  const { lab, inventory } = bare;
+  const { topology } = lab.descriptor;
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
+  await Promise.all([
+    install(k0s, '/usr/local/bin/k0s', lab.hosts),
+    install(kubeVip, '/usr/local/bin/kube-vip', masters),
+    install(etcd, '/usr/bin/etcd', masters),
+  ]);
+  const balancing = BALANCED[variant];
+  if (balancing || variant === 'haproxy')
+    await task(progress, 'load balancer', () => startLoadBalancer(lab, balancing));
+  if (balancing)
+    appendFileSync(inventory, `endpoint: ${balancing.name ?? topology.vip.address}:${balancing.port}\n`);
+  if (variant === 'balanced' || isStandIn(variant))
+    await task(progress, 'HAProxy and nginx on the hosts', () => installProxies(lab));
+  const script = k0s !== undefined ? 'build-k0s.sh' : isStandIn(variant) ? 'build-stand-in.sh' : 'build.sh';
+  await task(progress, script, () => build(lab, script, options));
   return bare;
+}
+
+export function isStandIn(variant: ForeignVariant): boolean {
+  return STAND_INS.some((name) => name === variant);
 }
 
 /** Creates only the hosts, with an sshd that accepts the lab's key. */
@@ -140,23 +167,22 @@ function writeInventory(lab: Lab, ssh: SshFiles, options: Omit<ForeignClusterOpt
   return path;
 }
 
-async function replaceEtcd(lab: Lab, program: Buffer): Promise<void> {
-  const members = hostsWithRole(lab.descriptor.topology, 'etcd');
-  await Promise.all(
-    members.map(({ name }) => lab.host(name).upload('/usr/bin/etcd', program, { mode: 0o755 })),
-  );
+async function install(file: string | undefined, path: string, hosts: readonly Host[]): Promise<void> {
+  if (file === undefined) return;
+  const program = await readFile(file);
+  await Promise.all(hosts.map((host) => host.upload(path, program, { mode: 0o755 })));
 }
 
 /** Runs on the observer, which acts as the administrator's machine. */
 async function build(
   { descriptor, observer }: Lab,
-  { variant, k0s, progress, signal }: ForeignClusterOptions,
+  program: string,
+  { variant, progress, signal }: ForeignClusterOptions,
 ): Promise<void> {
   await uploadFixture(observer);
   const { address: vip } = descriptor.topology.vip;
   const said: string[] = [];
   const script = 'exec timeout "$1" "$2" "$3" "$4" 2>&1';
-  const program = k0s === undefined ? 'build.sh' : 'build-k0s.sh';
   const words = [String(BUILD_TIMEOUT_MS / 1000), `${SETUP}/${program}`, vip, variant];
   const running = await observer.stream(['sh', '-c', script, 'sh', ...words], signal ? { signal } : {});
   for await (const line of running.lines) {
@@ -171,7 +197,7 @@ async function build(
 }
 
 async function uploadFixture(observer: Host): Promise<void> {
-  for (const name of await readdir(FIXTURE)) {
+  for (const name of await readdir(FIXTURE, { recursive: true })) {
     if (!/\.(sh|yaml)$/.test(name)) continue;
     const mode = name.endsWith('.sh') ? 0o755 : 0o644;
     await observer.upload(`${SETUP}/${name}`, await readFile(join(FIXTURE, name)), { mode });

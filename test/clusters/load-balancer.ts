@@ -1,4 +1,5 @@
-// Debian's HAProxy for foreign clusters: in a container on the lab network, or on the masters.
+// Debian's HAProxy and nginx for foreign clusters: in a container on the lab network, or on the hosts.
+import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import Docker from 'dockerode';
@@ -12,44 +13,56 @@ import type { Lab } from '../../harness/hosts/provider.ts';
 import { followEngine, imageExists } from '../../harness/images/engine.ts';
 
 const NAME = 'lb';
-/** Differs from the apiservers' port, as is common for load balancers with several APIs. */
-const PORT = 8443;
+const PROGRAMS = '/usr/sbin/haproxy /usr/sbin/nginx /usr/lib/nginx/modules/ngx_stream_module.so';
 const FIXTURE = fileURLToPath(new URL('../../fixtures/foreign-cluster/', import.meta.url));
 
+export interface Balancing {
+  readonly port: number;
+  readonly apiPort: number;
+  readonly check: 'readyz' | 'connection';
+}
+
+/** Its port differs from that of the apiservers, as is common for load balancers with several APIs. */
+const FOR_KUBEADM: Balancing = { port: 8443, apiPort: 6443, check: 'readyz' };
+
 /** Gets the address that the VIP would have. Removed with the lab. */
-export async function startLoadBalancer({ descriptor }: Lab): Promise<void> {
+export async function startLoadBalancer(
+  { descriptor }: Lab,
+  { port, apiPort, check } = FOR_KUBEADM,
+): Promise<void> {
   const { runId, topology } = descriptor;
   const docker = new Docker();
   const container = containerName(runId, NAME);
   const { address } = topology.vip;
   const host = new DockerExecHost({ docker, name: NAME, address, container });
-  const image = { reference: await haproxyImage(docker, topology.observer.name, runId), command: COMMAND };
+  const image = { reference: await proxyImage(docker, topology.observer.name, runId), command: COMMAND };
   await startLabContainer(observerContainer(descriptor, { name: NAME, address }, image), () =>
     host.run(['true']),
   );
   const script = '/root/load-balancer.sh';
   await host.upload(script, await readFile(`${FIXTURE}load-balancer.sh`), { mode: 0o755 });
-  const masters = hostsWithRole(topology, 'master').map((plan) => `${plan.name}=${plan.address}`);
-  await host.run([script, String(PORT), ...masters]);
+  const masters = hostsWithRole(topology, 'master').map((plan) => `${plan.name}=${plan.address}:${apiPort}`);
+  await host.run([script, String(port), check, ...masters]);
 }
 
-/** Copies the program and its libraries to the masters, which cannot install packages. */
-export async function installHaproxy(lab: Lab): Promise<void> {
+/** Copies the programs and their libraries to the hosts, which cannot install packages. */
+export async function installProxies(lab: Lab): Promise<void> {
   const { runId, topology } = lab.descriptor;
-  const image = await haproxyImage(new Docker(), topology.observer.name, runId);
-  const pack = `tar -chz /usr/sbin/haproxy $(ldd /usr/sbin/haproxy | grep -o '/[^ ]*') | base64 -w 0`;
+  const image = await proxyImage(new Docker(), topology.observer.name, runId);
+  const pack = `tar -chz ${PROGRAMS} $(ldd ${PROGRAMS} | grep -o ' /[^ ]*' | sort -u) | base64 -w 0`;
   const { stdout } = await runLocal(['docker', 'run', '--rm', '--network', 'none', image, 'sh', '-c', pack]);
   const unpack = ['sh', '-c', 'base64 -d | tar -xz -C / --keep-old-files 2> /dev/null; haproxy -v'];
-  const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
-  await Promise.all(masters.map((master) => master.run(unpack, { stdin: stdout })));
+  await Promise.all(lab.hosts.map((host) => host.run(unpack, { stdin: stdout })));
 }
 
 const COMMAND = ['/usr/bin/tini', '--', 'sleep', 'infinity'];
 
 /** Adds a layer to the image of the lab's observer, once per image. */
-async function haproxyImage(docker: Docker, observer: string, runId: string): Promise<string> {
+async function proxyImage(docker: Docker, observer: string, runId: string): Promise<string> {
   const inspected = await docker.getContainer(containerName(runId, observer)).inspect();
-  const reference = `holdfast/load-balancer:${inspected.Image.replace('sha256:', '').slice(0, 12)}`;
+  const recipe = await readFile(`${FIXTURE}load-balancer/Dockerfile`);
+  const tag = createHash('sha256').update(inspected.Image).update(recipe).digest('hex').slice(0, 12);
+  const reference = `holdfast/load-balancer:${tag}`;
   if (await imageExists(docker, reference)) return reference;
   const answer = await docker.buildImage(
     { context: `${FIXTURE}load-balancer`, src: ['Dockerfile'] },

@@ -1,5 +1,6 @@
 // The state of a cluster's hosts and API, read through docker exec and independently of holdfast's own fingerprint. It must be
 // the same before and after holdfast was used.
+import { KUBECONFIG } from '../../harness/design/facts.ts';
 import { hostsWithRole } from '../../harness/design/topology.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
@@ -18,14 +19,14 @@ ip -4 route show | grep -v 'dev veth\\|dev cni0'
 systemctl list-unit-files --no-legend --plain | awk '{ print $1, $2 }'
 systemctl list-units --no-legend --plain --all --type=service,timer | awk '{ print $1, $3, $4 }' |
   grep -Ev 'tmpfiles-clean|^user|session|logrotate|ssh@|getty|udev'
-awk '$2 !~ "^/(var/lib/kubelet|run/|proc|sys)" { print $2, $3 }' /proc/mounts
+awk '$2 !~ "^/(var/.*/(kubelet|containerd)|run/|proc|sys)" { print $2, $3 }' /proc/mounts
 find / -xdev -name '*holdfast*' 2> /dev/null
 find /var /run /tmp -xdev -name '*holdfast*' -not -path '/var/lib/containerd/*' -not -path '/var/log/*' 2> /dev/null
 cksum /etc/kubernetes/manifests/* /etc/keepalived/* /etc/systemd/system/*.service 2> /dev/null
 `;
 
 const KINDS = 'namespaces,deployments,daemonsets,services,configmaps,clusterroles,clusterrolebindings';
-const IN_API = `export KUBECONFIG=/etc/kubernetes/admin.conf
+const IN_API = `export KUBECONFIG=${KUBECONFIG} PATH=$PATH:/opt/stand-in/bin
 kubectl get ${KINDS} --all-namespaces --no-headers -o custom-columns=K:.kind,S:.metadata.namespace,N:.metadata.name
 kubectl get nodes --no-headers -o custom-columns=N:.metadata.name,U:.spec.unschedulable,T:.spec.taints,L:.metadata.labels
 kubectl get deployments --all-namespaces --no-headers -o custom-columns=N:.metadata.name,A:.status.availableReplicas

@@ -57,7 +57,7 @@ describe('the endpoint', () => {
     const found = await findVip('https://10.0.0.10:6443', [survey('cp-a', { pods })], new FakeHost('cp-a'));
     expect(found.facts).toMatchObject({
       by: 'kube-vip',
-      lease: { name: 'plndr-cp-lock', durationS: 5, retryPeriodS: 1 },
+      lease: { name: 'plndr-cp-lock', durationS: 15, retryPeriodS: 2 },
     });
     expect(found.facts.lease?.isGuess).toBeUndefined();
     const other = await findVip('https://10.0.0.11:6443', [survey('cp-a', { pods })], new FakeHost('cp-a'));
