@@ -14,10 +14,12 @@ export default scenario({
   sameHost: true,
   losesQuorum: true,
   bodyTimeoutMs: 1_200_000,
-  async body({ hosts, inject, steadyAgain }) {
+  async body({ hosts, inject, observe, steadyAgain }) {
     for (const node of await hosts(NODES)) {
       const drain = await inject('drain', node);
       const reboot = await inject('reboot', node);
+      // A host can be back before its VIP has moved.
+      await observe(1_000);
       await reboot.heal();
       await drain.heal();
       await steadyAgain();

@@ -11,10 +11,12 @@ export default scenario({
   },
   sameHost: true,
   bodyTimeoutMs: 600_000,
-  async body({ hosts, inject, steadyAgain }) {
+  async body({ hosts, inject, observe, steadyAgain }) {
     for (const master of await hosts('masters')) {
       const drain = await inject('drain', master);
       const reboot = await inject('reboot', master);
+      // A host can be back before its VIP has moved.
+      await observe(1_000);
       await reboot.heal();
       await drain.heal();
       await steadyAgain();

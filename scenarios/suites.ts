@@ -109,3 +109,10 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
 };
 
 export const DEFAULT_SUITE = 'quick';
+
+/** What replaces scenarios of the default suite on a cluster where they cannot run, such as one behind a load balancer. */
+export const SUBSTITUTES: Readonly<Record<string, string>> = {
+  'kill-apiserver-on-vip-holder': 'kill-apiserver',
+  'isolate-vip-holder': 'isolate-master',
+  'power-off-vip-holder': 'power-off-master',
+};

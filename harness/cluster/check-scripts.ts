@@ -20,7 +20,8 @@ export async function withScriptContents(
 }
 
 async function withContent(host: Host, script: TrackScript): Promise<TrackScript> {
-  const [path = ''] = script.command.replace(/^["']/, '').split(/[\s"']/);
+  // OpenShift: "/usr/bin/timeout 1.9 /etc/keepalived/chk_ocp_script.sh"
+  const [path = ''] = script.command.replace(/^["']?(\S*\btimeout +[\d.]+s? +)?/, '').split(/[\s"']/);
   if (!path.startsWith('/')) return script;
   const argv = ['sh', '-c', `[ ! -f "$1" ] || head -c ${MOST_BYTES} "$1"`, 'sh', path];
   const { stdout } = await host.run(argv, { timeoutMs: 10_000 });

@@ -2,7 +2,15 @@
 import { X509Certificate } from 'node:crypto';
 import type * as k8s from '@kubernetes/client-node';
 import { controlPlanePods, type PodStates } from '../design/control-plane-pods.ts';
-import { apiPort, endpointUrl, hasVrrp, isHealthSecret, keepalivedConf, releaseOf } from '../design/facts.ts';
+import {
+  apiPort,
+  endpointUrl,
+  hasVrrp,
+  isHealthSecret,
+  keepalivedConf,
+  releaseOf,
+  serverNameOf,
+} from '../design/facts.ts';
 import { electionIn, lastHeartbeatMs, type RenewedObject } from '../design/heartbeats.ts';
 import { parseKeepalivedConf } from '../design/keepalived-conf.ts';
 import { LOGAPI_NODE_PORT } from '../design/ports.ts';
@@ -12,6 +20,7 @@ import { type VrrpInstance, withoutPasswords } from '../design/vrrp.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { EnvironmentError } from '../util/errors.ts';
+import { filterAsync } from '../util/filter-async.ts';
 import { withScriptContents } from './check-scripts.ts';
 import { etcdLeaderOf, healthyEtcdEndpoints } from './etcd-members.ts';
 import type { HostStates } from './host-state.ts';
@@ -68,12 +77,11 @@ export class Cluster {
     this.credentials = credentials;
     this.#release = releaseOf(this.topology);
     const port = apiPort(this.topology);
-    const { serverName } = this.#release;
     const common = {
       observer: lab.observer,
       port,
       credentials,
-      serverName,
+      serverName: serverNameOf(this.topology),
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
     };
     this.#clients = this.masters.map(({ name, address }) => ({
@@ -146,6 +154,15 @@ export class Cluster {
       timeoutMs: 10_000,
     });
     return exitCode === 0 ? undefined : stderr.trim();
+  }
+
+  /** Masters whose apiserver does not answer that it is ready. */
+  async mastersNotReady(): Promise<readonly string[]> {
+    const silent = await filterAsync(this.#clients, async ({ client }) => {
+      const answer = await client.request('GET', this.#release.readyPath).catch(() => undefined);
+      return answer?.status !== 200;
+    });
+    return silent.map(({ host }) => host);
   }
 
   async logapiReplicas(): Promise<Replicas> {

@@ -1,8 +1,8 @@
 // etcd configuration as in the design document (chapter 3.2): named members, plain HTTP on the lab network.
-import { etcdTls } from '../design/facts.ts';
+import { etcdUrl } from '../design/facts.ts';
+import { ETCD_PORT } from '../design/ports.ts';
 import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
 
-const CLIENT_PORT = 2379;
 const PEER_PORT = 2380;
 
 /** Client URLs of all members, in the order of the hosts. */
@@ -12,11 +12,11 @@ export function etcdEndpoints(topology: Topology): readonly string[] {
 
 /** The URLs that every apiserver uses (--etcd-servers). */
 export function etcdServers(topology: Topology): readonly string[] {
-  return topology.etcdServers === 'local' ? [`http://127.0.0.1:${CLIENT_PORT}`] : etcdEndpoints(topology);
+  return topology.etcdServers === 'local' ? [`http://127.0.0.1:${ETCD_PORT}`] : etcdEndpoints(topology);
 }
 
 export function etcdEndpoint(topology: Topology, { address }: HostPlan): string {
-  return `${etcdTls(topology) ? 'https' : 'http'}://${address}:${CLIENT_PORT}`;
+  return etcdUrl(topology, address);
 }
 
 /** Content of Debian's /etc/default/etcd, with the variables of the design document's /etc/etcd/etcd.conf. */
@@ -29,9 +29,9 @@ export function etcdDefaults(topology: Topology, host: HostPlan): string {
     `ETCD_NAME="${etcdMemberName(host)}"`,
     `ETCD_DATA_DIR="${host.etcdDataDir ?? ''}"`,
     `ETCD_LISTEN_PEER_URLS="http://${host.address}:${PEER_PORT}"`,
-    `ETCD_LISTEN_CLIENT_URLS="http://${host.address}:${CLIENT_PORT},http://127.0.0.1:${CLIENT_PORT}"`,
+    `ETCD_LISTEN_CLIENT_URLS="http://${host.address}:${ETCD_PORT},http://127.0.0.1:${ETCD_PORT}"`,
     `ETCD_INITIAL_ADVERTISE_PEER_URLS="http://${host.address}:${PEER_PORT}"`,
-    `ETCD_ADVERTISE_CLIENT_URLS="http://${host.address}:${CLIENT_PORT}"`,
+    `ETCD_ADVERTISE_CLIENT_URLS="http://${host.address}:${ETCD_PORT}"`,
     `ETCD_INITIAL_CLUSTER_STATE="new"`,
     `ETCD_INITIAL_CLUSTER_TOKEN="huan-etcd-cluster"`,
     `ETCD_INITIAL_CLUSTER="${members}"`,

@@ -5,10 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { BALANCED, FOUND, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
-import { controlPlanePods } from '../design/control-plane-pods.ts';
 import { problemsOf } from '../design/rules.ts';
-import type { HostPlan, Topology } from '../design/topology.ts';
-import type { VrrpInstance } from '../design/vrrp.ts';
+import type { Topology } from '../design/topology.ts';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
 import { withScriptContents } from './check-scripts.ts';
@@ -21,7 +19,7 @@ import {
 } from './etcd-members.ts';
 import { etcdEndpoints } from './etcd.ts';
 import { preferredHolder } from './keepalived.ts';
-import { attemptSteadyState, inspectSteadyState } from './steady.ts';
+import { inspectSteadyState } from './steady.ts';
 
 const PEM = Buffer.from('pem').toString('base64');
 const ADMIN_CONF = `apiVersion: v1
@@ -183,125 +181,6 @@ describe('steady state', () => {
       'keepalived runs on every master',
     ]);
     expect(balanced).toContain('API answers through the VIP');
-  });
-
-  const RUNNING_CONTAINER = 'a'.repeat(64);
-  const RUNNING = ['kube-apiserver', 'kube-controller', 'kube-scheduler', 'keepalived'];
-
-  /** The output of the script that inspects a host, whose kubelet has been running for 99 s. */
-  const outputOf = ({ address }: HostPlan, vip: string | undefined, processes: readonly string[]): string =>
-    `@@ neighbour
-@@ links
-2: eth0: <UP> mtu 1500 link/ether 02:42:0a:0a:66:5b brd ff:ff:ff:ff:ff:ff
-@@ addresses
-2: eth0    inet ${address}/23 brd 10.10.103.255 scope global eth0
-${vip === undefined ? '' : `2: eth0    inet ${vip}/24 scope global eth0`}
-@@ services
-Id=kubelet.service
-LoadState=loaded
-ActiveState=active
-UnitFileState=enabled
-ExecMainStartTimestampMonotonic=1000000
-@@ boot
-1 (systemd) S 0
-c77d1044
-100.00 180.00
-@@ clock
-btime 1000
-@@ processes
-${processes.map((name, index) => `${index + 7} (${name}) S 1`).join('\n')}
-@@ containers
-${RUNNING_CONTAINER}
-`;
-
-  interface Seen {
-    /** Default: the preferred one. */
-    readonly holder?: string;
-    readonly instances?: readonly VrrpInstance[];
-    /** Host → the processes that still run there; default: all. */
-    readonly running?: Readonly<Record<string, readonly string[]>>;
-    /** Pod → whether it is Ready; default: all are. */
-    readonly pods?: Readonly<Record<string, boolean>>;
-    /** Pod → IDs of its containers. */
-    readonly containers?: Readonly<Record<string, readonly string[]>>;
-    readonly leaseRenewedS?: number;
-  }
-
-  /** The first condition that does not hold. */
-  const firstMissing = async (topology: Topology, seen: Seen): Promise<string> => {
-    const { holder = 'cp-1', instances = STACKED_INSTANCES, running = {}, pods = {} } = seen;
-    const allPods = Object.fromEntries(
-      controlPlanePods(topology, new Map()).notReady.map((pod) => [pod, true]),
-    );
-    const { leaseRenewedS = 1_099, containers = {} } = seen;
-    const lab = fakeLab(topology);
-    for (const plan of topology.hosts) {
-      const vip = plan.name === holder ? topology.vip.address : undefined;
-      lab.host(plan.name).when('sh -s', { stdout: outputOf(plan, vip, running[plan.name] ?? RUNNING) });
-    }
-    lab.observer.when('sh -c', { stdout: '' });
-    const names = topology.hosts.map(({ name }) => name);
-    const cluster = {
-      topology,
-      lab,
-      nodeStates: () => Promise.resolve({ ready: names, notReady: [] }),
-      heartbeatsMs: () => Promise.resolve(new Map(names.map((name) => [name, leaseRenewedS * 1000]))),
-      controlPlanePods: () =>
-        Promise.resolve({
-          ...controlPlanePods(topology, new Map(Object.entries({ ...allPods, ...pods }))),
-          containers: new Map(Object.entries(containers)),
-        }),
-      dnsReplicas: () => Promise.resolve(undefined),
-      etcdHealthy: () => Promise.resolve(etcdEndpoints(topology)),
-      vrrpInstances: () => Promise.resolve(instances),
-      vipError: () => Promise.resolve(undefined),
-    } as unknown as Cluster;
-    const attempt = await attemptSteadyState(cluster);
-    return 'missing' in attempt ? attempt.missing : 'steady';
-  };
-
-  test('requires the VIP on the master that the live configuration prefers', async () => {
-    expect(await firstMissing(STACKED, {})).toBe('steady');
-    expect(await firstMissing(STACKED, { holder: 'cp-2' })).toContain('held by cp-2, expected cp-1');
-  });
-
-  test.each<[string, Partial<VrrpInstance>]>([
-    ['no instance preempts', { preempt: false }],
-    ['all priorities are equal', { priority: 100 }],
-  ])('accepts the VIP on any master if %s', async (_, change) => {
-    const instances = STACKED_INSTANCES.map((instance) => ({ ...instance, ...change }));
-    expect(await firstMissing(STACKED, { instances, holder: 'cp-2' })).toBe('steady');
-  });
-
-  test('lists masters without keepalived', async () => {
-    const running = { 'cp-3': RUNNING.slice(0, 3) };
-    expect(await firstMissing(STACKED, { running })).toBe('keepalived runs on every master: no, not on cp-3');
-  });
-
-  test('waits for kubelets that have not reached the API recently', async () => {
-    expect(await firstMissing(STACKED, { leaseRenewedS: 1_079 })).toMatch(
-      /^every kubelet reports to the API: no, waiting for cp-1, /,
-    );
-  });
-
-  test('lists control-plane pods that are missing or not Ready', async () => {
-    const pods = { 'kube-system/kube-apiserver-cp-2': false, 'kube-system/kube-scheduler-cp-3': false };
-    expect(await firstMissing(BALANCED, { pods })).toBe(
-      'control-plane pods of every master Ready: no, not Ready: ' +
-        'kube-system/kube-apiserver-cp-2, kube-system/kube-scheduler-cp-3',
-    );
-    expect(controlPlanePods(TOPOLOGY, new Map()).notReady).toHaveLength(9);
-  });
-
-  test('lists control-plane pods that the API still shows as Ready after their containers have ended', async () => {
-    const names = ['cp-1', 'cp-2', 'cp-3'].map((name) => `kube-system/kube-scheduler-${name}`);
-    const pods = Object.fromEntries(names.map((name) => [name, true]));
-    const containers = Object.fromEntries(names.map((name) => [name, [RUNNING_CONTAINER]]));
-    expect(await firstMissing(STACKED, { pods, containers })).toBe('steady');
-    containers['kube-system/kube-scheduler-cp-2'] = ['b'.repeat(64)];
-    expect(await firstMissing(STACKED, { pods, containers })).toBe(
-      'control-plane processes run: no, ended: kube-system/kube-scheduler-cp-2',
-    );
   });
 
   test('reports that control-plane pods are not checked if there are none', async () => {

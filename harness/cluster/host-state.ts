@@ -31,9 +31,9 @@ const UNIT_PROPERTIES = [
   'ExecMainStartTimestampMonotonic',
 ];
 
-/** Mounts that come and go with pods, processes and login sessions. */
+/** Mounts that come and go with pods, processes and login sessions. Distributions have these folders elsewhere, as /run/k3s/containerd. */
 const PASSING =
-  /^\/(proc|sys|var\/lib\/(kubelet|containerd|docker|containers)|run\/(containerd|docker|crio|containers|netns|user|credentials))/;
+  /^\/(proc|sys|run\/(user|credentials)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns))/;
 
 /** The kernel truncates process names. */
 const NAME_LENGTH = 15;

@@ -83,7 +83,7 @@ export async function readAnyCredentials(masters: readonly Host[]): Promise<Kube
   }
 }
 
-interface KubeClientOptions {
+export interface KubeClientOptions {
   /** The host from which connections are opened. */
   readonly observer: Host;
   /** Address of the apiserver. */

@@ -1,5 +1,5 @@
 // Steady state: the conditions that must hold before a fault is injected, and again afterwards.
-import { missingRequirement, type Need, releaseOf, supervisorOf } from '../design/facts.ts';
+import { isLab, missingRequirement, type Need, releaseOf, supervisorOf } from '../design/facts.ts';
 import { clusterMembers, type HostPlan, hostsWithRole } from '../design/topology.ts';
 import { effectivePriority, electMaster } from '../design/vrrp.ts';
 import { asError } from '../util/errors.ts';
@@ -14,6 +14,8 @@ type Finding = string | { readonly because: string } | undefined;
 
 interface Condition {
   readonly needs?: readonly Need[];
+  /** In labs, another condition covers it. */
+  readonly isForAttached?: true;
   /** Needs only requests to the API, no commands on hosts. */
   readonly asksApi?: true;
   readonly check: (cluster: Cluster, inspected: Promise<HostStates>) => Promise<Finding>;
@@ -117,6 +119,12 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       return without('not healthy:', missing);
     },
   },
+  // Not all distributions run them as pods with a readiness probe.
+  'every apiserver is ready': {
+    asksApi: true,
+    isForAttached: true,
+    check: async (cluster) => without('not on', await cluster.mastersNotReady()),
+  },
   'control-plane pods of every master Ready': {
     asksApi: true,
     check: async (cluster) => {
@@ -160,7 +168,10 @@ async function preferredNow(cluster: Cluster, hosts: HostStates): Promise<string
 }
 
 function conditionsFor({ topology }: Cluster): readonly (readonly [name: string, Condition])[] {
-  return Object.entries(CONDITIONS).filter(([, { needs }]) => !missingRequirement(topology, needs));
+  return Object.entries(CONDITIONS).filter(
+    ([, { needs, isForAttached }]) =>
+      !missingRequirement(topology, needs) && !(isForAttached && isLab(topology)),
+  );
 }
 
 export interface SteadyFindings {

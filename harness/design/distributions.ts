@@ -8,6 +8,8 @@ export interface Distribution {
   readonly marks: readonly string[];
   /** The administrator's, on control-plane hosts. */
   readonly kubeconfig: string;
+  /** Its command for kubectl, if that is not in the PATH. */
+  readonly kubectl?: string;
   /** Folder of static pods; default: the one in kubelet's configuration, or kubeadm's. */
   readonly manifests?: string;
   /** Units whose main process contains or starts programs of the cluster. Other programs have units or static pods of their own. */
@@ -18,6 +20,10 @@ export interface Distribution {
   readonly workerMark?: string;
   /** Folder with the flags of programs that have no process of their own, one file each. */
   readonly flags?: string;
+  /** A unit that logs the flags of controller-manager and scheduler, which have no process of their own. */
+  readonly logsFlags?: string;
+  /** Of a kubelet without a process of its own. */
+  readonly kubeletKubeconfig?: string;
   /** Configuration file of an etcd without a process of its own. */
   readonly etcdConfig?: string;
   /** Files with which clients of etcd authenticate, if no flag of an apiserver names them. */
@@ -42,6 +48,7 @@ export const DISTRIBUTIONS = {
   k0s: {
     marks: ['k0scontroller', 'k0sworker'],
     kubeconfig: '/var/lib/k0s/pki/admin.conf',
+    kubectl: 'k0s kubectl',
     units: {
       k0scontroller: { starts: [...CONTROL_PLANE, 'etcd', 'keepalived', 'kubelet', 'containerd'] },
       k0sworker: { starts: ['kubelet', 'containerd'] },
@@ -53,6 +60,7 @@ export const DISTRIBUTIONS = {
   RKE2: {
     marks: ['rke2-server', 'rke2-agent'],
     kubeconfig: '/etc/rancher/rke2/rke2.yaml',
+    kubectl: '/var/lib/rancher/rke2/bin/kubectl',
     manifests: '/var/lib/rancher/rke2/agent/pod-manifests',
     units: { 'rke2-server': RKE2_UNIT, 'rke2-agent': RKE2_UNIT },
   },
@@ -64,6 +72,8 @@ export const DISTRIBUTIONS = {
       k3s: { contains: [...CONTROL_PLANE, 'etcd', 'kubelet', 'containerd'] },
       'k3s-agent': { contains: ['kubelet', 'containerd'] },
     },
+    logsFlags: 'k3s',
+    kubeletKubeconfig: '/var/lib/rancher/k3s/agent/kubelet.kubeconfig',
     etcdConfig: '/var/lib/rancher/k3s/server/db/etcd/config',
     etcdTls: { ca: `${K3S_TLS}/server-ca.crt`, cert: `${K3S_TLS}/client.crt`, key: `${K3S_TLS}/client.key` },
   },
@@ -71,12 +81,14 @@ export const DISTRIBUTIONS = {
   MicroK8s: {
     marks: ['snap.microk8s.daemon-kubelite'],
     kubeconfig: '/var/snap/microk8s/current/credentials/client.config',
+    kubectl: '/snap/microk8s/current/kubectl',
     units: {
       'snap.microk8s.daemon-kubelite': { contains: [...CONTROL_PLANE, 'kubelet'] },
       'snap.microk8s.daemon-containerd': { contains: ['containerd'] },
     },
     workerMark: '/var/snap/microk8s/current/var/lock/clustered.lock',
     flags: '/var/snap/microk8s/current/args',
+    kubeletKubeconfig: '/var/snap/microk8s/current/credentials/kubelet.config',
   },
   OpenShift: {
     marks: ['/etc/machine-config-daemon'],

@@ -1,8 +1,7 @@
 // Shell code with which a host queries its own etcd member, through the JSON gateway that etcd has since version 3.4.
-import { etcdTls, inUrl } from './facts.ts';
+import { etcdTls, etcdUrl } from './facts.ts';
 import type { Topology } from './topology.ts';
 
-const CLIENT_PORT = 2379;
 const TIMEOUT_S = 5;
 
 /**
@@ -35,7 +34,7 @@ function ownUrl(topology: Topology, host: string): string {
 
 function memberUrl(topology: Topology, host: string): string {
   const address = topology.hosts.find(({ name }) => name === host)?.address ?? '127.0.0.1';
-  return `${etcdTls(topology) ? 'https' : 'http'}://${inUrl(address)}:${CLIENT_PORT}`;
+  return etcdUrl(topology, address);
 }
 
 /** Shell: defines `etcd <path> <JSON>`, which prints the answer of the gateway. */

@@ -1,7 +1,7 @@
 // What a cluster is made of, as its survey found it. Before there is a cluster, as holdfast would build it.
-import { DISTRIBUTIONS } from './distributions.ts';
+import { type Distribution, DISTRIBUTIONS } from './distributions.ts';
 import { KUBE_VIP_LEASE } from './kube-vip.ts';
-import { API_PORT } from './ports.ts';
+import { API_PORT, ETCD_PORT } from './ports.ts';
 import { type ReleaseFacts, releaseFacts } from './release-facts.ts';
 import {
   type BalancerTimes,
@@ -38,6 +38,12 @@ export const KUBECONFIG = `$(for conf in ${OWN_CONF} ${ADMIN_CONF} ${OTHER_CONFS
 export function kubeconfigOf({ cluster }: Facts): string {
   const { kubeconfig } = DISTRIBUTIONS[cluster?.distribution ?? 'kubeadm'];
   return `$(ls ${OWN_CONF} 2> /dev/null || echo ${kubeconfig})`;
+}
+
+/** Shell: kubectl on a control-plane host of this cluster, with that kubeconfig. Its first word is the program. */
+export function kubectlOf(facts: Facts): string {
+  const { kubectl = 'kubectl' }: Distribution = DISTRIBUTIONS[facts.cluster?.distribution ?? 'kubeadm'];
+  return `${kubectl} --kubeconfig "${kubeconfigOf(facts)}"`;
 }
 
 /** etcd's defaults. */
@@ -80,6 +86,11 @@ export function endpointPort(facts: Facts): number {
 export function endpointUrl(topology: Topology): string {
   const { cluster, vip } = topology;
   return cluster?.endpointUrl ?? `https://${inUrl(vip.address)}:${endpointPort(topology)}`;
+}
+
+/** What is checked in the certificate of each apiserver; undefined: its address. */
+export function serverNameOf(facts: Facts): string | undefined {
+  return facts.cluster?.serverName ?? releaseOf(facts).serverName;
 }
 
 /** IPv6 addresses have brackets in URLs. */
@@ -147,6 +158,11 @@ export function keepalivedConf({ cluster }: Facts): string {
 /** Files on every etcd host with which clients authenticate; undefined when they use plain HTTP. */
 export function etcdTls({ cluster }: Facts): ClusterDescription['etcd']['tls'] {
   return cluster?.etcd.tls;
+}
+
+/** Where the etcd member with this address serves clients. */
+export function etcdUrl(facts: Facts, address: string): string {
+  return `${etcdTls(facts) ? 'https' : 'http'}://${inUrl(address)}:${facts.cluster?.etcd.port ?? ETCD_PORT}`;
 }
 
 /** How holdfast and kubeadm run them; all others are static pods. */

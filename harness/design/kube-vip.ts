@@ -44,3 +44,12 @@ export function wrongTimeOf({
   const text = `found ${renewDeadlineS}, expected more than 1.2 times the retry period of ${retryPeriodS} s`;
   return { time: 'renewDeadlineS', text };
 }
+
+/**
+ * Whether kube-vip reaches the API through the Service "kubernetes" if it has no kubeconfig, as in a DaemonSet (kube-vip, pkg/manager).
+ * @param env its variables
+ */
+export function usesService(env: Readonly<Record<string, string>>): boolean {
+  const host = env['KUBERNETES_SERVICE_HOST'] ?? '';
+  return env['k8s_config_file'] === undefined && !/^(127\.|localhost$|::1$)/.test(host);
+}

@@ -4,3 +4,6 @@
 export const API_PORT = 6443;
 /** NodePort of logapi, from the design document. */
 export const LOGAPI_NODE_PORT = 31_070;
+
+/** On which etcd serves clients by default. */
+export const ETCD_PORT = 2379;

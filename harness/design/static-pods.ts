@@ -8,11 +8,11 @@ const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
 /**
  * Shell: prints the process ids of a static pod, or of a program without a unit of its own, one per line, and fails if there are
  * none. keepalived, for example, has several. Processes of the same name in another network namespace belong to other pods: control-plane pods use the
- * host network.
+ * host network. etcd's program can also be a proxy for a member, as on OpenShift.
  */
 export function staticPodPids(process: ProcessName): string {
   return `own=$(readlink /proc/1/ns/net)
-for pid in $(pgrep -f '^([^ ]*/)?${process}( |$)'); do
+for pid in $(pgrep -f '^([^ ]*/)?${process}${process === 'etcd' ? '( -|$)' : '( |$)'}'); do
   [ "$(readlink /proc/$pid/ns/net)" != "$own" ] || echo $pid
 done | grep .`;
 }

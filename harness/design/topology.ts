@@ -34,9 +34,18 @@ export interface HostPlan {
   readonly priority?: number;
   /** Set for control-plane hosts that are no nodes of the cluster, such as controllers of k0s. They run no kubelet. */
   readonly isNode?: false;
+  /** Set for workers whose kubelet does not reach the API as other clients do, but through a load balancer on its host, for example. */
+  readonly kubeletAccess?: KubeletAccess;
   /** Set only for existing hosts (provider inventory). */
   readonly ssh?: SshSettings;
   readonly power?: PowerCommands;
+}
+
+export interface KubeletAccess {
+  /** Path on the host. */
+  readonly kubeconfig: string;
+  /** Its URL of the API. */
+  readonly server: string;
 }
 
 /** What starts a component of the cluster again when it ends. parent: the program that started it. */
@@ -92,6 +101,10 @@ export interface ClusterDescription {
   readonly endpointPort?: number;
   /** URL that clients use for the API, if holdfast knows it from a kubeconfig only. Default: the VIP. */
   readonly endpointUrl?: string;
+  /** Checked in the certificate behind the VIP, if that does not contain the address. */
+  readonly endpointName?: string;
+  /** The same for each apiserver. */
+  readonly serverName?: string;
   /** Set when /readyz requires a client certificate (--anonymous-auth=false). */
   readonly health?: 'authenticated';
   readonly etcd: {
@@ -99,6 +112,8 @@ export interface ClusterDescription {
     readonly servers: Readonly<Record<string, readonly string[]>>;
     /** Paths on every etcd host; not set when clients use plain HTTP. */
     readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string };
+    /** On which members serve clients, unless it is 2379. */
+    readonly port?: number;
     /** How each apiserver reaches the member on its own host, which may accept connections only from there. */
     readonly localUrl?: string;
   };
@@ -122,7 +137,10 @@ export interface ClusterDescription {
    * Set if every control-plane node has a proxy behind the VIP, which sends clients to any apiserver that it considers healthy, or if routers
    * do that (bgp).
    */
-  readonly balancer?: BalancerTimes;
+  readonly balancer?: BalancerTimes & {
+    /** On which it listens, if the port of the VIP is redirected to it. */
+    readonly port?: number;
+  };
   readonly runtime: 'containerd' | 'docker' | 'cri-o';
   /** Whether logapi is deployed; workload scenarios and series need it. */
   readonly hasWorkload: boolean;
@@ -151,6 +169,8 @@ export interface KubeVipLease {
   readonly from?: string;
   /** At least one of them is unknown. They are then kube-vip's longest defaults: scenarios wait as long, but nothing is judged by them. */
   readonly isGuess?: true;
+  /** kube-vip renews it through the Service "kubernetes", which leads to any apiserver, instead of the one on its own host. */
+  readonly isThroughService?: true;
 }
 
 /** Where kube-vip comes from, if it has the VIP of a lab, and the times of its lease. */

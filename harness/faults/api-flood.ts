@@ -3,7 +3,7 @@
 //
 // It uses the API as a service account, because administrators can be exempt from that. kubectl passes the requests on over one
 // connection. It does less while its host has no free CPU time: in a lab, that host shares its cores with the whole cluster.
-import { kubeconfigOf, releaseOf } from '../design/facts.ts';
+import { kubectlOf, releaseOf } from '../design/facts.ts';
 import { hostsWithRole } from '../design/topology.ts';
 import type { Evidence } from '../record/events.ts';
 import { createObject, deleteObject, kubectl, whyNoObjects } from './api-objects.ts';
@@ -71,7 +71,7 @@ function floodScript({ topology, params, id }: FaultPlan & { readonly id: string
   const folder = folderOf(id);
   const roundS = (AT_ONCE * LISTS.length) / Number(params['perS']);
   return `rm -f ${socketOf(id)}
-kubectl --kubeconfig "${kubeconfigOf(topology)}" --as ${accountInApi()} proxy --unix-socket=${socketOf(id)} &
+${kubectlOf(topology)} --as ${accountInApi()} proxy --unix-socket=${socketOf(id)} &
 list() {
   answered=0 waited=0 idle=0 all=0
   while :; do

@@ -1,5 +1,5 @@
 // Objects that a fault creates in the API with the credentials of a control-plane node, and deletes when it is undone.
-import { apiPort, type Facts, inUrl, kubeconfigOf } from '../design/facts.ts';
+import { apiPort, type Facts, inUrl, kubectlOf, serverNameOf } from '../design/facts.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../design/fault-objects.ts';
 import { hostsWithRole, type Topology } from '../design/topology.ts';
 import type { FaultCall } from './fault.ts';
@@ -11,7 +11,7 @@ type Kind = keyof typeof FAULT_OBJECTS;
 
 /** Shell: the start of a command line. */
 export function kubectl(facts: Facts, timeoutS = TIMEOUT_S): string {
-  return `timeout ${timeoutS} kubectl --kubeconfig "${kubeconfigOf(facts)}"`;
+  return `timeout ${timeoutS} ${kubectlOf(facts)}`;
 }
 
 /** Names are unique in the cluster. @param id of the fault */
@@ -38,24 +38,33 @@ export function createObject(
   return `${kubectl(topology)} create -f - <<'OBJECT'\n${JSON.stringify(object)}\nOBJECT`;
 }
 
-/**
- * Shell, idempotent. Fails until the object is gone, and is then retried. Any apiserver will do: another fault may have cut off the one
- * that the kubeconfig names.
- */
+/** Shell, idempotent. Fails until the object is gone, and is then retried. */
 export function deleteObject(
   { topology, id }: { readonly topology: Topology; readonly id: string },
   host: string,
   kind: Kind,
 ): string {
-  const port = apiPort(topology);
-  const masters = hostsWithRole(topology, 'master');
-  const servers = masters.map(({ address }) => `https://${inUrl(address)}:${port}`);
-  return `delete_object() { ${kubectl(topology)} "$@" delete ${typeOf(kind)} ${nameOf(id, host)} --ignore-not-found; }
-delete_object || {
-  tried='' deleted=''
-  for server in ${servers.join(' ')}; do delete_object --server=$server & tried="$tried $!"; done
-  for one in $tried; do ! wait $one || deleted=yes; done
-  [ -n "$deleted" ]
+  return throughAnyApiserver(
+    topology,
+    `${kubectl(topology)} delete ${typeOf(kind)} ${nameOf(id, host)} --ignore-not-found`,
+  );
+}
+
+/**
+ * Shell: runs an idempotent command of kubectl. Any apiserver will do, because the one that the kubeconfig names may be cut off by another
+ * fault, or be that of a host which has just booted.
+ */
+export function throughAnyApiserver(topology: Topology, command: string): string {
+  const name = serverNameOf(topology);
+  const servers = hostsWithRole(topology, 'master').map(
+    ({ address }) => `https://${inUrl(address)}:${apiPort(topology)}`,
+  );
+  return `ask_api() { ${command} "$@"; }
+ask_api || {
+  tried='' answered=''
+  for server in ${servers.join(' ')}; do ask_api --server=$server${name ? ` --tls-server-name=${name}` : ''} & tried="$tried $!"; done
+  for one in $tried; do ! wait $one || answered=yes; done
+  [ -n "$answered" ]
 }`;
 }
 
@@ -69,7 +78,7 @@ export async function whyNoObjects(
   const isMaster = hostsWithRole(topology, 'master').some(({ name }) => name === target);
   if (!isMaster) return `${target} is not a control-plane node, and only these have the credentials`;
   const type = typeOf(kind);
-  const script = `for program in ${['kubectl', ...programs].join(' ')}; do
+  const script = `for program in ${[kubectlOf(topology).split(' ')[0], ...programs].join(' ')}; do
   command -v $program > /dev/null || { echo "it has no $program"; exit; }
 done
 ${kubectl(topology)} get ${type} -o name > /dev/null 2>&1 || { echo "its kubeconfig cannot read ${type}"; exit; }

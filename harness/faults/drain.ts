@@ -1,7 +1,8 @@
 // Drains a node, as before maintenance: no new pods start there, and its pods move to other nodes.
-import { type Facts, kubeconfigOf, releaseOf } from '../design/facts.ts';
+import { type Facts, kubeconfigOf, kubectlOf, releaseOf } from '../design/facts.ts';
 import { clusterMembers, hostsWithRole, type Topology } from '../design/topology.ts';
 import { groupedBy } from '../util/grouped.ts';
+import { throughAnyApiserver } from './api-objects.ts';
 import { firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
 import { UNDO_FOLDER, writeDurably } from './own-undo.ts';
@@ -10,7 +11,7 @@ import { UNDO_FOLDER, writeDurably } from './own-undo.ts';
 const DRAIN_TIMEOUT_S = 120;
 /** The undo also runs at boot, before the API is available, and is retried until it succeeds. */
 function kubectl(facts: Facts): string {
-  return `kubectl --kubeconfig "${kubeconfigOf(facts)}" --request-timeout 5s`;
+  return `${kubectlOf(facts)} --request-timeout 5s`;
 }
 
 export const drain = onHosts({
@@ -26,7 +27,7 @@ export const drain = onHosts({
     if (!clusterMembers(topology).some(({ name }) => name === target))
       return `${target} is not a node of the cluster`;
     const host = drainedBy(target, topology);
-    const script = `command -v kubectl > /dev/null && [ -r "${kubeconfigOf(topology)}" ] || echo missing`;
+    const script = `command -v ${kubectlOf(topology).split(' ')[0] ?? ''} > /dev/null && [ -r "${kubeconfigOf(topology)}" ] || echo missing`;
     const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout === '' ? undefined : `${host} has no kubectl or no kubeconfig`;
   }),
@@ -37,9 +38,9 @@ export const drain = onHosts({
     const inject = (node: string): string => `before=$(${isUnschedulable(node, topology)})
 [ "$before" = true ] || ${writeDurably(cordoned(node))} < /dev/null
 ${kubectl(topology)} drain ${node} --ignore-daemonsets ${drainFlag} --timeout ${DRAIN_TIMEOUT_S}s`;
-    const undo = (
-      node: string,
-    ): string => `[ ! -e ${cordoned(node)} ] || ${kubectl(topology)} uncordon ${node}
+    const undo = (node: string): string => `if [ -e ${cordoned(node)} ]; then
+${throughAnyApiserver(topology, `${kubectl(topology)} uncordon ${node}`)}
+fi
 rm -f ${cordoned(node)}`;
     return [...groupedBy(targets, (target) => drainedBy(target, topology))].map(([host, nodes]) => ({
       host,

@@ -1,6 +1,6 @@
 // Freezes a host. No process runs, but the kernel of a container still answers pings and accepts connections, on which no reply
 // ever comes. A virtual machine freezes together with its kernel and does not answer at all.
-import { apiPort, etcdTls, type Facts, releaseOf } from '../design/facts.ts';
+import { apiPort, etcdUrl, type Facts, releaseOf } from '../design/facts.ts';
 import type { HostRole } from '../design/topology.ts';
 import type { Evidence } from '../record/events.ts';
 import { type Fault, type FaultCall, onEachTarget } from './fault.ts';
@@ -37,7 +37,7 @@ export const freeze = {
 const HTTP_URLS: Readonly<Record<Exclude<HostRole, 'balancer'>, (address: string, facts: Facts) => string>> =
   {
     master: (address, facts) => `https://${address}:${apiPort(facts)}${releaseOf(facts).livePath}`,
-    etcd: (address, facts) => `${etcdTls(facts) ? 'https' : 'http'}://${address}:2379/version`,
+    etcd: (address, facts) => `${etcdUrl(facts, address)}/version`,
     node: (address) => `https://${address}:10250/healthz`,
   };
 /** curl exit code for a timeout, before or after the connection was established. */

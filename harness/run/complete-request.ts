@@ -1,6 +1,6 @@
 // Validates what a run is asked to do, before anything is touched.
 import { randomInt } from 'node:crypto';
-import { DEFAULT_SUITE, SUITES } from '../../scenarios/suites.ts';
+import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../scenarios/suites.ts';
 import { loadTopology } from '../design/read-topology.ts';
 import type { LabDescriptor, Topology } from '../design/topology.ts';
 import { providerKind, PROVIDERS } from '../hosts/providers.ts';
@@ -80,7 +80,9 @@ export async function completeRequest(
   const attached = cluster === undefined ? undefined : await attachedCluster(cluster, note);
   const whole = await complete(request, attached, isPreview);
   const isSelected = attached && (names.length === 0 || names.includes(ALL));
-  const selected = isSelected ? await possibleOf(whole) : whole;
+  const selected = isSelected
+    ? await possibleOf(names.length === 0 ? await withSubstitutes(whole) : whole)
+    : whole;
   if (!shard) return selected;
   const wholePlan = planOf(selected).map(scenarioName);
   const own = scenariosOfShard(selected.scenarios, shard);
@@ -169,6 +171,14 @@ export function chosenScenarios(names: readonly string[]): readonly string[] {
 export function previewRequestOf(request: CompleteRequest): PreviewRequest {
   const { topology, providerName: provider, safety: policy, seed, durationMs } = request;
   return { owned: { provider, topology }, policy, who: rolesByDesign(topology), seed, durationMs };
+}
+
+async function withSubstitutes(request: CompleteRequest): Promise<CompleteRequest> {
+  const { possible } = await selectPossible(request.scenarios, previewRequestOf(request));
+  const scenarios = request.scenarios.map((name) =>
+    possible.includes(name) ? name : (SUBSTITUTES[name] ?? name),
+  );
+  return { ...request, scenarios };
 }
 
 /** Of the default suite and of all scenarios, an attached cluster gets those that can run there. */

@@ -8,7 +8,7 @@ import type { EtcdMemberState, UsedCertificate } from '../design/inspection.ts';
 import { bySeverity, type LintFinding, lintTopology } from '../design/lint.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { dayOf, lintCertificates } from '../judge/lint/lint-certificates.ts';
-import { lintEtcd, mebibytes } from '../judge/lint/lint-etcd.ts';
+import { databaseSize, lintEtcd } from '../judge/lint/lint-etcd.ts';
 import { lintInstances } from '../judge/lint/lint-keepalived.ts';
 import { lintLease, lintRoutes } from '../judge/lint/lint-kube-vip.ts';
 import { lintWebhooks } from '../judge/lint/lint-webhooks.ts';
@@ -128,16 +128,11 @@ export function lintUsed(certificates: readonly UsedCertificate[]): Part {
 /** "etcd 3.5.16 with 3 members; largest database: 21 MiB of 2048 MiB" */
 function describeEtcd(members: readonly EtcdMemberState[]): string {
   const [largest] = members.toSorted((one, other) => (other.sizeBytes ?? 0) - (one.sizeBytes ?? 0));
-  return `${membersInWords(members)}; largest database: ${sizeOf(largest ?? {})}`;
+  return `${membersInWords(members)}; largest database: ${databaseSize(largest ?? {})}`;
 }
 
 /** "etcd 3.5.16 with 3 members" */
 export function membersInWords(members: readonly EtcdMemberState[]): string {
   const versions = [...new Set(members.map(({ version }) => version))].join(', ');
   return `etcd ${versions} with ${count(members.length, 'member')}`;
-}
-
-/** "21 MiB of 2048 MiB" */
-export function sizeOf({ sizeBytes = 0, quotaBytes }: Partial<EtcdMemberState>): string {
-  return `${mebibytes(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${mebibytes(quotaBytes)}`}`;
 }

@@ -6,7 +6,7 @@ import type { KubeconfigChoice } from '../cluster/access/kubeconfig-choice.ts';
 import { usedCertificate } from '../cluster/inspection/certificates.ts';
 import { type KubeClient, listObjects } from '../cluster/kube-client.ts';
 import type { EtcdMemberState, UsedCertificate } from '../design/inspection.ts';
-import { lintEtcd, lintSize } from '../judge/lint/lint-etcd.ts';
+import { databaseSize, lintEtcd, lintSize } from '../judge/lint/lint-etcd.ts';
 import { opener } from '../probes/prober/target.ts';
 import { tlsMaterial } from '../probes/prober/tls-material.ts';
 import { EnvironmentError } from '../util/errors.ts';
@@ -18,7 +18,6 @@ import {
   lintUsed,
   membersInWords,
   type Part,
-  sizeOf,
 } from './lint-cluster.ts';
 import { openAccess, type WatchAccess } from './watch-access.ts';
 import { watchClient } from './watch-client.ts';
@@ -85,7 +84,7 @@ async function etcdBehind(client: KubeClient): Promise<Part> {
   const named = members.length === 0 ? 'etcd' : membersInWords(members);
   const state = { members, alarms: [], silent: [], learners: [], unstarted: [] };
   return {
-    checked: `${named}; database: ${sizeOf(database)}`,
+    checked: `${named}; database: ${databaseSize(database)}`,
     findings: [...lintEtcd(state), ...lintSize(database)],
   };
 }

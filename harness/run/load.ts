@@ -2,7 +2,7 @@
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
 import { endpointUrl } from '../design/facts.ts';
 import type { Lab } from '../hosts/provider.ts';
-import { lintSize, mebibytes } from '../judge/lint/lint-etcd.ts';
+import { databaseSize, lintSize, mebibytes } from '../judge/lint/lint-etcd.ts';
 import type { Load, LoadReport } from '../load/levels.ts';
 import { type Clients, startClients } from '../load/start-clients.ts';
 import { type Journal, followJournal, sizeOf } from '../record/journal.ts';
@@ -10,7 +10,6 @@ import type { RunClock } from '../util/clock.ts';
 import { EnvironmentError, explainError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import { attachCluster } from './labs.ts';
-import { sizeOf as databaseSize } from './lint-cluster.ts';
 import { OwnNamespace, type Right } from './own-namespace.ts';
 
 const RIGHTS: readonly Right[] = [
@@ -76,8 +75,13 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
     await namespace.create();
     const { caPem, certPem, keyPem } = cluster.credentials;
     const config = {
-      ...{ ...work, url: endpointUrl(cluster.topology), caPem },
-      ...{ client: { certPem, keyPem }, namespace: namespace.name, maxDurationMs: LONGEST_MS },
+      ...work,
+      url: endpointUrl(cluster.topology),
+      serverName: cluster.topology.cluster?.endpointName,
+      caPem,
+      client: { certPem, keyPem },
+      namespace: namespace.name,
+      maxDurationMs: LONGEST_MS,
     };
     clients = await startClients(lab, config, (report) => {
       reports.push(report);

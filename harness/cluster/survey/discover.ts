@@ -3,6 +3,7 @@ import ipaddr from 'ipaddr.js';
 import type { ClusterDescription, HostPlan, KeepalivedPlan, Topology } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
+import { hostOf } from '../../util/host-of-url.ts';
 import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import type { Inventory } from './inventory.ts';
@@ -66,7 +67,7 @@ function planOf(
   survey: HostSurvey,
   entry: Inventory['hosts'][number] | undefined,
   { nodes }: FoundKubernetes,
-  { instances }: FoundVip,
+  vip: FoundVip,
 ): HostPlan {
   const own = survey.addresses.map((address) => address.split('/')[0] ?? '');
   const node =
@@ -80,7 +81,7 @@ function planOf(
       { hint: 'remove it from the hosts of the inventory, or make it the observer' },
     );
   }
-  const priority = instances.find(({ host }) => host === survey.name)?.priority;
+  const priority = vip.instances.find(({ host }) => host === survey.name)?.priority;
   const name = node?.name ?? survey.name;
   return {
     name,
@@ -96,10 +97,21 @@ function planOf(
       etcdDataDir: etcdValue(survey, 'data-dir') ?? '/var/lib/etcd',
     }),
     ...(isMaster && { apiserverCertificate: certificateOf(survey) }),
+    ...(!isMaster && node && ownAccessOf(survey, vip)),
     // A node's name can differ from the host's name in the ssh_config, which is then the alias.
     ssh: { ...entry?.ssh, ...(name !== survey.name && { alias: survey.name }) },
     ...(entry?.power && { power: entry.power }),
   };
+}
+
+function ownAccessOf(
+  { kubeletAccess }: HostSurvey,
+  { address, name, port }: FoundVip,
+): Pick<HostPlan, 'kubeletAccess'> {
+  if (!kubeletAccess || !URL.canParse(kubeletAccess.server)) return {};
+  const url = new URL(kubeletAccess.server);
+  const isEndpoint = [address, name].includes(hostOf(url)) && Number(url.port || 443) === port;
+  return isEndpoint ? {} : { kubeletAccess: { ...kubeletAccess, server: url.origin } };
 }
 
 function etcdValue(survey: HostSurvey, flag: string): string | undefined {

@@ -3,15 +3,16 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { stringify } from 'yaml';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { endingWith, kubeconfigOf, supervisorOf, unitOf } from '../../design/facts.ts';
 import type { ClusterDescription, Component, ProcessName } from '../../design/topology.ts';
 import { componentsOn, distributionOf, hasProgram } from './components.ts';
-import { etcdClientOf } from './etcd.ts';
+import { etcdClientOf, etcdServersOf } from './etcd.ts';
 import { type HostSurvey, surveyHost } from './host-survey.ts';
-import { podsIn, type RunningProgram } from './manifests.ts';
+import { flagsIn, podsIn, type RunningProgram } from './manifests.ts';
 import { timersOf } from './timers.ts';
 
 function running(...names: readonly ProcessName[]): Readonly<Record<string, RunningProgram>> {
@@ -215,6 +216,25 @@ test('etcd is queried as its apiserver does it', () => {
   });
   // Its apiserver has no command line.
   expect(etcdClientOf([HOSTS.k3s]).tls?.ca).toBe('/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt');
+});
+
+test('the apiserver of k3s uses the etcd member in its own process', () => {
+  expect(etcdServersOf([HOSTS.k3s], [])).toEqual({ servers: { k3s: ['k3s'] }, unknown: [] });
+});
+
+test('etcd can have another port, as with kOps', () => {
+  const words = ['kube-apiserver', '--etcd-servers=https://127.0.0.1:4001'];
+  const kOps = { ...HOSTS.kOps, programs: { 'kube-apiserver': { words } } };
+  expect(etcdClientOf([kOps]).port).toBe(4001);
+});
+
+test('the flags of OpenShift are in a file of YAML, or of JSON in one line', () => {
+  const flags = ['--etcd-servers=https://a:2379,https://b:2379'];
+  const config = {
+    kind: 'KubeAPIServerConfig',
+    apiServerArguments: { 'etcd-servers': ['https://a:2379', 'https://b:2379'] },
+  };
+  expect([JSON.stringify(config), stringify(config)].map((text) => flagsIn(text))).toEqual([flags, flags]);
 });
 
 describe('settings that are in no command line', () => {

@@ -1,5 +1,6 @@
 // Finds how clients of etcd authenticate, and which members each apiserver uses.
 import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
+import { ETCD_PORT } from '../../design/ports.ts';
 import type { ClusterDescription, HostPlan } from '../../design/topology.ts';
 import { distributionOf, hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
@@ -9,7 +10,7 @@ import { programOn } from './settings.ts';
 /** The files and the URL of the first apiserver, which are assumed to be the same on all hosts. */
 export function etcdClientOf(
   surveys: readonly HostSurvey[],
-): Pick<ClusterDescription['etcd'], 'tls' | 'localUrl'> {
+): Pick<ClusterDescription['etcd'], 'tls' | 'port' | 'localUrl'> {
   const survey = surveys.find((one) => hasProgram(one, 'kube-apiserver'));
   if (!survey) return {};
   const apiserver = programOn(survey, 'kube-apiserver');
@@ -22,7 +23,9 @@ export function etcdClientOf(
   const row: Distribution = DISTRIBUTIONS[distributionOf(survey) ?? 'kubeadm'];
   const tls = apiserver ? ca && cert && key && { ca, cert, key } : row.etcdTls;
   const isTls = servers.startsWith('https:') || !apiserver;
+  const port = Number(/^https?:\/\/[^,]*:(\d+)(,|$)/.exec(servers)?.[1] ?? ETCD_PORT);
   return {
+    ...(port !== ETCD_PORT && { port }),
     ...(tls && isTls && { tls }),
     ...(LOCAL_SERVER.test(servers) && { localUrl: servers }),
   };
@@ -36,6 +39,13 @@ export interface ServersRead {
   readonly unknown: readonly string[];
 }
 
+/** An apiserver that is in one process with etcd uses that member. */
+function serversOf(survey: HostSurvey): readonly string[] {
+  const named = flagOf(programOn(survey, 'kube-apiserver'), 'etcd-servers')?.split(',');
+  const { etcdConfig }: Distribution = DISTRIBUTIONS[distributionOf(survey) ?? 'kubeadm'];
+  return named ?? (etcdConfig !== undefined && hasProgram(survey, 'etcd') ? ['localhost'] : []);
+}
+
 /** @param hosts the plans of the surveyed hosts, in the same order */
 export function etcdServersOf(surveys: readonly HostSurvey[], hosts: readonly HostPlan[]): ServersRead {
   const nameOf = (survey: HostSurvey): string => hosts[surveys.indexOf(survey)]?.name ?? survey.name;
@@ -43,7 +53,7 @@ export function etcdServersOf(surveys: readonly HostSurvey[], hosts: readonly Ho
   const servers: Record<string, readonly string[]> = {};
   const unknown: string[] = [];
   for (const survey of surveys.filter((one) => hasProgram(one, 'kube-apiserver'))) {
-    const urls = flagOf(programOn(survey, 'kube-apiserver'), 'etcd-servers')?.split(',') ?? [];
+    const urls = serversOf(survey);
     const used = urls.map((url) => {
       const name = URL.canParse(url) ? new URL(url).hostname : url;
       const isLocal = ['127.0.0.1', 'localhost', '[::1]'].includes(name);

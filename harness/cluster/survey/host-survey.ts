@@ -9,7 +9,7 @@ import {
 import { CONTROL_PLANE } from '../../design/control-plane-pods.ts';
 import { KUBECONFIG } from '../../design/facts.ts';
 import { staticPodPids } from '../../design/static-pods.ts';
-import type { ProcessName } from '../../design/topology.ts';
+import type { KubeletAccess, ProcessName } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import { KEEPALIVED_CONF } from '../keepalived-reader.ts';
 import { sectionsOf } from '../sections.ts';
@@ -35,9 +35,11 @@ export interface HostSurvey {
   readonly programs: Readonly<Partial<Record<ProcessName, RunningProgram>>>;
   /** Server URL from its kubeconfig. */
   readonly server?: string;
+  /** How its kubelet reaches the API. */
+  readonly kubeletAccess?: KubeletAccess;
   /** Path → text of each keepalived.conf. */
   readonly keepalivedConfs: Readonly<Record<string, string>>;
-  /** iptables rules that send clients of a port to another one. */
+  /** Rules of iptables or nftables that send clients of a port to another one. */
   readonly redirects: readonly string[];
   /** Text of haproxy.cfg, if HAProxy runs there. */
   readonly haproxyCfg?: string;
@@ -70,17 +72,20 @@ describe() { [ -n "$2" ] || return 0
 words=$(tr '\\0' '\\n' < "/proc/$2/cmdline"); section "process $1"; printf '%s\\n' "$words"
 [ "$3" != briefly ] || return 0
 if vars=$(2> /dev/null tr '\\0' '\\n' < "/proc/$2/environ"); then section "environment $1"
-  vars=$(printf '%s\\n' "$vars" | grep -E '^(ETCD_(NAME|DATA_DIR|ELECTION_TIMEOUT|CONFIG_FILE)|vip_[a-z]+|address|bgp_(enable|hold_time)|control_plane_health_check_[a-z_]+)='); printf '%s\\n' "$vars"; fi
+  vars=$(printf '%s\\n' "$vars" | grep -E '^(ETCD_(NAME|DATA_DIR|ELECTION_TIMEOUT|CONFIG_FILE)|vip_[a-z]+|address|KUBERNETES_SERVICE_HOST|k8s_config_file|bgp_(enable|hold_time)|control_plane_health_check_[a-z_]+)='); printf '%s\\n' "$vars"; fi
 file=$(printf '%s\\n' "$words" | option '--?(openshift-)?config(-file)?')
 [ -n "$file" ] || file=$(printf '%s\\n' "$vars" | sed -n 's/^ETCD_CONFIG_FILE=//p')
 case $file in '') return 0 ;; /*) file="/proc/$2/root$file" ;; *) file="/proc/$2/cwd/$file" ;; esac
 [ ! -r "$file" ] || { section "config $1"; cat "$file"; echo; }
 }`;
 
+const KUBELET_CONFS = ROWS.flatMap(({ kubeletKubeconfig = [] }) => kubeletKubeconfig).join(' ');
+
 const MANIFESTS = MANIFEST_FOLDERS.map((folder) => `${folder}/*`).join(' ');
 
 /** Shell: the same for programs that are parts of another process, from files with their settings. */
-const DESCRIBE_PARTS = ROWS.flatMap(({ flags, etcdConfig, workerMark = '' }) => [
+const DESCRIBE_PARTS = ROWS.flatMap(({ flags, logsFlags, etcdConfig, workerMark = '' }) => [
+  ...(logsFlags === undefined ? [] : [loggedParts(logsFlags)]),
   ...(flags === undefined
     ? []
     : CONTROL_PLANE.map((name) => `[ -e "${workerMark}" ] || ${partWithFlags(name, flags)}`)),
@@ -92,6 +97,17 @@ function partWithFlags(name: string, folder: string): string {
   const words = `sed -e '/^ *#/d; /^ *$/d' -e 's|[$]{*SNAP_DATA}*|${posix.dirname(folder)}|g' -e "s/[\\"']//g"`;
   return `[ ! -r ${folder}/${name} ] || { section "process ${name}"; echo ${name}; ${words} ${folder}/${name}; }`;
 }
+
+/** The newest lines like: msg="Running kube-scheduler --bind-address=127.0.0.1 …". Those of its apiserver name a port behind a proxy. */
+function loggedParts(unit: string): string {
+  return `! systemctl is-active --quiet ${unit} || for name in kube-controller-manager kube-scheduler; do
+  words=$(timeout 10 journalctl --unit ${unit} --boot --reverse --output cat 2> /dev/null | grep -m 1 -o "Running $name -[^\\"]*")
+  [ -z "$words" ] || { section "process $name"; echo "\${words#Running }" | tr ' ' '\\n'; }; done`;
+}
+
+/** Shell: the first process id that it reads, except that of a second etcd for events, as kOps has one. */
+const MAIN_PROCESS = `main() { while read -r pid; do
+  grep -qszE '^(ETCD_NAME|--name)=.*events' /proc/$pid/environ /proc/$pid/cmdline || { echo $pid; return; }; done; }`;
 
 function etcdPart(config: string): string {
   return `[ ! -r ${config} ] || { section "process etcd"; printf 'etcd\\n--config-file=%s\\n' ${config}; section "config etcd"; cat ${config}; echo; }`;
@@ -113,11 +129,16 @@ for program in ${PROGRAMS}; do command -v $program > /dev/null || echo $program;
 for manifest in ${MANIFESTS}; do
   [ ! -f "$manifest" ] || [ ! -r "$manifest" ] || { section "manifest $manifest"; cat "$manifest"; echo; }; done
 ${DESCRIBE}
+${MAIN_PROCESS}
 ${DESCRIBE_PARTS}
-${OBSERVED.map((name) => `describe ${name} "$(${staticPodPids(name)} | head -n 1)"`).join('\n')}
+${OBSERVED.map((name) => `describe ${name} "$(${staticPodPids(name)} | main)"`).join('\n')}
 ${OTHERS.map((name) => `words=; describe ${name} "$(${staticPodPids(name)} | head -n 1)" briefly`).join('\n')}
 running_conf=$(printf '%s\\n' "$words" | option '-f|--use-file')
 section redirects; iptables -t nat -S PREROUTING 2> /dev/null | grep -- '-j REDIRECT'
+nft list table ip ocp_nat 2> /dev/null | grep 'redirect to'
+section kubelet; kubelet=$(${staticPodPids('kubelet')} | main)
+for conf in $([ -z "$kubelet" ] || tr '\\0' '\\n' < /proc/$kubelet/cmdline | option --kubeconfig) ${KUBELET_CONFS}; do
+  [ ! -r "$conf" ] || { echo "$conf"; sed -n 's/^ *server: *//p' "$conf" | tr -d '"'; break; }; done
 section server; sed -n 's/^ *server: *//p' "${KUBECONFIG}" 2> /dev/null
 confs="/etc/keepalived/keepalived.conf $running_conf $(cat ${MANIFESTS} 2> /dev/null | grep -o '/[^ "]*keepalived[^ "]*' | sort -u)"
 confs="$confs $(systemctl show -p ExecStart keepalived 2> /dev/null | grep -oE '(-f|--use-file)[ =][^ ;]+' | sed 's/^[^ =]*[ =]//')"
@@ -140,6 +161,7 @@ export async function surveyHost(host: Host): Promise<HostSurvey> {
       return first === kind && path !== undefined ? [[path, text]] : [];
     });
   const [server] = lines('server');
+  const [kubeconfig, ofKubelet] = lines('kubelet');
   const haproxyCfg = sections.get('haproxy');
   return {
     name: host.name,
@@ -165,6 +187,7 @@ export async function surveyHost(host: Host): Promise<HostSurvey> {
       }),
     ),
     ...(server !== undefined && { server }),
+    ...(kubeconfig && ofKubelet && { kubeletAccess: { kubeconfig, server: ofKubelet } }),
     keepalivedConfs: Object.fromEntries(files('keepalived')),
     ...(haproxyCfg !== undefined && { haproxyCfg }),
     hasTimers: lines('timers')[0] === 'yes',

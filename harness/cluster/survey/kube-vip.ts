@@ -1,5 +1,5 @@
 // kube-vip on a surveyed cluster: how it manages an address (ARP or BGP), and its times.
-import { KUBE_VIP_LEASE, KUBE_VIP_TIMES, kubeVipDefaults } from '../../design/kube-vip.ts';
+import { KUBE_VIP_LEASE, KUBE_VIP_TIMES, kubeVipDefaults, usesService } from '../../design/kube-vip.ts';
 import type { BalancerTimes, ClusterDescription, KubeVipLease } from '../../design/topology.ts';
 import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
@@ -28,7 +28,11 @@ export function kubeVipWith(surveys: readonly HostSurvey[], address: string): Fo
   const { env } = settings;
   const where = `kube-vip on ${survey.name}`;
   // With both, kube-vip uses ARP.
-  if (env['vip_arp'] === 'true') return { facts: { by: 'kube-vip', lease: leaseOf(settings, where) } };
+  if (env['vip_arp'] === 'true') {
+    const isThroughService = !podRunning(survey.pods, 'kube-vip') && usesService(env);
+    const lease = { ...leaseOf(settings, where), ...(isThroughService && { isThroughService }) };
+    return { facts: { by: 'kube-vip', lease } };
+  }
   if (env['bgp_enable'] !== 'true') return undefined;
   if (env['vip_leaderelection'] === 'true') return { facts: { by: 'other', bgp: 'leader' } };
   return { facts: { by: 'other', bgp: 'all' }, routers: routersOf(settings, where) };

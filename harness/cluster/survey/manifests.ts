@@ -58,9 +58,9 @@ export function podsIn(manifest: string): readonly StaticPod[] {
   ];
 }
 
-/** Flags that OpenShift's programs read from their configuration file instead of the command line. */
+/** Flags that OpenShift's programs read from their configuration file, of YAML or JSON, instead of the command line. */
 export function flagsIn(config = ''): readonly string[] {
-  if (!/^(apiServer|extended)Arguments:/m.test(config)) return [];
+  if (!/(^|")(apiServer|extended)Arguments"?:/m.test(config)) return [];
   const { apiServerArguments, extendedArguments } = parse(config) as Readonly<
     Record<string, Readonly<Record<string, readonly string[]>> | undefined>
   >;

@@ -1,14 +1,14 @@
 // Surveys a running cluster: how it is built, from its hosts and its API. Read-only.
-import { balancerTimes } from '../../design/balancer.ts';
-import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
+import { DISTRIBUTIONS } from '../../design/distributions.ts';
 import { endpointPort, inUrl, isLab, releaseOf, RUNTIME_UNITS } from '../../design/facts.ts';
-import { parseHaproxyCfg } from '../../design/haproxy-cfg.ts';
 import { releaseFacts } from '../../design/release-facts.ts';
 import type { ClusterDescription, HostPlan, ProcessName } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { kubeClient, readCredentials } from '../kube-client.ts';
+import { balancerOf } from './balancer.ts';
+import { certifiedName } from './certified-name.ts';
 import { componentsOn, distributionOf, hasProgram } from './components.ts';
 import { etcdClientOf, etcdServersOf } from './etcd.ts';
 import { type HostSurvey, surveyHost } from './host-survey.ts';
@@ -27,6 +27,7 @@ export interface Findings {
   readonly apiPort: number;
   /** Whether the health endpoints answer clients without credentials. */
   readonly isHealthPublic: boolean;
+  readonly names?: Pick<ClusterDescription, 'serverName' | 'endpointName'>;
 }
 
 export interface Subject {
@@ -36,6 +37,8 @@ export interface Subject {
   readonly endpoint?: string | undefined;
   /** Checked in the apiserver's certificate instead of its address. */
   readonly serverName?: string | undefined;
+  /** By which clients know the endpoint, if that is given as an address. */
+  readonly knownName?: string | undefined;
 }
 
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -47,6 +50,7 @@ export async function inspectCluster({
   observer,
   endpoint = '',
   serverName,
+  knownName,
 }: Subject): Promise<Findings> {
   const surveys = await Promise.all(hosts.map(surveyHost));
   const survey = surveys.find((one) => hasProgram(one, 'kube-apiserver'));
@@ -67,28 +71,32 @@ export async function inspectCluster({
     });
   }
   const apiPort = Number(flagOf(apiserver, 'secure-port') ?? DEFAULT_API_PORT);
-  const client = kubeClient({
+  const reach = {
     observer,
-    address: flagOf(apiserver, 'advertise-address') ?? master.address,
-    port: apiPort,
     credentials: await readCredentials(master),
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
-    serverName,
-  });
-  try {
-    const kubernetes = await readKubernetes(client);
-    const server = /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;
-    const vip = await findVip(endpoint === '' ? survey.server : `https://${server}`, surveys, master);
-    const isHealthPublic = await answersAnybody(observer, vip, kubernetes.version);
-    return { kubernetes, surveys, vip, apiPort, isHealthPublic };
-  } finally {
-    client.close();
-  }
+  };
+  const own = { ...reach, address: flagOf(apiserver, 'advertise-address') ?? master.address, port: apiPort };
+  const ownName = serverName ?? (await certifiedName(own));
+  const client = kubeClient({ ...own, serverName: ownName });
+  const kubernetes = await readKubernetes(client).finally(() => client.close());
+  const server = /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;
+  const vip = await findVip(endpoint === '' ? survey.server : `https://${server}`, surveys, master);
+  const isHealthPublic = await answersAnybody(observer, vip, kubernetes.version);
+  const endpointName = await certifiedName(
+    { ...reach, address: vip.address, port: vip.port },
+    vip.name ?? knownName,
+  );
+  const names = {
+    ...(ownName !== serverName && ownName !== undefined && { serverName: ownName }),
+    ...(endpointName !== undefined && { endpointName }),
+  };
+  return { kubernetes, surveys, vip, apiPort, isHealthPublic, names };
 }
 
 /** @param plans of the surveyed hosts, in the same order */
 export async function describeCluster(
-  { kubernetes, surveys, vip, apiPort, isHealthPublic }: Findings,
+  { kubernetes, surveys, vip, apiPort, isHealthPublic, names }: Findings,
   plans: readonly HostPlan[],
   hosts: readonly Host[],
 ): Promise<Omit<ClusterDescription, 'isLab'>> {
@@ -107,6 +115,7 @@ export async function describeCluster(
     ),
     apiPort,
     ...(vip.port !== apiPort && { endpointPort: vip.port }),
+    ...names,
     ...(!isHealthPublic && { health: 'authenticated' as const }),
     etcd: { servers, ...etcdClientOf(surveys) },
     timers,
@@ -129,7 +138,13 @@ export async function surveyCluster(lab: Lab): Promise<ClusterDescription> {
   const { topology } = descriptor;
   const endpoint = `${inUrl(topology.vip.address)}:${endpointPort(topology)}`;
   const { serverName } = releaseOf(topology);
-  const findings = await inspectCluster({ hosts, observer, endpoint, serverName });
+  const findings = await inspectCluster({
+    hosts,
+    observer,
+    endpoint,
+    serverName,
+    knownName: topology.cluster?.endpointName,
+  });
   return { isLab: isLab(topology), ...(await describeCluster(findings, topology.hosts, hosts)) };
 }
 
@@ -182,22 +197,4 @@ async function unreadableCertificates(
     return [`which apiserver answers: its certificate ${path} on ${survey.name} is not readable`];
   });
   return (await Promise.all(found)).flat();
-}
-
-/** Behind a VIP that moves between the control-plane nodes, on the port that clients use. */
-function balancerOf(
-  surveys: readonly HostSurvey[],
-  { facts, routers, address, port }: FoundVip,
-): Pick<ClusterDescription, 'balancer'> {
-  if (routers) return { balancer: routers };
-  if (facts.by === 'other') return {};
-  const rule = new RegExp(` -d ${address.replaceAll('.', '\\.')}(/32)? .*--dport ${port} `);
-  const proxied = surveys.find(({ redirects }) => redirects.some((one) => rule.test(one)));
-  const distribution = proxied && distributionOf(proxied);
-  const { proxyNoticeMs }: Distribution = DISTRIBUTIONS[distribution ?? 'kubeadm'];
-  if (proxyNoticeMs !== undefined)
-    return { balancer: { noticeMs: proxyNoticeMs, from: `the source of ${distribution}` } };
-  const backends = surveys.flatMap(({ haproxyCfg }) => parseHaproxyCfg(haproxyCfg ?? '').backends);
-  const used = backends.filter(({ frontends }) => frontends.some(({ ports }) => ports.includes(port)));
-  return used.length === 0 ? {} : { balancer: balancerTimes(used) };
 }

@@ -12,6 +12,8 @@ import { hostOf } from '../../util/host-of-url.ts';
 
 export interface FoundVip {
   readonly address: string;
+  /** By which clients know it, if they do not use the address. */
+  readonly name?: string;
   readonly prefixLength: number;
   readonly port: number;
   readonly facts: ClusterDescription['vip'];
@@ -32,12 +34,18 @@ export async function findVip(
   master: Host,
 ): Promise<FoundVip> {
   const url = new URL(server);
+  const name = hostOf(url);
+  const found = await vipAt(url, surveys, master);
+  return isIP(name) === 0 && name !== 'localhost' ? { ...found, name } : found;
+}
+
+async function vipAt(url: URL, surveys: readonly HostSurvey[], master: Host): Promise<FoundVip> {
   const named = await addressOf(hostOf(url), master);
   const port = Number(url.port || 443);
   const isLoopback = named.startsWith('127.') || named === '::1';
   const [vip, ...others] = isLoopback ? vipsOf(surveys) : [];
   if (isLoopback && (vip === undefined || others.length > 0)) {
-    throw new UsageError(`${master.name}: its kubeconfig contains the loopback address ${server}`, {
+    throw new UsageError(`${master.name}: its kubeconfig contains the loopback address ${url.origin}`, {
       hint: 'set the address that clients use in the inventory, such as endpoint: 10.0.0.10:6443',
     });
   }

@@ -1,6 +1,7 @@
 // Restarts are accepted only if the injected faults explain them.
 import { describe, expect, test } from 'vitest';
 import { changed } from '../../../fixtures/runs/bad-runs.ts';
+import { FOUND } from '../../../fixtures/runs/found-topology.ts';
 import { goodRun, HOLDER, NODES, SUCCESSOR, THIRD } from '../../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
 import { withFinalVitals } from '../../../fixtures/runs/vitals-runs.ts';
@@ -31,6 +32,24 @@ describe('a restart', () => {
     });
     expect(onlyDeclaredFaults.judge(recordOf(events))).toMatchObject({ verdict });
   });
+
+  test.each([
+    ['kube-scheduler', 'pass'],
+    ['kubelet', 'invalid'],
+  ] as const)(
+    'of a unit that contains %s is judged %s after the loss of another host',
+    (program, verdict) => {
+      const record = recordOf(
+        withFinalVitals(THIRD, (lives) => ({ ...lives, 'k3s.service': 'active since 81300.00' })),
+      );
+      const cluster = {
+        ...FOUND,
+        components: [{ host: THIRD, program, supervisor: 'systemd', unit: 'k3s' } as const],
+      };
+      const run = { ...record.run, topology: { ...record.run.topology, cluster } };
+      expect(onlyDeclaredFaults.judge({ ...record, run })).toMatchObject({ verdict });
+    },
+  );
 
   test('of a process is not listed separately if its host rebooted', () => {
     const events = withFinalVitals(THIRD, (lives) => ({

@@ -125,7 +125,8 @@ function looksForHaproxy({ command, content = '' }: TrackScript): boolean {
 }
 
 function isAboutBalancer(topology: Topology, { command, content = '' }: TrackScript): boolean {
-  return balancerOf(topology) !== undefined && `${command}${content}`.includes(`:${endpointPort(topology)}`);
+  const port = topology.cluster?.balancer?.port ?? endpointPort(topology);
+  return balancerOf(topology) !== undefined && `${command}${content}`.includes(`:${port}`);
 }
 
 /** Once the balancer on a host has noticed which apiservers are down, one that works is enough. */

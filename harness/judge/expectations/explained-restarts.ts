@@ -30,9 +30,13 @@ export function explainedBy(record: ScenarioRecord): (host: string, unit: string
     // Vitals name the runtime by its unit, fault effects always call it containerd.
     const isRuntime = unit === `${unitOf('containerd', topology)}.service`;
     const what = isRuntime ? 'containerd' : unit.replace(/\.service$/, '');
+    // All of k3s ends when its controller-manager loses the lease.
+    const contained = (topology.cluster?.components ?? [])
+      .filter((one) => one.host === host && one.supervisor === 'systemd' && one.unit === what)
+      .map(({ program }) => program);
     return (
       faults.some(({ effect, target }) =>
-        effect ? explains(effect, topology, host, what) : host === target,
+        effect ? [what, ...contained].some((one) => explains(effect, topology, host, one)) : host === target,
       ) ||
       (what === 'keepalived' && damages.some((damage) => guardStops(topology, damage, host) !== undefined))
     );

@@ -140,3 +140,8 @@ function lintVersion({ host, version }: EtcdMemberState): readonly LintFinding[]
 export function mebibytes(bytes: number): string {
   return `${Math.round(bytes / MIB)} MiB`;
 }
+
+/** "21 MiB of 2048 MiB" */
+export function databaseSize({ sizeBytes = 0, quotaBytes }: Partial<EtcdMemberState>): string {
+  return `${mebibytes(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${mebibytes(quotaBytes)}`}`;
+}

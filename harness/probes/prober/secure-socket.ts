@@ -12,9 +12,9 @@ import tls, { type ConnectionOptions, type PeerCertificate, type TLSSocket } fro
  */
 export function connectSecurely(options: ConnectionOptions & { readonly host: string }): TLSSocket {
   // Another name than the address can be expected in the certificate.
-  const { servername: name = options.host } = options;
+  const { servername: name = options.host, ...rest } = options;
   const socket: TLSSocket = tls.connect({
-    ...options,
+    ...rest,
     // SNI does not allow IP addresses (RFC 6066 §3).
     ...(isIP(name) === 0 && { servername: name }),
     checkServerIdentity: () => mismatch(socket.getPeerX509Certificate(), name),

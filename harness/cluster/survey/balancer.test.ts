@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
+import { balancerOf } from './balancer.ts';
+import type { FoundVip } from './vip.ts';
+
+const VIP: FoundVip = {
+  address: '10.0.0.10',
+  prefixLength: 32,
+  port: 6443,
+  facts: { by: 'keepalived' },
+  instances: [],
+};
+const haproxyCfg = `defaults
+  timeout connect 10s
+frontend main
+  bind :9445
+  default_backend masters
+backend masters
+  option httpchk GET /readyz
+  server cp-a 10.0.0.11:6443 check check-ssl verify none inter 1s fall 2
+`;
+
+test.each([
+  '-A PREROUTING -d 10.0.0.10/32 -p tcp -m tcp --dport 6443 -m comment --comment LB -j REDIRECT --to-ports 9445',
+  '\t\tip daddr 10.0.0.10 tcp dport 6443 counter packets 7 bytes 420 redirect to :9445 comment "LB"',
+])('HAProxy is found behind the rule %s', (rule) => {
+  const { balancer } = balancerOf([hostSurvey('cp-a', { haproxyCfg, redirects: [rule] })], VIP);
+  expect(balancer).toMatchObject({ port: 9445, noticeMs: expect.any(Number) as number });
+  const forAnother = rule.replace('10.0.0.10', '10.0.0.100');
+  expect(balancerOf([hostSurvey('cp-a', { haproxyCfg, redirects: [forAnother] })], VIP)).toEqual({});
+});

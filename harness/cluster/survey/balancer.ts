@@ -1,0 +1,36 @@
+// Finds the proxy behind a VIP that moves between the control-plane nodes, on the port that clients use.
+import { balancerTimes } from '../../design/balancer.ts';
+import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
+import { parseHaproxyCfg } from '../../design/haproxy-cfg.ts';
+import type { ClusterDescription } from '../../design/topology.ts';
+import { distributionOf } from './components.ts';
+import type { HostSurvey } from './host-survey.ts';
+import type { FoundVip } from './vip.ts';
+
+export function balancerOf(
+  surveys: readonly HostSurvey[],
+  vip: FoundVip,
+): Pick<ClusterDescription, 'balancer'> {
+  if (vip.routers) return { balancer: vip.routers };
+  if (vip.facts.by === 'other') return {};
+  const proxied = surveys.find((survey) => redirectOn(survey, vip) !== undefined);
+  const distribution = proxied && distributionOf(proxied);
+  const { proxyNoticeMs }: Distribution = DISTRIBUTIONS[distribution ?? 'kubeadm'];
+  if (proxyNoticeMs !== undefined)
+    return { balancer: { noticeMs: proxyNoticeMs, from: `the source of ${distribution}` } };
+  const port = proxied && redirectOn(proxied, vip);
+  const used = surveys
+    .flatMap(({ haproxyCfg }) => parseHaproxyCfg(haproxyCfg ?? '').backends)
+    .filter(({ frontends }) => frontends.some(({ ports }) => ports.includes(port ?? vip.port)));
+  return used.length === 0
+    ? {}
+    : { balancer: { ...balancerTimes(used), ...(port !== undefined && { port }) } };
+}
+
+/** The port to which a host redirects clients of the VIP, by a rule of iptables or nftables. */
+function redirectOn({ redirects }: HostSurvey, { address, port }: FoundVip): number | undefined {
+  const matched = `(?: -d|daddr) ${address.replaceAll('.', '\\.')}(?:/32)? .*dport ${port} `;
+  const rule = new RegExp(`${matched}.*(?:--to-ports? |redirect to :)(\\d+)`);
+  const [target] = redirects.flatMap((one) => rule.exec(one)?.[1] ?? []);
+  return target === undefined ? undefined : Number(target);
+}
