@@ -3,14 +3,18 @@ import {
   apiPort,
   endpointUrl,
   etcdTls,
+  etcdUrl,
   hasWorkload,
   inUrl,
   isHealthSecret,
   releaseOf,
+  serverNameOf,
 } from '../design/facts.ts';
 import { LOGAPI_NODE_PORT } from '../design/ports.ts';
 import { hostsWithRole, type Topology } from '../design/topology.ts';
 import type { ProbeDefinition } from '../record/events.ts';
+import { hostOf } from '../util/host-of-url.ts';
+import { fromNodes } from './from-nodes.ts';
 import { CONFIG_MAPS, PROBE_OBJECT } from './workload/ledger.ts';
 import { PODS } from './workload/new-pod.ts';
 
@@ -24,6 +28,8 @@ export interface ProbeContext {
   readonly topology: Topology;
   /** Service address of the workload; without it the service is not probed from pods. */
   readonly serviceAddress?: string | undefined;
+  /** Address of the Service "kubernetes". */
+  readonly apiServiceAddress?: string | undefined;
   /** Address of the cluster DNS, if there is one. */
   readonly dnsAddress?: string | undefined;
   /** Whether the cluster runs the pods of the probe `new-pod`. */
@@ -60,7 +66,6 @@ export interface ProbeSelection extends Partial<Cadence> {
   readonly each?: Readonly<Record<string, Partial<Cadence>>>;
 }
 
-const ETCD_CLIENT_PORT = 2379;
 /** From fixtures/manifests/logapi.yaml. */
 const LOGAPI_SERVICE_PORT = 8080;
 const GREETING = '/api/log/greeting';
@@ -75,6 +80,8 @@ const DNS_NAME = 'kubernetes.default.svc.cluster.local';
 const SECONDARY_CADENCE = { intervalMs: 200, timeoutMs: 1000 } as const;
 /** For probes that explain outages instead of measuring what clients see. */
 const COMPONENT_CADENCE = { intervalMs: 500, timeoutMs: 1000 } as const;
+/** Each sample starts a program on a worker. */
+const NODE_CADENCE = { intervalMs: 1000, timeoutMs: 1000 } as const;
 const PATIENT_CADENCE = { intervalMs: 500, timeoutMs: 10_000 } as const;
 /** Starting a pod takes about a second, and a good part of it is CPU time of its node. */
 const NEW_POD_CADENCE = { intervalMs: 5_000, timeoutMs: 15_000 } as const;
@@ -210,6 +217,21 @@ export const probes: readonly Probe[] = [
       })),
   },
   {
+    name: 'api-from-<node>',
+    cadence: NODE_CADENCE,
+    summary:
+      'GET /readyz from workers whose kubelet has a way of its own to the API, such as a load balancer on its host.',
+    series: ({ topology }) => fromNodes(topology, 'node-api', ({ server }) => server),
+  },
+  {
+    name: 'api-service-from-<node>',
+    cadence: NODE_CADENCE,
+    summary:
+      'GET /readyz from these workers through the address of the Service "kubernetes", which pods use.',
+    series: ({ topology, apiServiceAddress: address }) =>
+      address === undefined ? [] : fromNodes(topology, 'pod-api', () => `https://${inUrl(address)}`),
+  },
+  {
     name: 'new-pod',
     cadence: NEW_POD_CADENCE,
     summary: 'Creates a small pod through the VIP and measures how long it takes until it runs.',
@@ -218,7 +240,7 @@ export const probes: readonly Probe[] = [
         ? [
             {
               kind: 'https',
-              url: `${endpointUrl(topology)}${PODS}`,
+              ...throughVip(topology, PODS),
               connection: 'new',
               authenticated: true,
               capability: 'scheduling',
@@ -235,11 +257,16 @@ export const probes: readonly Probe[] = [
   },
 ];
 
+function throughVip(topology: Topology, path: string): Pick<SeriesRequest, 'url' | 'serverName'> {
+  const serverName = topology.cluster?.endpointName;
+  return { url: `${endpointUrl(topology)}${path}`, ...(serverName !== undefined && { serverName }) };
+}
+
 function readyzThroughVip(how: Pick<ProbeDefinition, 'connection' | 'httpVersion'>): Probe['series'] {
   return ({ topology }) => [
     {
       kind: 'https',
-      url: `${endpointUrl(topology)}${releaseOf(topology).readyPath}`,
+      ...throughVip(topology, releaseOf(topology).readyPath),
       ...how,
       // Newer apiservers answer an anonymous HTTP/2 request and then close the connection with GOAWAY.
       ...((how.httpVersion === '2' || isHealthSecret(topology)) && { authenticated: true }),
@@ -255,7 +282,7 @@ function readsThroughVip(
   return ({ topology, readOnly = { collection: CONFIG_MAPS, name: PROBE_OBJECT } }) => [
     {
       kind: 'https',
-      url: `${endpointUrl(topology)}${path(readOnly)}`,
+      ...throughVip(topology, path(readOnly)),
       connection: 'reused',
       authenticated: true,
       ...what,
@@ -265,7 +292,8 @@ function readsThroughVip(
 
 function eachApiserver(endpoint: 'readyPath' | 'livePath'): Probe['series'] {
   return ({ topology }) => {
-    const { [endpoint]: path, serverName } = releaseOf(topology);
+    const path = releaseOf(topology)[endpoint];
+    const serverName = serverNameOf(topology);
     return hostsWithRole(topology, 'master').map(({ name, address }) => ({
       kind: 'https',
       url: `https://${inUrl(address)}:${apiPort(topology)}${path}`,
@@ -280,9 +308,12 @@ function eachApiserver(endpoint: 'readyPath' | 'livePath'): Probe['series'] {
 
 function eachEtcdMember({ topology }: ProbeContext): readonly SeriesRequest[] {
   const kind = etcdTls(topology) ? 'https' : 'http';
+  // Its certificate may be valid only for the name that its apiserver uses.
+  const localUrl = etcdTls(topology) && topology.cluster?.etcd.localUrl;
   return hostsWithRole(topology, 'etcd').map(({ name, address }) => ({
     kind,
-    url: `${kind}://${address}:${ETCD_CLIENT_PORT}/health`,
+    url: `${etcdUrl(topology, address)}/health`,
+    ...(localUrl && { serverName: hostOf(new URL(localUrl)) }),
     connection: 'reused',
     capability: 'etcd',
     host: name,

@@ -62,7 +62,13 @@ export function subjectsOf(topology: Topology, ownProbes: readonly ProbeDefiniti
   // Any address will do for the probes inside pods.
   const { address } = topology.vip;
   return subjectsIn([
-    ...selectProbes({ topology, serviceAddress: address, dnsAddress: address, runsNewPods: true }),
+    ...selectProbes({
+      topology,
+      serviceAddress: address,
+      apiServiceAddress: address,
+      dnsAddress: address,
+      runsNewPods: true,
+    }),
     ...ownProbes,
   ]);
 }

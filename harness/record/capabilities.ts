@@ -1,10 +1,12 @@
-/** What clients do with a cluster. own: probes of the user; control: the measurement itself. */
+/** What clients do with a cluster. node-api, pod-api: the API as kubelets and pods reach it; own: probes of the user; control: the measurement itself. */
 export const CAPABILITIES = [
   'api',
   'api-read',
   'api-write',
   'api-watch',
   'api-latency',
+  'node-api',
+  'pod-api',
   'apiserver',
   'etcd',
   'service',

@@ -23,6 +23,8 @@ export interface ProbeDefinition {
   readonly host?: string;
   /** The host on which the series runs, inside a pod; absent: on the observer. */
   readonly from?: string;
+  /** Set if curl samples it on that host, outside a pod: path of the kubeconfig whose certificate it presents. */
+  readonly kubeconfig?: string;
   /** Presents a client certificate. */
   readonly authenticated?: true;
   /** With the login of a user, which can expire. HTTP status 401 is then a gap in the measurement, and no outage. */

@@ -5,12 +5,13 @@ import { compareEtcdMembers } from '../cluster/etcd-hashes.ts';
 import { readEtcdCredentials, unreachableMembers } from '../cluster/etcd-members.ts';
 import type { KubeCredentials } from '../cluster/kube-client.ts';
 import { hasProbePod, inProbePod } from '../cluster/probe-pods.ts';
-import { apiPort, etcdTls, hasWorkload, releaseOf } from '../design/facts.ts';
+import { apiPort, etcdTls, hasWorkload, releaseOf, serverNameOf } from '../design/facts.ts';
 import { hostsWithRole } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { HostClocks } from '../probes/clock/host-clocks.ts';
 import type { ProbeContext, ProbeSelection } from '../probes/index.ts';
+import { startNodeProbes } from '../probes/node-probes.ts';
 import { type ProbesOptions, startProbes } from '../probes/sampler.ts';
 import type { NewPods } from '../probes/protocol.ts';
 import { selectProbes } from '../probes/selection.ts';
@@ -68,7 +69,7 @@ export async function startAllProbes(
   let ledger = randomUUID();
   const groupOn = (host: Host, from?: string) => ({
     host,
-    definitions: definitions.filter((definition) => definition.from === from),
+    definitions: definitions.filter((one) => one.from === from && one.kubeconfig === undefined),
     journal: windows,
     clock,
     clocks,
@@ -81,6 +82,7 @@ export async function startAllProbes(
       command: inProbePod,
     })),
   ];
+  keep('the probes on workers', await startOnNodes(measured, definitions, clocks));
   const started = await Promise.allSettled(
     groups
       .filter((group) => group.definitions.length > 0)
@@ -112,6 +114,15 @@ export async function startAllProbes(
   };
 }
 
+function startOnNodes(
+  { lab, windows: journal, clock, maxDurationMs }: MeasuredCluster,
+  definitions: readonly ProbeDefinition[],
+  clocks: HostClocks,
+): Promise<Watch> {
+  const own = definitions.filter(({ kubeconfig }) => kubeconfig !== undefined);
+  return startNodeProbes(lab, own, { journal, clock, clocks, maxDurationMs });
+}
+
 /** The probes that are selected and that this cluster supports. */
 async function definitionsFor(
   measured: MeasuredCluster,
@@ -119,13 +130,19 @@ async function definitionsFor(
   runsNewPods: boolean,
 ): Promise<readonly ProbeDefinition[]> {
   const { topology } = measured.cluster;
-  const [{ nodesWithoutPod, ...addresses }, membersWithoutProbe] = await Promise.all([
+  const hasNodeProbes = topology.hosts.some(({ kubeletAccess }) => kubeletAccess);
+  const [{ nodesWithoutPod, ...addresses }, membersWithoutProbe, apiServiceAddress] = await Promise.all([
     insidePods(measured),
     etcdWithoutProbe(measured, etcd),
+    hasNodeProbes ? measured.cluster.serviceAddress('default', 'kubernetes') : undefined,
   ]);
-  const selected = selectProbes({ topology, runsNewPods, ...addresses }, measured.selection).filter(
-    ({ from = '', capability, host = '' }) =>
-      !nodesWithoutPod.includes(from) && !(capability === 'etcd' && membersWithoutProbe.includes(host)),
+  const selected = selectProbes(
+    { topology, runsNewPods, apiServiceAddress, ...addresses },
+    measured.selection,
+  ).filter(
+    ({ from = '', capability, host = '', kubeconfig }) =>
+      (kubeconfig !== undefined || !nodesWithoutPod.includes(from)) &&
+      !(capability === 'etcd' && membersWithoutProbe.includes(host)),
   );
   return [...selected, ...measured.ownProbes];
 }
@@ -199,7 +216,7 @@ async function observerOptions({ lab, cluster, windows }: MeasuredCluster, ledge
         host: name,
         url: `https://${address}:${apiPort(cluster.topology)}`,
       })),
-      serverName: releaseOf(cluster.topology).serverName,
+      serverName: serverNameOf(cluster.topology),
       elections: releaseOf(cluster.topology).elections,
       hostnames: await cluster.hostsByHostname(),
     },

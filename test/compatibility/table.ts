@@ -1,6 +1,7 @@
 // The table of docs/compatibility.md, from one run for each Kubernetes release.
+import { clientOutages } from '../../harness/judge/causes/cause.ts';
 import type { RunResultFile, ScenarioResult } from '../../harness/judge/result.ts';
-import { isApiClient } from '../../harness/record/live-state.ts';
+import { longestOf } from '../../harness/judge/timelines/series.ts';
 import { readableBounds } from '../../harness/util/text.ts';
 
 export interface Tried {
@@ -27,8 +28,6 @@ export function withTable(page: string, scenarios: readonly string[], tried: rea
 
 function cellOf(scenario: ScenarioResult | undefined): string {
   if (!scenario) return 'did not run';
-  const client = scenario.probes.find(isApiClient)?.name;
-  const outages = scenario.outages.filter(({ probe }) => probe === client);
-  const [longest] = outages.toSorted((one, other) => other.lowerMs - one.lowerMs);
+  const longest = longestOf(clientOutages(scenario));
   return `${scenario.verdict}, ${longest ? readableBounds(longest.lowerMs, longest.upperMs) : 'no outage'}`;
 }

@@ -17,8 +17,10 @@ export const baselineLoad = {
   judge(record) {
     const faultMs = beginningMs(record);
     if (faultMs === undefined) return inconclusive('No fault was injected, so there is no baseline.');
-    // Pods are created so rarely that none may have been due.
-    const series = seriesOf(record).filter(({ definition }) => definition.task !== 'new-pod');
+    // Pods are created so rarely that none may have been due. Series on workers are rare too, and exist only if they worked at first.
+    const series = seriesOf(record).filter(
+      ({ definition: { task, kubeconfig } }) => task !== 'new-pod' && kubeconfig === undefined,
+    );
     if (series.length === 0) return inconclusive('No probes were started.');
     const writers = series.filter(({ definition }) => definition.task === 'append');
     const doubts = [

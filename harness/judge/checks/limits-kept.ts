@@ -4,7 +4,7 @@ import { bounds, ms, percent } from '../../util/text.ts';
 import { type Check, invalid, type Judgement } from '../check.ts';
 import { type Limit, parseLimit } from '../limits.ts';
 import { injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
-import { availabilityBounds, MERGE_GAP_MS, type Outage } from '../timelines/series.ts';
+import { longestOf, availabilityBounds, MERGE_GAP_MS, type Outage } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';
 import { byVerdict, judgeAtMost } from '../verdict.ts';
 import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
@@ -40,7 +40,7 @@ function judgeOutage(
   limitMs: number,
   record: ScenarioRecord,
 ): Judgement {
-  const [longest] = outages.toSorted((one, other) => other.lowerMs - one.lowerMs);
+  const longest = longestOf(outages);
   if (!longest) return { verdict: 'pass', explanation: `${name} had no outage.` };
   const { startMs, endMs, lastFailedMs, lowerMs, upperMs } = longest;
   const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };

@@ -22,6 +22,8 @@ const LATE_INTERVALS = 2;
 function doubtsAboutTiming(sampler: Sampler): string[] {
   const { noise, series } = sampler;
   const name = samplerName(sampler).replace(/^t/, 'T');
+  // Each sample of curl is a process of its own, which cannot stall others. Late ones show as gaps.
+  if (series.every(({ definition }) => definition.kubeconfig !== undefined)) return [];
   if (noise.length === 0) return [`${name} did not report its timing`];
   const intervalMs = Math.min(...series.map(({ definition }) => definition.intervalMs));
   const timeoutMs = Math.min(...series.map(({ definition }) => definition.timeoutMs));

@@ -7,7 +7,7 @@ import { bounds, formatDuration, ms } from '../../util/text.ts';
 import type { Prediction } from '../expectations/expectations.ts';
 import { lintInstances } from '../lint/lint-keepalived.ts';
 import { latestInstances, seriesOf } from '../scenario-view.ts';
-import type { Outage } from '../timelines/series.ts';
+import { longestOf, type Outage } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';
 import { arpTimelineOf, certainVipTimelineOf } from '../timelines/vip-view.ts';
 import { capabilityOf } from '../expectations/comparison.ts';
@@ -72,7 +72,7 @@ function longestOutage(
     .filter(({ definition }) => capabilityOf(definition) === capability)
     .flatMap((series) => series.outages)
     .filter(({ startMs, lastFailedMs }) => startMs <= span.untilMs && lastFailedMs >= span.fromMs);
-  return outages.toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
+  return longestOf(outages);
 }
 
 /** How long health endpoints reported success without etcd. Until then, load balancers send clients there. */

@@ -146,3 +146,8 @@ export function availabilityBounds(
   );
   return { lower: Math.max(0, 1 - possiblyDownMs / watchedMs), upper: 1 - certainlyDownMs / watchedMs };
 }
+
+/** By how long it lasted at least. */
+export function longestOf<One extends Pick<Outage, 'lowerMs'>>(outages: readonly One[]): One | undefined {
+  return outages.toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
+}

@@ -6,6 +6,7 @@ import type {
   VipMove,
   WritesResult,
 } from '../../judge/result.ts';
+import { longestOf } from '../../judge/timelines/series.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import { count, percent, readableBounds, readableTime } from '../../util/text.ts';
 
@@ -57,7 +58,7 @@ export function apiImpact(result: ScenarioResult): string | undefined {
   if (!probe) return undefined;
   const { name, availability } = probe;
   const outages = result.outages.filter((outage) => outage.probe === name);
-  const longest = outages.toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
+  const longest = longestOf(outages);
   const succeeded =
     availability === undefined ? 'no requests sent' : `${percent(availability)} of requests succeeded`;
   if (!longest) return `${name}: no outage, ${succeeded}`;

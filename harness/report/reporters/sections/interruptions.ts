@@ -1,5 +1,6 @@
 // What clients missed, in words: the outages of several series with the same cause count once.
 import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
+import { longestOf } from '../../../judge/timelines/series.ts';
 import { API_CLIENTS } from '../../../record/live-state.ts';
 
 /** What each probe stands for. One that is not listed explains outages instead of measuring what clients see. */
@@ -67,7 +68,7 @@ function inPods(outages: readonly OutageResult[], series: string, what: string):
     untilMs = Math.max(untilMs, outage.endMs ?? Infinity);
   }
   return groups.flatMap((group) => {
-    const [longest] = group.toSorted((one, other) => other.lowerMs - one.lowerMs);
+    const longest = longestOf(group);
     if (!longest) return [];
     const node = longest.probe.slice(series.length);
     const nodes = new Set(group.map(({ probe }) => probe)).size;

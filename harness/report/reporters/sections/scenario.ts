@@ -18,7 +18,6 @@ import {
   sinceOrigin,
   takeoverSummary,
   verdictText,
-  writesSummary,
 } from '../digest.ts';
 import { sequenceDiagram } from '../mermaid.ts';
 import {
@@ -34,6 +33,7 @@ import {
   type Text,
 } from './blocks.ts';
 import { allLogs } from './logs.ts';
+import { latencies, moreFacts } from './more-facts.ts';
 import { betterOrder, faultSteps } from './steps.ts';
 
 /** @param isAlone the summary of the run already has the main facts */
@@ -86,72 +86,6 @@ export function mainFacts(result: ScenarioResult): string[][] {
     ['Fault', faultSummary(result)],
     ['Impact on API clients', apiImpact(result) ?? 'not measured'],
     ['VIP takeover', takeoverSummary(result)],
-  ];
-}
-
-/** "busy: 47 of 50 requests/s, 12 of 1410 failed", and what the clients saw and cost. */
-function loadFacts({ load }: ScenarioResult): (string | undefined)[] {
-  if (!load) return [];
-  const { level, perS, wantedPerS, requests, failures, objects, latencyMs, cores, heldBackToPerS } = load;
-  const seen =
-    latencyMs && `latency p50 / p99 / max: ${latencies(latencyMs.p50, latencyMs.p99, latencyMs.max)}`;
-  return [
-    `${level}: ${perS} of ${wantedPerS} requests/s; ${failures} of ${requests} failed`,
-    load.longestOutageMs === undefined
-      ? undefined
-      : `longest outage: about ${readableTime(load.longestOutageMs)}`,
-    objects === undefined ? undefined : count(objects, 'object'),
-    seen,
-    `cost: ${cores} cores for the clients`,
-    heldBackToPerS === undefined
-      ? undefined
-      : `held back to ${heldBackToPerS} requests/s at times, because the machine was busy`,
-  ];
-}
-
-/** "11 of 12 started; time from the request p50 / p99 / max: 1.1 / 1.9 / 1.9 s" */
-function newPodFacts({ probes }: ScenarioResult): (string | undefined)[] {
-  const series = probes.find(({ capability }) => capability === 'scheduling');
-  if (!series) return [];
-  const { samples, failures, latencyMs } = series;
-  const times =
-    latencyMs &&
-    `time until they ran, p50 / p99 / max: ${latencies(latencyMs.p50, latencyMs.p99, latencyMs.max)}`;
-  return [`${samples - failures} of ${samples} started`, times];
-}
-
-/** Nothing if all answers came in time. */
-function slowFacts({ probes, outages }: ScenarioResult): (string | undefined)[] {
-  const series = probes.find(({ capability }) => capability === 'api-latency');
-  const slow = outages.filter(({ probe }) => probe === series?.name);
-  const [longest] = slow.toSorted((one, other) => other.lowerMs - one.lowerMs);
-  if (!longest || !series?.latencyMs) return [];
-  const length = readableBounds(longest.lowerMs, longest.upperMs);
-  return [
-    `${count(slow.length, 'period')} in which requests succeeded later than clients wait`,
-    `longest period: ${length}`,
-    `slowest answer: ${readableTime(series.latencyMs.max)}`,
-  ];
-}
-
-function moreFacts(result: ScenarioResult): (string | undefined)[][] {
-  const { budget, writes, findings } = result;
-  const limit = budget?.terms.map((term) => `${term.name} ${readableTime(term.ms)}`).join(' + ');
-  const list = (label: string, records: readonly string[] = []): string[] =>
-    records.length === 0 ? [] : [`${label}: ${records.join(', ')}`];
-  return [
-    ['Takeover limit', budget && `${limit ?? ''} = ${readableTime(budget.totalMs)}`],
-    [
-      'Writes',
-      writes && writesSummary(writes),
-      ...list('Lost', writes?.lost),
-      ...list('Duplicated', writes?.duplicated),
-      ...list('Out of order', writes?.reordered),
-    ],
-    ['Slow answers', ...slowFacts(result)],
-    ['New pods', ...newPodFacts(result)],
-    ['Load', ...loadFacts(result)],
-    ['Findings', ...findings],
   ];
 }
 
@@ -266,16 +200,6 @@ function windowText(window: ProbeWindow | undefined): string {
   if (!window?.latencyMs) return share;
   const { p50, p99, max } = window.latencyMs;
   return `${share}, ${latencies(p50, p99, max)}`;
-}
-
-function latencies(...valuesMs: readonly number[]): string {
-  const texts = valuesMs.map((valueMs) =>
-    valueMs < 99.5 ? `${valueMs.toFixed(1)} ms` : readableTime(valueMs),
-  );
-  // The unit follows the last of those that have it.
-  return texts
-    .map((text, index) => (texts[index + 1]?.endsWith(' ms') ? text.replace(/ ms$/, '') : text))
-    .join(' / ');
 }
 
 function servers({ answeredBy = {} }: Pick<ProbeResult, 'answeredBy'>): string {

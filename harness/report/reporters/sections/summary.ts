@@ -1,6 +1,7 @@
 // The worst values of all scenarios, for the first screen of a report.
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { isUndecided } from '../../../judge/verdict.ts';
+import { longestOf } from '../../../judge/timelines/series.ts';
 import { isApiClient } from '../../../record/live-state.ts';
 import { count, percent, readableBounds, readableTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
@@ -44,7 +45,7 @@ function worstImpact(scenarios: readonly ScenarioReport[]): string[] {
   const shares = clients.flatMap(({ probe: { availability: share }, name }) =>
     share === undefined ? [] : [{ name, share }],
   );
-  const [longest] = outages.toSorted((one, other) => other.lowerMs - one.lowerMs);
+  const longest = longestOf(outages);
   const [lowest] = shares.toSorted((one, other) => one.share - other.share);
   return [
     longest ? `down for ${readableBounds(longest.lowerMs, longest.upperMs)}` : 'no outage',
