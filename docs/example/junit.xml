@@ -856,7 +856,7 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="hypothesis" value="When the etcd leader is killed, the remaining members elect a new one within the election timeout if they have quorum; otherwise the API is unavailable until the member is back."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="budgetMs" value="24800"/>
+<property name="budgetMs" value="34800"/>
 <property name="survival" value="Unclear whether it survives the loss of an etcd member: the fault was healed after 9.8 s without API"/>
 </properties>
 <testcase classname="etcd-leader-down" name="scenario-completed" time="0.000">
@@ -912,8 +912,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="limit" value="every capability fails or works as the design predicts"/>
 <property name="value" value="22 comparisons"/>
 </properties>
-<error message="api-vip-new was still down 12.2 s after the fault, when it was healed; the limit is 25.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused was still down 12.2 s after the fault, when it was healed; the limit is 26.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 was still down 12.2 s after the fault, when it was healed; the limit is 25.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these." type="inconclusive">
-api-vip-new was still down 12.2 s after the fault, when it was healed; the limit is 25.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused was still down 12.2 s after the fault, when it was healed; the limit is 26.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 was still down 12.2 s after the fault, when it was healed; the limit is 25.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these.
+<error message="api-vip-new was still down 12.2 s after the fault, when it was healed; the limit is 35.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused was still down 12.2 s after the fault, when it was healed; the limit is 36.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 was still down 12.2 s after the fault, when it was healed; the limit is 35.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these." type="inconclusive">
+api-vip-new was still down 12.2 s after the fault, when it was healed; the limit is 35.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused was still down 12.2 s after the fault, when it was healed; the limit is 36.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 was still down 12.2 s after the fault, when it was healed; the limit is 35.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these.
 measured: 22 comparisons
 required: every capability fails or works as the design predicts
 </error>
@@ -1356,7 +1356,7 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <property name="hypothesis" value="When the VIP holder is cut off from all other hosts, another control-plane node takes over the VIP within the failover limit and serves API clients; once the network is back, exactly one node holds the VIP."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="budgetMs" value="24800"/>
+<property name="budgetMs" value="34800"/>
 <property name="survival" value="Survives network isolation of a control-plane node (API back after 19.9–20.1 s)"/>
 </properties>
 <testcase classname="isolate-vip-holder" name="scenario-completed" time="0.000">
@@ -1444,7 +1444,7 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="isolate-vip-holder" name="vip-moved-within-budget" time="17.531">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="≤ 24800 ms until cp-a or cp-b holds the VIP"/>
+<property name="limit" value="≤ 34800 ms until cp-a or cp-b holds the VIP"/>
 <property name="lowerMs" value="17453.603092656238"/>
 <property name="upperMs" value="17531.11892565631"/>
 </properties>
@@ -1663,7 +1663,7 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <property name="hypothesis" value="When the VIP holder loses power, another control-plane node takes over the VIP within the failover limit and serves API clients; when power returns, the failed node becomes Ready again."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="budgetMs" value="24800"/>
+<property name="budgetMs" value="34800"/>
 <property name="survival" value="Survives the loss of a control-plane node (API back after 16.3–16.5 s)"/>
 </properties>
 <testcase classname="power-off-vip-holder" name="scenario-completed" time="0.000">
@@ -1737,7 +1737,7 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="power-off-vip-holder" name="vip-moved-within-budget" time="15.546">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="≤ 24800 ms until cp-a or cp-b holds the VIP"/>
+<property name="limit" value="≤ 34800 ms until cp-a or cp-b holds the VIP"/>
 <property name="lowerMs" value="14621.140783718787"/>
 <property name="upperMs" value="15546.032327718684"/>
 </properties>
@@ -1859,7 +1859,7 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="hypothesis" value="When the VIP holder is rebooted cleanly, its keepalived releases the VIP, another control-plane node takes it over at once, and the rebooted node becomes Ready again."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="budgetMs" value="24800"/>
+<property name="budgetMs" value="34800"/>
 <property name="survival" value="Survives a reboot of a control-plane node (API back after 12.2–12.4 s)"/>
 </properties>
 <testcase classname="reboot-vip-holder" name="scenario-completed" time="0.000">
@@ -1913,7 +1913,7 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="20 comparisons"/>
+<property name="value" value="19 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="reboot-vip-holder" name="acknowledged-writes-kept" time="0.000">

@@ -2,6 +2,7 @@
 import { vipLease } from '../design/facts.ts';
 import type { Topology } from '../design/topology.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
+import { etcdElectionMs } from '../judge/expectations/timers.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
 import { letTimePass, waitFor } from '../util/wait.ts';
@@ -51,5 +52,6 @@ export async function awaitVipMove(
 
 function leaseMs(topology: Topology): number {
   const lease = vipLease(topology);
-  return lease ? leaseTakeoverMs(lease) : 0;
+  const isStacked = topology.hosts.some(({ roles }) => roles.includes('master') && roles.includes('etcd'));
+  return lease ? leaseTakeoverMs(lease, isStacked ? etcdElectionMs(topology) : 0) : 0;
 }

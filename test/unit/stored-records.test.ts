@@ -80,7 +80,8 @@ const STORED: readonly Stored[] = [
     what: 'cluster with kube-vip',
     record: recordIn(eventsOf('v1.34.3-kube-vip')),
     facts: { url: 'https://10.10.110.100:6443', unmet: ['vrrp', 'own build'], asksOwnMemberOnly: true },
-    outageMs: 24_800,
+    // With an election of etcd.
+    outageMs: 34_800,
   },
   {
     what: 'cluster with keepalived and HAProxy',

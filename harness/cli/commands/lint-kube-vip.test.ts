@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -57,6 +57,17 @@ test('BGP without a health check sends clients to dead apiservers', () => {
     expect(finding).toContain('kube-vip-announces-unchecked');
     expect(findingsIn(manifest({ ...bgp, ...check }, V1, kind))).toEqual([]);
   }
+});
+
+test('without a kubeconfig, it keeps the VIP on a host whose apiserver has failed', () => {
+  const env = { cp_enable: 'true', ...times(18, 8, 1) };
+  expect(findingsIn(manifest(env, V1, 'DaemonSet')).join()).toMatch(/^kube-vip-keeps-lease: [^:]*$/);
+  expect(findingsIn(manifest({ ...env, KUBERNETES_SERVICE_HOST: '127.0.0.1' }, V1, 'DaemonSet'))).toEqual([]);
+  const staticPod = readFileSync(
+    new URL('../../../fixtures/foreign-cluster/kube-vip-pod.yaml', import.meta.url),
+    'utf8',
+  );
+  expect(findingsIn(staticPod).join()).not.toContain('kube-vip-keeps-lease');
 });
 
 test('the lease of a topology is checked like that of a manifest', () => {

@@ -40,7 +40,10 @@ export function readKubeVip(file: string): KubeVipManifest | undefined {
     .split(/^---.*$/m)
     .flatMap(podsIn);
   const pod = podRunning(pods, 'kube-vip');
-  return pod && { file, image: pod.images.join(), env: pod.env };
+  const hasKubeconfig = Object.keys(pod?.mounts ?? {}).some((path) =>
+    /^\/etc\/kubernetes(\/admin\.conf|\/)?$/.test(path),
+  );
+  return pod && { file, image: pod.images.join(), env: pod.env, hasKubeconfig };
 }
 
 /** A k0s.yaml or k0sctl.yaml; undefined for any other file. */

@@ -253,3 +253,19 @@ test('a run that passed has neither causes nor unexplained failures', () => {
   const { verdict, causes, unexplained } = judgeRun(runOf(goodRun()));
   expect({ verdict, causes, unexplained }).toEqual({ verdict: 'pass' });
 });
+
+describe('kube-vip as a DaemonSet', () => {
+  const name = 'v1.34.3-kube-vip-daemon-set';
+
+  test('keeps the VIP on a host whose apiserver was killed', () => {
+    const [cause, ...others] = judgeRun(recorded(name)).causes ?? [];
+    expect([cause?.name, others]).toEqual(['kube-vip-keeps-lease', []]);
+    expect(cause?.remedy).toContain('KUBERNETES_SERVICE_HOST=127.0.0.1 and KUBERNETES_SERVICE_PORT=6443');
+  });
+
+  test('is not blamed for that if it uses the apiserver on its own host', () => {
+    const withOwn = (event: JournalEvent): JournalEvent =>
+      JSON.parse(JSON.stringify(event).replaceAll(',"isThroughService":true', '')) as JournalEvent;
+    expect(causesAfter(name, withOwn)).toEqual([]);
+  });
+});

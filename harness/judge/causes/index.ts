@@ -8,6 +8,7 @@ import type { Cause } from './cause.ts';
 import { connectionsFromTheVip } from './connections-from-the-vip.ts';
 import { etcdWithoutQuorum } from './etcd-without-quorum.ts';
 import { hangingHealthCheck } from './hanging-health-check.ts';
+import { kubeVipKeepsLease } from './kube-vip-keeps-lease.ts';
 import { kubeVipMissesRenewal } from './kube-vip-misses-renewal.ts';
 import { kubeVipReleasesLate } from './kube-vip-releases-late.ts';
 import { leaderLeaseNotExpired } from './leader-lease-not-expired.ts';
@@ -26,6 +27,7 @@ import { unreachableWebhook } from './unreachable-webhook.ts';
 import { vipWaitsForLease } from './vip-waits-for-lease.ts';
 
 const CAUSES: readonly Cause[] = [
+  kubeVipKeepsLease,
   kubeVipReleasesLate,
   kubeVipMissesRenewal,
   vipWaitsForLease,

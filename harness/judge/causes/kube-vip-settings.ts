@@ -1,6 +1,7 @@
 // The lease of kube-vip, whose holder has the VIP: settings with which no cause of kube-vip occurs, and why a lease expired.
 import { vipLease } from '../../design/facts.ts';
 import type { KubeVipTimes } from '../../design/kube-vip.ts';
+import { API_PORT } from '../../design/ports.ts';
 import type { Topology } from '../../design/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
@@ -28,6 +29,11 @@ export const BETTER_TIMES: KubeVipTimes = {
 
 /** The same for a manifest. */
 export const BETTER_SETTINGS = `vip_leaseduration=${DURATION_S}, vip_renewdeadline=${RENEW_DEADLINE_S} and vip_retryperiod=${RETRY_S}`;
+
+/** With these, a DaemonSet uses the apiserver on its own host. */
+export function ownApiserverSettings(port = API_PORT): string {
+  return `KUBERNETES_SERVICE_HOST=127.0.0.1 and KUBERNETES_SERVICE_PORT=${port}`;
+}
 
 /** "vip_leaseduration=18 (now 15), …", and how long a failover then takes. Both are undefined without a lease that was read. */
 export function betterLease(

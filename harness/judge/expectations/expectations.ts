@@ -8,7 +8,7 @@ import {
   vipKeeper,
   vipLease,
 } from '../../design/facts.ts';
-import { type HostRole, hostsWithRole, type KubeVipLease, type Topology } from '../../design/topology.ts';
+import { type HostRole, hostsWithRole, type Topology } from '../../design/topology.ts';
 import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
@@ -26,10 +26,8 @@ import {
   throughVip,
 } from './control-plane.ts';
 import { possibleDamages } from './damage.ts';
-import { departureOf, latestTakeoverMs, whenTakenOver } from './departure.ts';
 import type { VipOutcome } from './election.ts';
 import { GUARD_NOTICE_MS, guardStops } from './guard.ts';
-import { leaseTakeoverMs } from './lease-election.ts';
 import { quorumInWords } from './quorum.ts';
 import {
   ETCD_CHECK_MS,
@@ -38,6 +36,7 @@ import {
   leaseTimes,
   UNDER_WAY_MS,
 } from './timers.ts';
+import { moveOf } from './vip-move.ts';
 import {
   canSchedule,
   dnsFrom,
@@ -133,56 +132,6 @@ function capabilitiesOf(topology: Topology): readonly Capability[] {
 }
 
 const REFUSES_WRITES = 'etcd refuses every write until its alarm is disarmed';
-
-interface Move {
-  /** Latest time after the injection at which the VIP has moved. */
-  readonly ms: number;
-  /** No host holds the VIP in the meantime. */
-  readonly leavesGap: boolean;
-  readonly because: string;
-}
-
-function moveOf(plane: ControlPlane): Move {
-  const stays = (because: string): Move => ({ ms: 0, leavesGap: false, because });
-  if (!hasVipHolder(plane.topology)) {
-    return stays(
-      plane.topology.cluster?.vip.bgp
-        ? 'routers send clients to control-plane nodes that announce the VIP'
-        : 'clients reach the API through a load balancer, which may choose any control-plane node',
-    );
-  }
-  const lease = vipLease(plane.topology);
-  if (lease) return leaseMoveOf(plane, lease) ?? stays('the VIP does not move');
-  const departure = departureOf(plane);
-  if (!departure) {
-    const isHeld = plane.vip.some(({ holders }) => holders.length > 0);
-    return stays(isHeld ? 'the VIP does not move' : 'no other host takes over the VIP');
-  }
-  const to = departure.takers.map(({ host }) => host).join(' or ');
-  return {
-    ms: latestTakeoverMs(departure),
-    // A holder that lowers its priority keeps the address until it hears a better master; others may never lose it.
-    leavesGap:
-      departure.kind !== 'priority-drop' &&
-      plane.vip.some(({ holders }) => holders.length > 0 && !holders.includes(departure.holder)),
-    because: `the VIP moves to ${to} ${whenTakenOver(departure)}`,
-  };
-}
-
-/** undefined when the holder keeps its lease. */
-function leaseMoveOf({ vip, holder = '' }: ControlPlane, lease: KubeVipLease): Move | undefined {
-  const others = [...new Set(vip.flatMap(({ masters }) => masters))].filter((host) => host !== holder);
-  const isLost = vip.some(({ masters }) => !masters.includes(holder));
-  if (!isLost) return undefined;
-  return {
-    ms: lease.isGuess ? Infinity : leaseTakeoverMs(lease),
-    leavesGap: vip.some(({ holders }) => !holders.includes(holder)),
-    because:
-      others.length === 0
-        ? `no control-plane node can renew the lease ${lease.name}, so none holds the VIP`
-        : `the lease ${lease.name} expires, and the VIP moves to ${others.join(' or ')}`,
-  };
-}
 
 /** The answer once the guards have reacted, and how long they take if they change it. */
 function afterGuards(

@@ -4,7 +4,7 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import { balancerMs, type ControlPlane, controlPlaneOf } from '../expectations/control-plane.ts';
 import { damageOf } from '../expectations/damage.ts';
 import { type Departure, departureBudget, departureOf } from '../expectations/departure.ts';
-import { leaseBudget, leaseTakers } from '../expectations/lease-election.ts';
+import { electionWithin, leaseBudget, leaseTakers } from '../expectations/lease-election.ts';
 import type { Budget } from '../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
@@ -87,7 +87,7 @@ function moveOf(
   const lease = vipLease(plane.topology);
   if (lease) {
     const takers = leaseTakers(plane.vip, holder);
-    return takers.length === 0 ? undefined : { takers, budget: leaseBudget(lease) };
+    return takers.length === 0 ? undefined : { takers, budget: leaseBudget(lease, electionWithin(plane)) };
   }
   const departure = departureOf(plane);
   return departure && { takers: [departure.taker.host], budget: departureBudget(departure), departure };

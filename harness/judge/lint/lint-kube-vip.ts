@@ -1,8 +1,8 @@
-// Finds settings of kube-vip with which two hosts hold the VIP after a network failure.
-import { kubeVipDefaults, type KubeVipTimes } from '../../design/kube-vip.ts';
+// Finds settings of kube-vip with which two hosts hold the VIP after a network failure, or one whose apiserver has failed.
+import { kubeVipDefaults, type KubeVipTimes, usesService } from '../../design/kube-vip.ts';
 import type { LintFinding } from '../../design/lint.ts';
 import type { Topology } from '../../design/topology.ts';
-import { BETTER_SETTINGS } from '../causes/kube-vip-settings.ts';
+import { BETTER_SETTINGS, ownApiserverSettings } from '../causes/kube-vip-settings.ts';
 
 /** kubeadm's certificate is valid for the name "kubernetes", which kube-vip's manifest maps to the host itself. */
 const HEALTH_CHECK =
@@ -13,9 +13,11 @@ export interface KubeVipManifest {
   readonly image: string;
   /** Its environment variables. */
   readonly env: Readonly<Record<string, string>>;
+  /** Whether its container has /etc/kubernetes/admin.conf. */
+  readonly hasKubeconfig: boolean;
 }
 
-export function lintKubeVip({ file, image, env }: KubeVipManifest): readonly LintFinding[] {
+export function lintKubeVip({ file, image, env, hasKubeconfig }: KubeVipManifest): readonly LintFinding[] {
   if (env['vip_arp'] !== 'true') {
     const isUnchecked = env['control_plane_health_check_address'] === undefined;
     return env['bgp_enable'] === 'true' && env['cp_enable'] === 'true' && isUnchecked
@@ -30,6 +32,7 @@ export function lintKubeVip({ file, image, env }: KubeVipManifest): readonly Lin
       durationS: time('vip_leaseduration', 'durationS'),
       renewDeadlineS: time('vip_renewdeadline', 'renewDeadlineS'),
       retryPeriodS: time('vip_retryperiod', 'retryPeriodS'),
+      isThroughService: env['cp_enable'] === 'true' && !hasKubeconfig && usesService(env),
     },
     file,
   );
@@ -54,13 +57,33 @@ function unchecked(where: string): LintFinding {
 
 type KnownTimes = { readonly [Key in keyof KubeVipTimes]?: number | undefined };
 
+/** @param lease undefined: unknown */
+export function lintLease(
+  lease: (KnownTimes & { readonly isThroughService?: boolean }) | undefined,
+  where: string,
+): readonly LintFinding[] {
+  return [...(lease?.isThroughService ? [throughService(where)] : []), ...lintTimes(lease ?? {}, where)];
+}
+
+function throughService(where: string): LintFinding {
+  return {
+    id: 'kube-vip-keeps-lease',
+    severity: 'weakness',
+    where,
+    what: 'kube-vip renews its lease through the Service "kubernetes", which leads to any apiserver',
+    consequence: 'the VIP stays with a host whose apiserver has failed, and clients have no API',
+    remedy: `set ${ownApiserverSettings()}`,
+  };
+}
+
 /**
  * A holder that is cut off tries to renew its lease until the deadline, then to release it for as long again, and only then removes the
  * address (client-go, ReleaseOnCancel). Measured with kube-vip v1.2.3: docs/findings.md.
- * @param times undefined: unknown
  */
-export function lintLease(times: KnownTimes | undefined, where: string): readonly LintFinding[] {
-  const { durationS, renewDeadlineS, retryPeriodS } = times ?? {};
+function lintTimes(
+  { durationS, renewDeadlineS, retryPeriodS }: KnownTimes,
+  where: string,
+): readonly LintFinding[] {
   if (durationS === undefined || renewDeadlineS === undefined || retryPeriodS === undefined) return [];
   const releasedS = 2 * renewDeadlineS + retryPeriodS;
   if (releasedS < durationS) return [];
