@@ -91,6 +91,13 @@ describe('the processes of a static pod', () => {
     for (const other of others) expect(found).not.toContain(other);
   });
 
+  test('exclude a proxy that is the program of etcd', async () => {
+    const [member, proxy] = await Promise.all([started('etcd --name=a'), started('etcd grpc-proxy start')]);
+    const script = staticPodPids('etcd').replace('/proc/1/ns/net', '/proc/self/ns/net');
+    const found = spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout.split('\n');
+    expect([found.includes(member), found.includes(proxy)]).toEqual([true, false]);
+  });
+
   test('exclude those in another network namespace', async () => {
     const own = await started('keepalived');
     expect(pids()).toContain(own);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import type { Topology } from '../design/topology.ts';
+import type { LiveState } from '../record/live-state.ts';
 import { awaitVipMove, observe } from './observing.ts';
 
 const lease = { name: 'plndr-cp-lock', durationS: 0.2, retryPeriodS: 0.01 };
@@ -8,15 +9,17 @@ const KUBE_VIP: Topology = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-v
 const { signal } = new AbortController();
 
 /** The API is down, and the VIP moves from cp-1 to cp-2, this long after now. */
-function moving(afterMs: number): {
-  readonly vipHolders: readonly string[];
-  failingSinceMs(): number | undefined;
-} {
+function moving(afterMs: number): Pick<LiveState, 'failingSinceMs' | 'vipHolders' | 'series'> {
   const startMs = performance.now();
   const hasMoved = (): boolean => performance.now() - startMs >= afterMs;
   return {
     get vipHolders() {
       return [hasMoved() ? 'cp-2' : 'cp-1'];
+    },
+    get series() {
+      return new Map([
+        ['reads', { capability: 'api-read', failingSinceMs: hasMoved() ? undefined : 0 } as const],
+      ]);
     },
     failingSinceMs: () => (hasMoved() ? undefined : 0),
   };
@@ -34,5 +37,13 @@ test('a fault stays in force while clients wait for the lease of kube-vip', asyn
   await observe({ live, signal, topology: STACKED }, 50);
   expect(live.failingSinceMs()).toBe(0);
   await observe({ live, signal, topology: KUBE_VIP }, 50);
+  expect(live.failingSinceMs()).toBeUndefined();
+});
+
+test('a fault stays in force while apiservers still use an etcd member on a lost control-plane node', async () => {
+  const servers = { 'cp-1': ['cp-1', 'cp-2', 'cp-3'] };
+  const topology = { ...STACKED, cluster: { ...FOUND, etcd: { ...FOUND.etcd, servers } } };
+  const live = moving(400);
+  await observe({ live, signal, topology }, 50);
   expect(live.failingSinceMs()).toBeUndefined();
 });

@@ -1,8 +1,9 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
-import { vipLease } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
+import { etcdMembersOf, vipLease } from '../design/facts.ts';
+import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
-import { etcdElectionMs } from '../judge/expectations/timers.ts';
+import { ETCD_CLIENT_GIVES_UP_MS, etcdElectionMs } from '../judge/expectations/timers.ts';
+import type { Capability } from '../record/capabilities.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
 import { letTimePass, waitFor } from '../util/wait.ts';
@@ -10,15 +11,43 @@ import { letTimePass, waitFor } from '../util/wait.ts';
 /** Clients with an open connection notice the move later. */
 const SETTLES_MS = 3_000;
 
+const NEED_ETCD: readonly Capability[] = ['api', 'api-read', 'api-write', 'api-watch'];
+
 interface Watched {
-  readonly live: Pick<LiveState, 'failingSinceMs' | 'vipHolders'>;
+  readonly live: Pick<LiveState, 'failingSinceMs' | 'vipHolders' | 'series'>;
   readonly topology: Topology;
   readonly signal: AbortSignal;
 }
 
-/** Waits while the probes keep running. With kube-vip, clients that are cut off get as long as its lease may take to move. */
-export async function observe({ live, topology, signal }: Watched, durationMs: number): Promise<void> {
-  await letTimePass(durationMs, signal);
+/** Waits while the probes keep running. Clients that are cut off get as long as the cluster may take to serve them again. */
+export async function observe(watched: Watched, durationMs: number): Promise<void> {
+  await letTimePass(durationMs, watched.signal);
+  await outlastLease(watched);
+  await outlastEtcdClients(watched);
+}
+
+/** Apiservers that use the etcd members of other control-plane nodes keep sending a part of their requests to one that is lost. */
+async function outlastEtcdClients({ live, topology, signal }: Watched): Promise<void> {
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
+  const usesOthers = masters.some((master) =>
+    etcdMembersOf(topology, master)?.some((member) => member !== master && masters.includes(member)),
+  );
+  if (!usesOthers) return;
+  const limit = {
+    timeoutMs: etcdElectionMs(topology) + ETCD_CLIENT_GIVES_UP_MS + SETTLES_MS,
+    intervalMs: 50,
+    signal,
+  };
+  let failedMs = performance.now();
+  await waitFor('answers that need etcd', limit, () => {
+    const clients = [...live.series.values()].filter(({ capability }) => NEED_ETCD.includes(capability));
+    if (clients.some(({ failingSinceMs }) => failingSinceMs !== undefined)) failedMs = performance.now();
+    const isCalm = performance.now() - failedMs >= SETTLES_MS;
+    return Promise.resolve(isCalm ? { done: undefined } : { missing: 'some fail' });
+  }).catch(() => signal.throwIfAborted());
+}
+
+async function outlastLease({ live, topology, signal }: Watched): Promise<void> {
   const limit = { timeoutMs: leaseMs(topology), intervalMs: 100, signal };
   const isDown = (): boolean => live.failingSinceMs() !== undefined;
   if (limit.timeoutMs === 0 || !isDown()) return;

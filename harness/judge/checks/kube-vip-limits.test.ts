@@ -20,18 +20,34 @@ function recorded(name: string, durationS = 15): ScenarioRecord {
   return { ...record, run: { ...record.run, topology } };
 }
 
-describe.each(['kill-apiserver-on-vip-holder', 'isolate-vip-holder'])('%s', (name) => {
+/** With a lease of 5 s, and an etcd that elects its leader at once. */
+function tightened(name: string): ScenarioRecord {
+  const record = recorded(name, 5);
+  const { cluster } = record.run.topology;
+  if (!cluster) throw new Error('no cluster');
+  const timers = { ...cluster.timers, etcdElection: { value: 0, from: 'the test' } };
+  return {
+    ...record,
+    run: { ...record.run, topology: { ...record.run.topology, cluster: { ...cluster, timers } } },
+  };
+}
+
+describe.each([
+  ['kill-apiserver-on-vip-holder', 24_800],
+  // With an election of etcd.
+  ['isolate-vip-holder', 34_800],
+])('%s', (name, limitMs) => {
   test('the takeover has a limit that follows from the lease', () => {
     const { verdict, limit } = vipMovedWithinBudget.judge(recorded(name));
-    expect(limit).toBe('≤ 24800 ms until cp-a or cp-b holds the VIP');
+    expect(limit).toBe(`≤ ${limitMs} ms until cp-a or cp-b holds the VIP`);
     expect(verdict).toBe('pass');
-    expect(vipMovedWithinBudget.judge(recorded(name, 5)).verdict).toBe('fail');
+    expect(vipMovedWithinBudget.judge(tightened(name)).verdict).toBe('fail');
   });
 
   test('the outage has a limit that follows from the lease', () => {
     const tooLong = /api-vip-new .*; the limit is 15000 ms/;
     expect(outcomeAsExpected.judge(recorded(name)).explanation).not.toMatch(tooLong);
-    expect(outcomeAsExpected.judge(recorded(name, 5)).explanation).toMatch(tooLong);
+    expect(outcomeAsExpected.judge(tightened(name)).explanation).toMatch(tooLong);
   });
 });
 

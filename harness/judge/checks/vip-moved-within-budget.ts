@@ -68,7 +68,7 @@ function judgeTakeover(record: ScenarioRecord, premise: FailoverPremise, untilMs
   if (settled.length > 0 && !settled.some((host) => takers.includes(host))) {
     const judged = record.finished ? fail : inconclusive;
     return judged(
-      `${settled.join(' and ')} took over the VIP, but ${takers.join(' or ')} should have${departure ? ' by priority and address' : ''}.`,
+      `${settled.join(' and ')} took over the VIP, but ${takers.join(' or ')} should have${departure ? ' by priority' : ''}.`,
     );
   }
   const taken = takeoverBy(record, takers, fault.injected, untilMs);

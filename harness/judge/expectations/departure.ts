@@ -80,6 +80,11 @@ export function departureOf(plane: ControlPlane): Departure | undefined {
   };
 }
 
+/** The taker, and hosts whose timers fire at the same time. */
+export function firstInLine({ taker, takers }: Departure): readonly string[] {
+  return takers.filter((one) => effectivePriority(one) === effectivePriority(taker)).map(({ host }) => host);
+}
+
 /** Only a holder that keeps advertising, with a lower priority, is given this time. */
 function preemptDelayMs(kind: DepartureKind, { preemptDelayS = 0 }: VrrpInstance): number {
   return kind === 'priority-drop' ? 1000 * preemptDelayS : 0;

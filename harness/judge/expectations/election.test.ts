@@ -159,6 +159,14 @@ describe('the VIP', () => {
     expect(vipOutcomes(VRRP_INSTANCES, damage, first.host, works)[0]?.holders).toEqual(holders);
   });
 
+  test('goes to any of several backups of equal priority, and leaves no such holder', () => {
+    const equal = VRRP_INSTANCES.map((instance) => ({ ...instance, priority: 100 }));
+    const holdersIf = (hostsDown: readonly string[]): unknown =>
+      vipOutcomes(equal, damageOf([{ hostsDown }]), first.host, works).map(({ holders }) => holders);
+    expect(holdersIf([first.host])).toEqual([[third.host], [second.host]]);
+    expect(holdersIf([])).toEqual([[first.host]]);
+  });
+
   test("stays if all checks fail, and moves if only the holder's check fails", () => {
     const none = damageOf([]);
     expect(vipOutcomes(VRRP_INSTANCES, none, first.host, () => false)[0]?.holders).toEqual([first.host]);

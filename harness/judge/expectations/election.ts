@@ -40,13 +40,18 @@ export function priorityWhile(
  * in order of priority, so changes are applied one at a time, best candidate first.
  *
  * @param hears whether adverts from one host reach another
+ * @param quickest the host whose timer fires before those of equal priority; default: the one with the highest address
  */
 export function electHolders(
   candidates: readonly Candidate[],
   hears: (to: string, from: string) => boolean,
   holder: string | undefined,
+  quickest?: string,
 ): readonly string[] {
-  const ranked = candidates.toSorted(byRank);
+  const lead = ({ instance }: Candidate): number => Number(instance.host === quickest);
+  const ranked = candidates.toSorted(
+    (one, other) => other.priority - one.priority || lead(other) - lead(one) || byRank(one, other),
+  );
   const masters = new Set(ranked.filter(({ instance }) => instance.host === holder));
   const heardBy = (one: Candidate): Candidate[] =>
     [...masters].filter((other) => other !== one && hears(one.instance.host, other.instance.host));
@@ -83,7 +88,8 @@ export interface VipOutcome {
 }
 
 /**
- * All possible outcomes: more than one when the result of a check script is uncertain.
+ * All possible outcomes: more than one when the result of a check script is uncertain, or when backups of equal priority race. The first
+ * advert keeps the others from sending theirs, so their addresses do not decide.
  * @param holder of the VIP when the fault was injected
  */
 export function vipOutcomes(
@@ -94,9 +100,15 @@ export function vipOutcomes(
 ): readonly VipOutcome[] {
   const running = instances.filter(({ host }) => damage.runsProcess(host, 'keepalived'));
   const leftWithIt = holder !== undefined && keepsAddress(holder, damage, 'keepalived') ? [holder] : [];
-  return candidateLists(running, outcomeOf).map((candidates) => {
-    const masters = electHolders(candidates, (to, from) => hearsAdverts(running, damage, to, from), holder);
-    return { masters, holders: [...new Set([...masters, ...leftWithIt])] };
+  const hears = (to: string, from: string): boolean => hearsAdverts(running, damage, to, from);
+  return candidateLists(running, outcomeOf).flatMap((candidates) => {
+    const elections = [undefined, ...running.map(({ host }) => host)].map((quickest) =>
+      electHolders(candidates, hears, holder, quickest),
+    );
+    const keys = elections.map((masters) => masters.toSorted().join());
+    return elections
+      .filter((_, index) => keys.indexOf(keys[index] ?? '') === index)
+      .map((masters) => ({ masters, holders: [...new Set([...masters, ...leftWithIt])] }));
   });
 }
 

@@ -187,12 +187,12 @@ describe('with kube-vip', () => {
     processesDown: [{ host: 'cp-1', process, how }],
   });
 
-  test.each<[string, FaultEffect]>([
-    ['the holder is down', { hostsDown: ['cp-1'] }],
-    ['the apiserver of the holder is dead', lost('kube-apiserver', 'killed')],
-  ])('the VIP moves when the lease expires if %s', (_, effect) => {
+  test.each<[string, FaultEffect, number]>([
+    ['the holder is down, with its etcd member', { hostsDown: ['cp-1'] }, 14_400],
+    ['the apiserver of the holder is dead', lost('kube-apiserver', 'killed'), 10_400],
+  ])('the VIP moves when the lease expires if %s', (_, effect, transitionMs) => {
     const api = predict(topology, [effect], 'api');
-    expect(api).toMatchObject({ settled: true, transitionMs: 10_400 });
+    expect(api).toMatchObject({ settled: true, transitionMs });
     expect(api.because).toContain('the lease plndr-cp-lock expires, and the VIP moves to cp-2 or cp-3');
     expect(predict(topology, [effect], 'vip-unique').expected).toBe('must-not-fail');
   });

@@ -3,7 +3,7 @@ import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../design/vrrp.ts';
 import type { VrrpAdvert } from '../../record/events.ts';
 import type { Stamp } from '../../util/clock.ts';
 import { bounds, ms } from '../../util/text.ts';
-import { type Departure, latestTimerMs } from '../expectations/departure.ts';
+import { type Departure, latestTimerMs, firstInLine } from '../expectations/departure.ts';
 import type { Moment } from '../result.ts';
 import { eventsOfType, mastersOf } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
@@ -118,8 +118,8 @@ function timerTerm(view: FailureView, departure: Departure, taker: string, lastA
   const sign = firstSign(view, taker);
   const latestMs = latestTimerMs(departure);
   if (!sign) return notSeen(name, `no activity of ${taker} after the fault`, latestMs);
-  if (taker !== departure.taker.host) {
-    return notSeen(name, `by priority and address ${departure.taker.host} should take over`, latestMs);
+  if (!firstInLine(departure).includes(taker)) {
+    return notSeen(name, `by priority ${firstInLine(departure).join(' or ')} should take over`, latestMs);
   }
   const fromMs = lastAdvertMoment.fromMs + timerMs;
   const toMs = (lastAdvertMoment.toMs ?? lastAdvertMoment.fromMs) + timerMs;

@@ -3,7 +3,7 @@ import { vipLease } from '../../design/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { balancerMs, type ControlPlane, controlPlaneOf } from '../expectations/control-plane.ts';
 import { damageOf } from '../expectations/damage.ts';
-import { type Departure, departureBudget, departureOf } from '../expectations/departure.ts';
+import { type Departure, departureBudget, departureOf, firstInLine } from '../expectations/departure.ts';
 import { electionWithin, leaseBudget, leaseTakers } from '../expectations/lease-election.ts';
 import type { Budget } from '../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
@@ -13,7 +13,7 @@ export interface FailoverPremise {
   readonly fault: InjectedFault;
   /** The host that loses the VIP. */
   readonly holder: string;
-  /** The hosts that may take it over: with keepalived only the elected one. */
+  /** The hosts that may take it over: with keepalived only those of the highest priority. */
   readonly takers: readonly string[];
   readonly budget: Budget;
   /** Longest time without the API: also until an HAProxy behind the VIP has noticed the fault. */
@@ -90,5 +90,5 @@ function moveOf(
     return takers.length === 0 ? undefined : { takers, budget: leaseBudget(lease, electionWithin(plane)) };
   }
   const departure = departureOf(plane);
-  return departure && { takers: [departure.taker.host], budget: departureBudget(departure), departure };
+  return departure && { takers: firstInLine(departure), budget: departureBudget(departure), departure };
 }
