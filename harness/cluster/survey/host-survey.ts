@@ -63,6 +63,9 @@ const FILES = ROWS.flatMap(({ marks, workerMark = '' }) => [...marks, workerMark
   mark.startsWith('/'),
 );
 
+/** kube-vip uses it without being told, if its container has it. */
+const ADMIN_CONF = DISTRIBUTIONS.kubeadm.kubeconfig;
+
 /**
  * Shell: prints a process's command line, the variables that holdfast reads, and its configuration file as the process sees it.
  * Other variables may be secret.
@@ -72,7 +75,8 @@ describe() { [ -n "$2" ] || return 0
 words=$(tr '\\0' '\\n' < "/proc/$2/cmdline"); section "process $1"; printf '%s\\n' "$words"
 [ "$3" != briefly ] || return 0
 if vars=$(2> /dev/null tr '\\0' '\\n' < "/proc/$2/environ"); then section "environment $1"
-  vars=$(printf '%s\\n' "$vars" | grep -E '^(ETCD_(NAME|DATA_DIR|ELECTION_TIMEOUT|CONFIG_FILE)|vip_[a-z]+|address|KUBERNETES_SERVICE_HOST|k8s_config_file|bgp_(enable|hold_time)|control_plane_health_check_[a-z_]+)='); printf '%s\\n' "$vars"; fi
+  vars=$(printf '%s\\n' "$vars" | grep -E '^(ETCD_(NAME|DATA_DIR|ELECTION_TIMEOUT|CONFIG_FILE)|vip_[a-z]+|address|KUBERNETES_SERVICE_HOST|k8s_config_file|bgp_(enable|hold_time)|control_plane_health_check_[a-z_]+)='); printf '%s\\n' "$vars"
+  [ "$1" != kube-vip ] || [ ! -e /proc/$2/root${ADMIN_CONF} ] || echo k8s_config_file=${ADMIN_CONF}; fi
 file=$(printf '%s\\n' "$words" | option '--?(openshift-)?config(-file)?')
 [ -n "$file" ] || file=$(printf '%s\\n' "$vars" | sed -n 's/^ETCD_CONFIG_FILE=//p')
 case $file in '') return 0 ;; /*) file="/proc/$2/root$file" ;; *) file="/proc/$2/cwd/$file" ;; esac

@@ -37,7 +37,7 @@ export interface Subject {
   readonly endpoint?: string | undefined;
   /** Checked in the apiserver's certificate instead of its address. */
   readonly serverName?: string | undefined;
-  /** By which clients know the endpoint, if that is given as an address. */
+  /** The same behind the endpoint, from an earlier survey. */
   readonly knownName?: string | undefined;
 }
 
@@ -83,10 +83,8 @@ export async function inspectCluster({
   const server = /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;
   const vip = await findVip(endpoint === '' ? survey.server : `https://${server}`, surveys, master);
   const isHealthPublic = await answersAnybody(observer, vip, kubernetes.version);
-  const endpointName = await certifiedName(
-    { ...reach, address: vip.address, port: vip.port },
-    vip.name ?? knownName,
-  );
+  const endpointName =
+    knownName ?? (await certifiedName({ ...reach, address: vip.address, port: vip.port }, vip.name));
   const names = {
     ...(ownName !== serverName && ownName !== undefined && { serverName: ownName }),
     ...(endpointName !== undefined && { endpointName }),
