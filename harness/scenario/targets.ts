@@ -133,8 +133,9 @@ async function standbys(context: TargetContext): Promise<readonly string[]> {
   return names.includes(holder) ? names.filter((name) => name !== holder) : [];
 }
 
-async function etcdLeader({ cluster }: TargetContext): Promise<readonly string[]> {
-  const leader = await cluster.etcdLeader();
+async function etcdLeader(context: TargetContext): Promise<readonly string[]> {
+  if (members(context).length === 0) throw new EnvironmentError('no known host of this cluster runs etcd');
+  const leader = await context.cluster.etcdLeader();
   if (leader === undefined) throw new HoldfastError('etcd has no leader at the moment');
   return [leader];
 }
