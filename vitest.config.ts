@@ -30,7 +30,7 @@ export default defineConfig({
           include: [
             'harness/**/*.test.ts',
             'fixtures/**/*.test.ts',
-            'test/{unit,undo,support,compatibility}/**/*.test.ts',
+            'test/{unit,undo,support,compatibility,distributions}/**/*.test.ts',
           ],
           globalSetup: ['test/compiled.mjs'],
           setupFiles: ['test/properties.ts'],

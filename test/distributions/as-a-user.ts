@@ -1,0 +1,126 @@
+// Does with a cluster what its administrator would do, on the command line: attach, run, heal after a kill, and detach.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
+import { HoldfastError } from '../../harness/util/errors.ts';
+import { waitFor } from '../../harness/util/wait.ts';
+import { SUITES } from '../../scenarios/suites.ts';
+import type { ForeignCluster } from '../clusters/foreign-cluster.ts';
+import { type Ended, type Started, startHoldfast } from '../clusters/holdfast-command.ts';
+import { stateOf } from '../clusters/out-of-band.ts';
+
+const CLUSTER = ['--cluster', 'foreign'];
+const CONSENT = [...CLUSTER, '--yes-break', 'foreign'];
+const SUITE = SUITES['any-endpoint'] ?? [];
+const SETTLED_WITHIN_MS = 90_000;
+
+export class User {
+  readonly #cluster: ForeignCluster;
+  readonly #folder: string;
+  readonly #signal: AbortSignal | undefined;
+  #before: Readonly<Record<string, readonly string[]>> = {};
+
+  /** @param folder for holdfast's state, its reports, and the output of each command */
+  constructor(cluster: ForeignCluster, folder: string, signal?: AbortSignal) {
+    this.#cluster = cluster;
+    this.#folder = folder;
+    this.#signal = signal;
+  }
+
+  /** @returns what holdfast says about the cluster */
+  async attach(): Promise<string> {
+    this.#before = await this.#state();
+    return (await this.#succeed('attach', this.#cluster.inventory)).stdout;
+  }
+
+  /** @returns what a run without names would do */
+  async preview(): Promise<string> {
+    return (await this.#succeed('run', ...CLUSTER, '--dry-run')).stdout;
+  }
+
+  /** @throws HoldfastError if the run is refused */
+  async run(...names: readonly string[]): Promise<readonly ScenarioResult[]> {
+    const { stdout, stderr } = await this.#start('run', ...names, ...CONSENT, ...this.#reports(), '--json')
+      .ended;
+    if (stdout === '') throw new HoldfastError(`holdfast run: ${stderr}`);
+    return runResultSchema.parse(JSON.parse(stdout)).scenarios;
+  }
+
+  /** A run without names, and then the rest of the suite any-endpoint. @returns the results of that suite */
+  async runAll(): Promise<readonly ScenarioResult[]> {
+    const first = await this.run();
+    const rest = await this.run(...SUITE.filter((name) => !first.some((one) => one.name === name)));
+    return [...first, ...rest].filter(({ name }) => SUITE.includes(name));
+  }
+
+  /** Kills holdfast while it keeps an apiserver down. */
+  async healAfterKill(): Promise<void> {
+    const fault = ['kill-process', 'cp-c', '--param', 'process=kube-apiserver', '--param', 'stays=true'];
+    const { child, ended, said } = this.#start(
+      'inject',
+      ...fault,
+      '--for',
+      '5m',
+      ...CONSENT,
+      ...this.#reports(),
+    );
+    await said('press Ctrl-C to heal now');
+    child.kill('SIGKILL');
+    await ended;
+    const { stdout } = await this.#succeed('heal', ...CLUSTER);
+    if (!stdout.includes('undid kill-process-'))
+      throw new HoldfastError(`holdfast heal found no fault: ${stdout}`);
+  }
+
+  /** @throws WaitTimeoutError with the differences, unless the cluster is as it was before */
+  async detach(): Promise<void> {
+    await this.#succeed('down', ...CLUSTER);
+    await waitFor('the former state', { timeoutMs: SETTLED_WITHIN_MS, intervalMs: 2_000 }, async () => {
+      const now = await this.#state();
+      if (isDeepStrictEqual(now, this.#before)) return { done: true };
+      const differences = Object.entries(now).flatMap(([place, lines]) => {
+        const former = this.#before[place] ?? [];
+        const [added, removed] = [without(lines, former), without(former, lines)];
+        return [...added.map((line) => `${place} + ${line}`), ...removed.map((line) => `${place} - ${line}`)];
+      });
+      return { missing: differences.join('\n') };
+    });
+  }
+
+  /** Without the VIP, which any control-plane node may have. */
+  async #state(): Promise<Readonly<Record<string, readonly string[]>>> {
+    const { lab } = this.#cluster;
+    const vip = `${lab.descriptor.topology.vip.address}/32`;
+    const places = Object.entries(await stateOf(lab));
+    return Object.fromEntries(places.map(([place, lines]) => [place, without(lines, [vip])]));
+  }
+
+  #reports(): readonly string[] {
+    return ['--reports', join(this.#folder, 'reports')];
+  }
+
+  #start(...words: readonly string[]): Started {
+    this.#signal?.throwIfAborted();
+    const started = startHoldfast(join(this.#folder, 'state'), ...words);
+    const log = (text: string): void =>
+      writeFileSync(join(this.#folder, 'commands.log'), text, { flag: 'a' });
+    log(`$ holdfast ${words.join(' ')}\n`);
+    started.child.stderr?.on('data', log);
+    if (!words.includes('--json')) started.child.stdout?.on('data', log);
+    const stop = (): boolean => started.child.kill('SIGTERM');
+    this.#signal?.addEventListener('abort', stop);
+    void started.ended.then(() => this.#signal?.removeEventListener('abort', stop));
+    return started;
+  }
+
+  async #succeed(...words: readonly string[]): Promise<Ended> {
+    const ended = await this.#start(...words).ended;
+    if (ended.exitCode !== 0) throw new HoldfastError(`holdfast ${words.join(' ')}: ${ended.stderr}`);
+    return ended;
+  }
+}
+
+function without(lines: readonly string[], others: readonly string[]): readonly string[] {
+  return lines.filter((line) => !others.includes(line));
+}

@@ -1,0 +1,67 @@
+// npm run distributions [-- --only name[,name]] [--kube-vip file] [--k0s file]
+// Builds a cluster of each distribution, or its stand-in, uses holdfast on it, and writes its row in docs/compatibility.md. Reports and the
+// output of all commands stay in reports/distributions. Exit code 1 if a command fails, or a cluster is not left as it was.
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { format, resolveConfig } from 'prettier';
+import { runLabProgram } from '../../fixtures/lab-program.ts';
+import { EXIT_CODES } from '../../harness/util/errors.ts';
+import { oneOf } from '../../harness/util/suggest.ts';
+import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
+import { User } from './as-a-user.ts';
+import { type Subject, SUBJECTS } from './clusters.ts';
+import { type Tried, withRow } from './table.ts';
+
+const PAGE = fileURLToPath(new URL('../../docs/compatibility.md', import.meta.url));
+
+const { values } = parseArgs({
+  options: { only: { type: 'string' }, 'kube-vip': { type: 'string' }, k0s: { type: 'string' } },
+});
+
+async function writeRow(tried: Tried): Promise<void> {
+  const page = withRow(readFileSync(PAGE, 'utf8'), tried);
+  writeFileSync(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
+}
+
+function tryOn(subject: Subject): Promise<number> {
+  const { name, variant, program } = subject;
+  const [k0s, kubeVip] = (['k0s', 'kube-vip'] as const).map((one) =>
+    one === program ? values[one] : undefined,
+  );
+  const folder = resolve(join('reports', 'distributions', name));
+  return runLabProgram(() => ({
+    title: name,
+    keep: false,
+    make: async (where) => {
+      rmSync(folder, { recursive: true, force: true });
+      const cluster = await makeForeignCluster({
+        ...where,
+        variant,
+        way: 'management',
+        k0s,
+        kubeVip,
+        folder,
+      });
+      const user = new User(cluster, folder, where.signal);
+      await user.attach();
+      await writeRow({ subject, hasKubeVip: kubeVip !== undefined, scenarios: await user.runAll() });
+      await user.healAfterKill();
+      await user.detach();
+      return `${name}: attached, tested, healed after a kill, and detached without a change`;
+    },
+  }));
+}
+
+const names = SUBJECTS.map(({ name }) => name);
+const chosen = values.only?.split(',').map((name) => oneOf(names, 'cluster', name)) ?? names;
+for (const subject of SUBJECTS.filter(({ name }) => chosen.includes(name))) {
+  if (subject.program === 'k0s' && values.k0s === undefined) {
+    console.error('k0s is left out: name its program with --k0s');
+    continue;
+  }
+  const exitCode = await tryOn(subject);
+  if (exitCode !== EXIT_CODES.pass) process.exitCode = exitCode > 128 ? exitCode : EXIT_CODES.fail;
+  if (exitCode > 128) break;
+}
