@@ -269,3 +269,11 @@ describe('kube-vip as a DaemonSet', () => {
     expect(causesAfter(name, withOwn)).toEqual([]);
   });
 });
+
+test('with the short lease of kubespray, the holder gives up the VIP before etcd has a new leader', () => {
+  const [cause] = judgeRun(recorded('v1.34.3-kube-vip-short-lease')).causes ?? [];
+  expect(cause?.steps.slice(1, 3).map(({ text }) => text)).toEqual([
+    'cp-a gives up the VIP, although its apiserver runs',
+    'etcd has a new leader, cp-c',
+  ]);
+});

@@ -11,7 +11,7 @@ import { type InjectedFault, injectedFaults, recordEndMs } from '../scenario-vie
 import { lengthMs, type Span } from '../timelines/span.ts';
 import { certainVipTimelineOf } from '../timelines/vip-view.ts';
 import { type Cause, clientOutages, injection } from './cause.ts';
-import { ownApiserverSettings } from './kube-vip-settings.ts';
+import { ownApiserverSettings, releasedWithinMs } from './kube-vip-settings.ts';
 
 export const kubeVipKeepsLease: Cause = {
   name: 'kube-vip-keeps-lease',
@@ -22,11 +22,9 @@ export const kubeVipKeepsLease: Cause = {
     const { topology } = record.run;
     const lease = vipLease(topology);
     if (!lease?.isThroughService) return undefined;
-    // Without renewals, it would have removed the address after this time.
-    const releaseMs = 1000 * (2 * (lease.renewDeadlineS ?? lease.durationS) + lease.retryPeriodS);
     const [kept] = injectedFaults(record)
       .flatMap((fault) => keptUnder(record, result, fault))
-      .filter((one) => lengthMs(one) > releaseMs);
+      .filter((one) => lengthMs(one) > releasedWithinMs(lease));
     if (!kept) return undefined;
     const { fault, holder, fromMs, toMs } = kept;
     return {

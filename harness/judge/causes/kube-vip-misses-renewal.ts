@@ -3,12 +3,14 @@
 // A write that was sent to the lost leader waits until etcd gives it up, after 5 s and two election timeouts (etcd, server/config:
 // ReqTimeout). If that takes as long as kube-vip may take to renew its lease, it stops leading (client-go, tools/leaderelection: renew).
 // With an election timeout of 2.5 s this happened in 3 of 3 runs, with 1 s in none, and never when the lost host did not lead etcd.
-import { timerOf, vipLease } from '../../design/facts.ts';
+import { etcdMembersOf, timerOf, vipLease } from '../../design/facts.ts';
 import type { EtcdMember, ScenarioRecord, VipAddress } from '../../record/events.ts';
+import { etcdElectionMs } from '../expectations/timers.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../scenario-view.ts';
+import { holdersAt } from '../timelines/vip-view.ts';
 import { type Cause, clientOutages, hasFailedDuring, hits, injection } from './cause.ts';
-import { betterLease, ELECTION_MS, writeGivenUpMs } from './kube-vip-settings.ts';
+import { betterLease, ELECTION_MS, releasedWithinMs, writeGivenUpMs } from './kube-vip-settings.ts';
 
 export const kubeVipMissesRenewal: Cause = {
   name: 'kube-vip-misses-renewal',
@@ -24,8 +26,14 @@ export const kubeVipMissesRenewal: Cause = {
     return {
       steps: times.flatMap(({ fault, leader, elected, released, backMs }) => [
         injection(fault, 'etcd loses its leader'),
-        { atMs: elected.atMs, text: `etcd has a new leader, ${leader}` },
-        { atMs: released.atMs, text: `${released.host} gives up the VIP, although no fault affects it` },
+        // With a short deadline, the holder gives up first.
+        ...[
+          { atMs: elected.atMs, text: `etcd has a new leader, ${leader}` },
+          {
+            atMs: released.atMs,
+            text: `${released.host} gives up the VIP, although ${hits(fault, released.host) ? 'its apiserver runs' : 'no fault affects it'}`,
+          },
+        ].toSorted((one, other) => one.atMs - other.atMs),
         { atMs: backMs, text: 'clients reach the API again' },
       ]),
       remedy,
@@ -40,7 +48,7 @@ interface Loss {
   /** The new leader, and when a member first reported it. */
   readonly leader: string;
   readonly elected: EtcdMember;
-  /** A host that no fault affected gave up the VIP. */
+  /** A host that no fault disabled gave up the VIP. */
   readonly released: VipAddress;
 }
 
@@ -52,18 +60,30 @@ function lossesIn(record: ScenarioRecord): Loss[] {
     ({ present, source }) => !present && source === 'event',
   );
   return released.flatMap((event): Loss[] => {
-    // Within the lease, because client-go requires the renew deadline to be shorter, and a retry period.
-    const sinceMs = event.atMs - 1000 * (lease.durationS + lease.retryPeriodS);
+    // If another host has taken the VIP meanwhile, that one may have ended the lease, unless the fault is more recent than a whole lease.
+    const isReplaced = holdersAt(record, event.atMs - 1).length > 1;
+    const sinceMs =
+      event.atMs - (isReplaced ? 1000 * (lease.durationS + lease.retryPeriodS) : releasedWithinMs(lease));
     const recent = faults.filter(
       ({ injected, healed }) => injected.fromMs < event.atMs && (healed?.atMs ?? Infinity) > sinceMs,
     );
-    if (recent.some((fault) => hits(fault, event.host))) return [];
+    if (recent.some((fault) => disables(record, fault, event.host))) return [];
     const elections = recent
       .filter(({ injected }) => injected.fromMs > sinceMs)
-      .flatMap((fault) => electionAfter(record, fault, event.atMs));
+      .flatMap((fault) => electionAfter(record, fault, event.atMs + etcdElectionMs(record.run.topology)));
     const last = elections.at(-1);
     return last ? [{ ...last, released: event }] : [];
   });
+}
+
+/** The loss of its own etcd member alone does not, if its apiserver uses others. */
+function disables({ run: { topology } }: ScenarioRecord, fault: InjectedFault, host: string): boolean {
+  const { processesDown = [], ...others } = fault.effect ?? {};
+  const isOnlyEtcd =
+    Object.keys(others).length === 0 &&
+    processesDown.length > 0 &&
+    processesDown.every(({ process }) => process === 'etcd');
+  return hits(fault, host) && !(isOnlyEtcd && (etcdMembersOf(topology, host)?.length ?? 0) > 1);
 }
 
 /** Empty unless the fault hit the leader, and another one was elected by that time. */

@@ -2,7 +2,7 @@
 import { vipLease } from '../../design/facts.ts';
 import type { KubeVipTimes } from '../../design/kube-vip.ts';
 import { API_PORT } from '../../design/ports.ts';
-import type { Topology } from '../../design/topology.ts';
+import type { KubeVipLease, Topology } from '../../design/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { leaseTakeoverMs } from '../expectations/lease-election.ts';
@@ -29,6 +29,15 @@ export const BETTER_TIMES: KubeVipTimes = {
 
 /** The same for a manifest. */
 export const BETTER_SETTINGS = `vip_leaseduration=${DURATION_S}, vip_renewdeadline=${RENEW_DEADLINE_S} and vip_retryperiod=${RETRY_S}`;
+
+/** Without renewals, the holder has removed the address after this time: it tries to renew its lease, and as long to release it. */
+export function releasedWithinMs({
+  durationS,
+  renewDeadlineS = durationS,
+  retryPeriodS,
+}: KubeVipLease): number {
+  return 1000 * (2 * renewDeadlineS + retryPeriodS);
+}
 
 /** With these, a DaemonSet uses the apiserver on its own host. */
 export function ownApiserverSettings(port = API_PORT): string {

@@ -14,7 +14,7 @@ test('a takeover is counted from the last fault before it, with or without a lim
   });
   expect(seconds).toEqual([
     ['kill-apiserver-on-vip-holder', 19.9, 24_800],
-    ['isolate-vip-holder', 17.5, 24_800],
+    ['isolate-vip-holder', 17.5, 34_800],
     ['hang-kube-vip-on-vip-holder', 17.2, 24_800],
   ]);
   const [first] = scenarios;
