@@ -57,5 +57,6 @@ describe('the stand-in for MicroK8s', () => {
     expect(await user.preview()).toMatch(/kill-apiserver\b[^-].*isolate-master.*power-off-master/s);
   });
 
-  test('the cluster is unchanged afterwards', () => user.detach());
+  // A second "holdfast down" would remove the lab, which has the same name.
+  test('the cluster is unchanged afterwards', { retry: 0 }, () => user.detach());
 });
