@@ -34,16 +34,23 @@ const OWN_CONF = '/etc/kubernetes/holdfast.conf';
 /** Shell: path of the kubeconfig on a control-plane host of any distribution. */
 export const KUBECONFIG = `$(for conf in ${OWN_CONF} ${ADMIN_CONF} ${OTHER_CONFS}; do [ ! -e $conf ] || break; conf=${ADMIN_CONF}; done; echo $conf)`;
 
-/** Shell: the same on a host of this cluster. */
-export function kubeconfigOf({ cluster }: Facts): string {
-  const { kubeconfig } = DISTRIBUTIONS[cluster?.distribution ?? 'kubeadm'];
-  return `$(ls ${OWN_CONF} 2> /dev/null || echo ${kubeconfig})`;
+function rowOf({ cluster }: Facts): Distribution {
+  return DISTRIBUTIONS[cluster?.distribution ?? 'kubeadm'];
 }
 
-/** Shell: kubectl on a control-plane host of this cluster, with that kubeconfig. Its first word is the program. */
+/** Shell: the same on a host of this cluster. */
+export function kubeconfigOf(facts: Facts): string {
+  return `$(ls ${OWN_CONF} 2> /dev/null || echo ${rowOf(facts).kubeconfig})`;
+}
+
+/** Shell: kubectl on a control-plane host of this cluster, with that kubeconfig. */
 export function kubectlOf(facts: Facts): string {
-  const { kubectl = 'kubectl' }: Distribution = DISTRIBUTIONS[facts.cluster?.distribution ?? 'kubeadm'];
-  return `${kubectl} --kubeconfig "${kubeconfigOf(facts)}"`;
+  return `${rowOf(facts).kubectl ?? 'kubectl'} --kubeconfig "${kubeconfigOf(facts)}"`;
+}
+
+/** What must be installed for that. */
+export function kubectlProgram(facts: Facts): string {
+  return kubectlOf(facts).replace(/ .*/s, '');
 }
 
 /** etcd's defaults. */

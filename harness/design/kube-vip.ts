@@ -53,3 +53,11 @@ export function usesService(env: Readonly<Record<string, string>>): boolean {
   const host = env['KUBERNETES_SERVICE_HOST'] ?? '';
   return env['k8s_config_file'] === undefined && !/^(127\.|localhost$|::1$)/.test(host);
 }
+
+/**
+ * A holder that is cut off tries to renew its lease until the deadline, then to release it for as long again, and only then removes the
+ * address (client-go, ReleaseOnCancel). Measured with kube-vip v1.2.3: docs/findings.md.
+ */
+export function releasedWithinS({ renewDeadlineS, retryPeriodS }: Omit<KubeVipTimes, 'durationS'>): number {
+  return 2 * renewDeadlineS + retryPeriodS;
+}

@@ -1,5 +1,5 @@
 // Objects that a fault creates in the API with the credentials of a control-plane node, and deletes when it is undone.
-import { apiPort, type Facts, inUrl, kubectlOf, serverNameOf } from '../design/facts.ts';
+import { apiPort, type Facts, inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../design/facts.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../design/fault-objects.ts';
 import { hostsWithRole, type Topology } from '../design/topology.ts';
 import type { FaultCall } from './fault.ts';
@@ -78,7 +78,7 @@ export async function whyNoObjects(
   const isMaster = hostsWithRole(topology, 'master').some(({ name }) => name === target);
   if (!isMaster) return `${target} is not a control-plane node, and only these have the credentials`;
   const type = typeOf(kind);
-  const script = `for program in ${[kubectlOf(topology).split(' ')[0], ...programs].join(' ')}; do
+  const script = `for program in ${[kubectlProgram(topology), ...programs].join(' ')}; do
   command -v $program > /dev/null || { echo "it has no $program"; exit; }
 done
 ${kubectl(topology)} get ${type} -o name > /dev/null 2>&1 || { echo "its kubeconfig cannot read ${type}"; exit; }

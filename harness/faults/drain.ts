@@ -1,5 +1,5 @@
 // Drains a node, as before maintenance: no new pods start there, and its pods move to other nodes.
-import { type Facts, kubeconfigOf, kubectlOf, releaseOf } from '../design/facts.ts';
+import { type Facts, kubeconfigOf, kubectlOf, kubectlProgram, releaseOf } from '../design/facts.ts';
 import { clusterMembers, hostsWithRole, type Topology } from '../design/topology.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { throughAnyApiserver } from './api-objects.ts';
@@ -27,7 +27,7 @@ export const drain = onHosts({
     if (!clusterMembers(topology).some(({ name }) => name === target))
       return `${target} is not a node of the cluster`;
     const host = drainedBy(target, topology);
-    const script = `command -v ${kubectlOf(topology).split(' ')[0] ?? ''} > /dev/null && [ -r "${kubeconfigOf(topology)}" ] || echo missing`;
+    const script = `command -v ${kubectlProgram(topology)} > /dev/null && [ -r "${kubeconfigOf(topology)}" ] || echo missing`;
     const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout === '' ? undefined : `${host} has no kubectl or no kubeconfig`;
   }),

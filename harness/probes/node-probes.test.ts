@@ -22,7 +22,7 @@ async function bench(form: 'files' | 'data' | 'no certificate') {
   const user = {
     files: `client-certificate: ${folder}/kubelet.pem\n    client-key: "${folder}/kubelet.key"`,
     data: `client-certificate-data: ${btoa(client.cert)}\n    client-key-data: ${btoa(client.key)}`,
-    'no certificate': 'username: nobody',
+    'no certificate': 'username: anonymous',
   };
   const kubeconfig = join(folder, 'kubelet.conf');
   writeFileSync(kubeconfig, `users:\n- name: default\n  user:\n    ${user[form]}\n`);
@@ -58,7 +58,7 @@ test.each(['files', 'data'] as const)('the certificate of kubelet is presented, 
   expect(events.at(-1)).toMatchObject({ type: 'probes.stopped', from: 'w', ordered: true });
 });
 
-test('failures are told apart', async () => {
+test('each failure has its kind', async () => {
   const { server, events } = await bench('files');
   const seen = (failure: string): Promise<void> =>
     vi.waitFor(

@@ -30,7 +30,7 @@ const TRIAL_TIMEOUT_MS = 10_000;
 /**
  * Arguments: the kubeconfig, then for each series its number, URL, interval and timeout in seconds, and how many samples it takes. Prints a
  * line for each sample: its series, start in ms since 1970, exit code, HTTP status, and duration in seconds. Empty lines end the
- * script when nobody reads them. The server's certificate is not checked, because nothing is sent to it that it could misuse.
+ * script once its output is closed. The server's certificate is not checked, because nothing is sent to it that it could misuse.
  */
 const SCRIPT = `conf=$1; shift
 value() { sed -n "s/^ *$1: *//p" "$conf" | tr -d '"' | head -n 1; }

@@ -17,3 +17,11 @@ export const CAPABILITIES = [
 ] as const;
 
 export type Capability = (typeof CAPABILITIES)[number];
+
+/** What clients do with the API through the VIP. */
+export const THROUGH_VIP: ReadonlySet<Capability | undefined> = new Set([
+  'api',
+  'api-read',
+  'api-write',
+  'api-watch',
+]);

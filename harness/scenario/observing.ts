@@ -3,15 +3,13 @@ import { etcdMembersOf, vipLease } from '../design/facts.ts';
 import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
 import { ETCD_CLIENT_GIVES_UP_MS, etcdElectionMs } from '../judge/expectations/timers.ts';
-import type { Capability } from '../record/capabilities.ts';
+import { THROUGH_VIP } from '../record/capabilities.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
 import { letTimePass, waitFor } from '../util/wait.ts';
 
 /** Clients with an open connection notice the move later. */
 const SETTLES_MS = 3_000;
-
-const NEED_ETCD: readonly Capability[] = ['api', 'api-read', 'api-write', 'api-watch'];
 
 interface Watched {
   readonly live: Pick<LiveState, 'failingSinceMs' | 'vipHolders' | 'series'>;
@@ -40,7 +38,7 @@ async function outlastEtcdClients({ live, topology, signal }: Watched): Promise<
   };
   let failedMs = performance.now();
   await waitFor('answers that need etcd', limit, () => {
-    const clients = [...live.series.values()].filter(({ capability }) => NEED_ETCD.includes(capability));
+    const clients = [...live.series.values()].filter(({ capability }) => THROUGH_VIP.has(capability));
     if (clients.some(({ failingSinceMs }) => failingSinceMs !== undefined)) failedMs = performance.now();
     const isCalm = performance.now() - failedMs >= SETTLES_MS;
     return Promise.resolve(isCalm ? { done: undefined } : { missing: 'some fail' });

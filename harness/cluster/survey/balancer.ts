@@ -1,9 +1,8 @@
 // Finds the proxy behind a VIP that moves between the control-plane nodes, on the port that clients use.
 import { balancerTimes } from '../../design/balancer.ts';
-import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
 import { parseHaproxyCfg } from '../../design/haproxy-cfg.ts';
 import type { ClusterDescription } from '../../design/topology.ts';
-import { distributionOf } from './components.ts';
+import { distributionOf, rowOf } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import type { FoundVip } from './vip.ts';
 
@@ -15,7 +14,7 @@ export function balancerOf(
   if (vip.facts.by === 'other') return {};
   const proxied = surveys.find((survey) => redirectOn(survey, vip) !== undefined);
   const distribution = proxied && distributionOf(proxied);
-  const { proxyNoticeMs }: Distribution = DISTRIBUTIONS[distribution ?? 'kubeadm'];
+  const proxyNoticeMs = proxied && rowOf(proxied).proxyNoticeMs;
   if (proxyNoticeMs !== undefined)
     return { balancer: { noticeMs: proxyNoticeMs, from: `the source of ${distribution}` } };
   const port = proxied && redirectOn(proxied, vip);

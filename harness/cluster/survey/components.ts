@@ -40,7 +40,8 @@ function namespaceOf({ namespace }: HostSurvey['pods'][number]): Pick<Component,
   return namespace === undefined || namespace === 'kube-system' ? {} : { namespace };
 }
 
-function rowOf(survey: HostSurvey): Distribution {
+/** Of its distribution; kubeadm's if none was recognised. */
+export function rowOf(survey: HostSurvey): Distribution {
   return DISTRIBUTIONS[distributionOf(survey) ?? 'kubeadm'];
 }
 

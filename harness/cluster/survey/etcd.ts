@@ -1,8 +1,7 @@
 // Finds how clients of etcd authenticate, and which members each apiserver uses.
-import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
 import { ETCD_PORT } from '../../design/ports.ts';
 import type { ClusterDescription, HostPlan } from '../../design/topology.ts';
-import { distributionOf, hasProgram } from './components.ts';
+import { hasProgram, rowOf } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { flagOf, onHost, podRunning } from './manifests.ts';
 import { programOn } from './settings.ts';
@@ -20,8 +19,7 @@ export function etcdClientOf(
     return path === undefined ? undefined : onHost(pod, path);
   });
   const servers = flagOf(apiserver, 'etcd-servers') ?? '';
-  const row: Distribution = DISTRIBUTIONS[distributionOf(survey) ?? 'kubeadm'];
-  const tls = apiserver ? ca && cert && key && { ca, cert, key } : row.etcdTls;
+  const tls = apiserver ? ca && cert && key && { ca, cert, key } : rowOf(survey).etcdTls;
   const isTls = servers.startsWith('https:') || !apiserver;
   const port = Number(/^https?:\/\/[^,]*:(\d+)(,|$)/.exec(servers)?.[1] ?? ETCD_PORT);
   return {
@@ -42,7 +40,7 @@ export interface ServersRead {
 /** An apiserver that is in one process with etcd uses that member. */
 function serversOf(survey: HostSurvey): readonly string[] {
   const named = flagOf(programOn(survey, 'kube-apiserver'), 'etcd-servers')?.split(',');
-  const { etcdConfig }: Distribution = DISTRIBUTIONS[distributionOf(survey) ?? 'kubeadm'];
+  const { etcdConfig } = rowOf(survey);
   return named ?? (etcdConfig !== undefined && hasProgram(survey, 'etcd') ? ['localhost'] : []);
 }
 

@@ -9,7 +9,7 @@ import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { kubeClient, readCredentials } from '../kube-client.ts';
 import { balancerOf } from './balancer.ts';
 import { certifiedName } from './certified-name.ts';
-import { componentsOn, distributionOf, hasProgram } from './components.ts';
+import { componentsOn, distributionOf, hasProgram, rowOf } from './components.ts';
 import { etcdClientOf, etcdServersOf } from './etcd.ts';
 import { type HostSurvey, surveyHost } from './host-survey.ts';
 import { type FoundKubernetes, readKubernetes } from './kubernetes.ts';
@@ -62,7 +62,7 @@ export async function inspectCluster({
     });
   }
   const apiserver = programOn(survey, 'kube-apiserver');
-  const { kubeconfig } = DISTRIBUTIONS[distributionOf(survey) ?? 'kubeadm'];
+  const { kubeconfig } = rowOf(survey);
   if (survey.server === undefined) {
     throw new UsageError(`${master.name}: cannot read ${kubeconfig}`, {
       hint: survey.isRoot

@@ -1,4 +1,5 @@
 // A cause is a known mechanism that makes scenarios fail. Its rule proves it with events of the journal, or stays silent.
+import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, LogLine, Sample, ScenarioRecord } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
@@ -57,14 +58,11 @@ export function clientOutages({ probes, outages }: ScenarioResult): readonly Out
   return outages.filter(({ probe }) => probe === client?.name);
 }
 
-/** What clients do with the API through the VIP. */
-const API: ReadonlySet<Capability | undefined> = new Set(['api', 'api-read', 'api-write', 'api-watch']);
-
 /** Outages that break a limit of the user. Without a limit, the design may allow them. */
 export function forbiddenOutages(
   { started }: ScenarioRecord,
   result: ScenarioResult,
-  capabilities: ReadonlySet<Capability | undefined> = API,
+  capabilities: ReadonlySet<Capability | undefined> = THROUGH_VIP,
 ): readonly OutageResult[] {
   if (!hasFailed(result, 'limits-kept')) return [];
   const limits = (started.limits ?? []).map(parseLimit).filter(({ kind }) => kind === 'outage');

@@ -1,6 +1,6 @@
 // The lease of kube-vip, whose holder has the VIP: settings with which no cause of kube-vip occurs, and why a lease expired.
 import { vipLease } from '../../design/facts.ts';
-import type { KubeVipTimes } from '../../design/kube-vip.ts';
+import { type KubeVipTimes, releasedWithinS } from '../../design/kube-vip.ts';
 import { API_PORT } from '../../design/ports.ts';
 import type { KubeVipLease, Topology } from '../../design/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
@@ -30,13 +30,13 @@ export const BETTER_TIMES: KubeVipTimes = {
 /** The same for a manifest. */
 export const BETTER_SETTINGS = `vip_leaseduration=${DURATION_S}, vip_renewdeadline=${RENEW_DEADLINE_S} and vip_retryperiod=${RETRY_S}`;
 
-/** Without renewals, the holder has removed the address after this time: it tries to renew its lease, and as long to release it. */
+/** Without renewals, the holder has removed the address after this time. Older records lack the deadline, which is below the duration. */
 export function releasedWithinMs({
   durationS,
   renewDeadlineS = durationS,
   retryPeriodS,
 }: KubeVipLease): number {
-  return 1000 * (2 * renewDeadlineS + retryPeriodS);
+  return 1000 * releasedWithinS({ renewDeadlineS, retryPeriodS });
 }
 
 /** With these, a DaemonSet uses the apiserver on its own host. */

@@ -2,7 +2,7 @@
 import { bounds, ms, percent } from '../../util/text.ts';
 import { type Check, invalid, pass } from '../check.ts';
 import { seriesOf } from '../scenario-view.ts';
-import { outagesOf } from '../timelines/series.ts';
+import { longestOf, outagesOf } from '../timelines/series.ts';
 import { judgeAtMost } from '../verdict.ts';
 import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
 
@@ -20,11 +20,11 @@ export const dnsAnswered = {
     const failures = samples.filter(({ ok }) => !ok).length;
     const overall = `${percent(1 - failures / samples.length)} of ${samples.length} DNS queries were answered.`;
     // A single answer ends an outage here.
-    const worst = asked
-      .flatMap((one) =>
+    const worst = longestOf(
+      asked.flatMap((one) =>
         outagesOf(one.samples, { mergeGapMs: 0 }).map((outage) => ({ ...outage, name: one.definition.name })),
-      )
-      .toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
+      ),
+    );
     if (!worst) return pass(overall, { lowerMs: 0, unit: 'ms' });
     const { name, lowerMs, upperMs, startMs, endMs, lastFailedMs } = worst;
     const verdict = judgeAtMost({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);

@@ -1,4 +1,5 @@
 // Compares one expectation with the samples of one series.
+import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FailureKind, ProbeDefinition } from '../../record/events.ts';
 import { bounds, count, ms } from '../../util/text.ts';
 import type { Prediction } from '../expectations/expectations.ts';
@@ -143,14 +144,6 @@ function judgeOutage(
   return { verdict: unlessStarved(verdict, starved, { fromMs: startMs, toMs: lastMs }), text };
 }
 
-/** What clients of the API use: without a result for these, nothing is known about the fault. */
-const ESSENTIAL: ReadonlySet<ProbeDefinition['capability']> = new Set([
-  'api',
-  'api-read',
-  'api-write',
-  'api-watch',
-]);
-
 /** The service might have recovered in time, or not. Under the next fault, its own expectations apply. */
 function cutShort(
   { capability }: ProbeDefinition,
@@ -160,7 +153,8 @@ function cutShort(
   const wasDown = `was still down ${ms(untilMs - toMs)} after the fault, when`;
   if (untilMs === nextFaultMs) return { verdict: undefined, text: `${wasDown} the next one was injected` };
   return {
-    verdict: ESSENTIAL.has(capability) ? 'inconclusive' : undefined,
+    // Without a result for these, nothing is known about the fault.
+    verdict: THROUGH_VIP.has(capability) ? 'inconclusive' : undefined,
     text: `${wasDown} it was healed; the limit is ${ms(limitMs)}`,
   };
 }

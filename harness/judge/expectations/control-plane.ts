@@ -18,6 +18,7 @@ import { guardedDamage } from './guard.ts';
 import { leaseOutcomes } from './lease-election.ts';
 import { etcdQuorum, type Quorum } from './quorum.ts';
 import { reroutedMs, routedAnswers } from './routers.ts';
+import { etcdElectionMs } from './timers.ts';
 
 export type Answer = boolean | undefined;
 
@@ -147,6 +148,11 @@ function acceptsConnections(master: string, damage: Damage): boolean {
   if (damage.isFrozen(master)) return true;
   const lost = damage.lostProcess(master, 'kube-apiserver');
   return damage.runs(master) && (lost === undefined || lost.how === 'paused');
+}
+
+/** How long etcd may be without a leader: any member that is lost may have been it. */
+export function electionWithin({ quorum, topology }: ControlPlane): number {
+  return quorum.serving.length === quorum.members.length ? 0 : etcdElectionMs(topology);
 }
 
 /** How long clients may still be sent to an apiserver that does not serve. */

@@ -9,6 +9,7 @@ import {
   type TrackScript,
   type VrrpInstance,
 } from '../../design/vrrp.ts';
+import { groupedBy } from '../../util/grouped.ts';
 import type { Damage } from './damage.ts';
 
 /** Whether a check script succeeds on a host; undefined when its command does not show that. */
@@ -105,10 +106,11 @@ export function vipOutcomes(
     const elections = [undefined, ...running.map(({ host }) => host)].map((quickest) =>
       electHolders(candidates, hears, holder, quickest),
     );
-    const keys = elections.map((masters) => masters.toSorted().join());
-    return elections
-      .filter((_, index) => keys.indexOf(keys[index] ?? '') === index)
-      .map((masters) => ({ masters, holders: [...new Set([...masters, ...leftWithIt])] }));
+    const different = groupedBy(elections, (masters) => masters.toSorted().join());
+    return [...different.values()].map(([masters = []]) => ({
+      masters,
+      holders: [...new Set([...masters, ...leftWithIt])],
+    }));
   });
 }
 

@@ -20,6 +20,7 @@ import {
   balancerMs,
   type ControlPlane,
   controlPlaneOf,
+  electionWithin,
   holdersInWords,
   type Outcome,
   outcome,
@@ -246,8 +247,7 @@ function etcdOutcome(host: string, plane: ControlPlane): Outcome {
   const isImpaired = quorum.alive.some((member) => damage.impairment(member) !== undefined);
   const certain = quorum.state === 'possible' || isImpaired ? undefined : true;
   const answer = quorum.serving.includes(host) ? certain : false;
-  const isWhole = quorum.serving.length === quorum.members.length;
-  return outcome(answer, quorumInWords(quorum), isWhole ? 0 : etcdElectionMs(topology));
+  return outcome(answer, quorumInWords(quorum), electionWithin(plane));
 }
 
 function schedulingOutcome(plane: ControlPlane): Outcome {

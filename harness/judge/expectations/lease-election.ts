@@ -1,12 +1,10 @@
 // Models kube-vip in ARP mode: the control-plane node that holds its lease has the VIP. kube-vip uses the apiserver on its own host; if it
 // cannot renew the lease, it gives up the address and restarts (kube-vip, pkg/cluster; client-go, tools/leaderelection).
-import type { KubeVipLease, Topology } from '../../design/topology.ts';
+import type { KubeVipLease } from '../../design/topology.ts';
 import type { Budget } from '../result.ts';
 import { budgetOf } from './budget.ts';
 import type { Damage } from './damage.ts';
 import { keepsAddress, type VipOutcome } from './election.ts';
-import type { Quorum } from './quorum.ts';
-import { etcdElectionMs } from './timers.ts';
 
 /** client-go looks at the lease every retry period with a jitter factor of 1.2: after 1 to 2.2 times the period. */
 const LOOKS = 1 + 1.2;
@@ -16,7 +14,7 @@ const ALLOWANCE_MS = 1_000;
 /**
  * Longest time from the loss of the holder until another node has the VIP. That node may see the last renewal one look late, and
  * the end of the lease another one.
- * @param electionMs of etcd, if that may lose its leader: until it has another one, nobody can see the last renewal
+ * @param electionMs of etcd, if that may lose its leader: until it has another one, the last renewal cannot be read
  */
 export function leaseBudget({ durationS, retryPeriodS }: KubeVipLease, electionMs = 0): Budget {
   return budgetOf([
@@ -29,17 +27,6 @@ export function leaseBudget({ durationS, retryPeriodS }: KubeVipLease, electionM
 
 export function leaseTakeoverMs(lease: KubeVipLease, electionMs = 0): number {
   return leaseBudget(lease, electionMs).totalMs;
-}
-
-/** For `leaseBudget`. Any member that is lost may have been the leader. */
-export function electionWithin({
-  quorum,
-  topology,
-}: {
-  readonly quorum: Quorum;
-  readonly topology: Topology;
-}): number {
-  return quorum.serving.length === quorum.members.length ? 0 : etcdElectionMs(topology);
 }
 
 /** The nodes that can take over; empty if it is uncertain that one of them does. */

@@ -1,9 +1,9 @@
 // Predicts whether the VIP moves under a fault, where to, and how long that takes.
 import { hasVipHolder, vipLease } from '../../design/facts.ts';
-import { type KubeVipLease } from '../../design/topology.ts';
-import { type ControlPlane } from './control-plane.ts';
+import type { KubeVipLease } from '../../design/topology.ts';
+import { type ControlPlane, electionWithin } from './control-plane.ts';
 import { departureOf, latestTakeoverMs, whenTakenOver } from './departure.ts';
-import { electionWithin, leaseTakeoverMs } from './lease-election.ts';
+import { leaseTakeoverMs } from './lease-election.ts';
 
 interface Move {
   /** Latest time after the injection at which the VIP has moved. */

@@ -1,10 +1,15 @@
 // Which fault took the VIP from which host, and the time limit that the live configuration sets.
 import { vipLease } from '../../design/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { balancerMs, type ControlPlane, controlPlaneOf } from '../expectations/control-plane.ts';
+import {
+  balancerMs,
+  type ControlPlane,
+  controlPlaneOf,
+  electionWithin,
+} from '../expectations/control-plane.ts';
 import { damageOf } from '../expectations/damage.ts';
 import { type Departure, departureBudget, departureOf, firstInLine } from '../expectations/departure.ts';
-import { electionWithin, leaseBudget, leaseTakers } from '../expectations/lease-election.ts';
+import { leaseBudget, leaseTakers } from '../expectations/lease-election.ts';
 import type { Budget } from '../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
 import { holdersAt } from '../timelines/vip-view.ts';

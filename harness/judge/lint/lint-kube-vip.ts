@@ -1,5 +1,5 @@
 // Finds settings of kube-vip with which two hosts hold the VIP after a network failure, or one whose apiserver has failed.
-import { kubeVipDefaults, type KubeVipTimes, usesService } from '../../design/kube-vip.ts';
+import { kubeVipDefaults, type KubeVipTimes, releasedWithinS, usesService } from '../../design/kube-vip.ts';
 import type { LintFinding } from '../../design/lint.ts';
 import type { Topology } from '../../design/topology.ts';
 import { BETTER_SETTINGS, ownApiserverSettings } from '../causes/kube-vip-settings.ts';
@@ -76,16 +76,12 @@ function throughService(where: string): LintFinding {
   };
 }
 
-/**
- * A holder that is cut off tries to renew its lease until the deadline, then to release it for as long again, and only then removes the
- * address (client-go, ReleaseOnCancel). Measured with kube-vip v1.2.3: docs/findings.md.
- */
 function lintTimes(
   { durationS, renewDeadlineS, retryPeriodS }: KnownTimes,
   where: string,
 ): readonly LintFinding[] {
   if (durationS === undefined || renewDeadlineS === undefined || retryPeriodS === undefined) return [];
-  const releasedS = 2 * renewDeadlineS + retryPeriodS;
+  const releasedS = releasedWithinS({ renewDeadlineS, retryPeriodS });
   if (releasedS < durationS) return [];
   return [
     {

@@ -3,6 +3,7 @@ import { hasVipHolder } from '../../design/facts.ts';
 import { capabilityOf } from '../../judge/expectations/comparison.ts';
 import type { Expectation, OutageResult, ScenarioResult } from '../../judge/result.ts';
 import { eventsOfType, injectedFaults, noticeMs, seriesOf } from '../../judge/scenario-view.ts';
+import { longestOf } from '../../judge/timelines/series.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -114,9 +115,9 @@ function onBestNode(context: Context, names: readonly string[]): OutageResult | 
 }
 
 function longest({ result, injectedMs }: Context, names: readonly string[]): OutageResult | undefined {
-  return result.outages
-    .filter(({ probe, endMs }) => names.includes(probe) && (endMs ?? Infinity) > injectedMs)
-    .toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
+  return longestOf(
+    result.outages.filter(({ probe, endMs }) => names.includes(probe) && (endMs ?? Infinity) > injectedMs),
+  );
 }
 
 function outageText(
