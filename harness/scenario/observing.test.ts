@@ -40,6 +40,13 @@ test('a fault stays in force while clients wait for the lease of kube-vip', asyn
   expect(live.failingSinceMs()).toBeUndefined();
 });
 
+test('a fault stays in force until the proxy behind the VIP can have noticed it', async () => {
+  const topology = { ...STACKED, cluster: { ...FOUND, balancer: { noticeMs: 25_000 } } };
+  const live = moving(400);
+  await observe({ live, signal, topology }, 50);
+  expect(live.failingSinceMs()).toBeUndefined();
+});
+
 test('a fault stays in force while apiservers still use an etcd member on a lost control-plane node', async () => {
   const servers = { 'cp-1': ['cp-1', 'cp-2', 'cp-3'] };
   const topology = { ...STACKED, cluster: { ...FOUND, etcd: { ...FOUND.etcd, servers } } };

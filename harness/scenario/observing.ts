@@ -1,5 +1,5 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
-import { etcdMembersOf, vipLease } from '../design/facts.ts';
+import { balancerOf, etcdMembersOf, vipLease } from '../design/facts.ts';
 import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
 import { ETCD_CLIENT_GIVES_UP_MS, etcdElectionMs } from '../judge/expectations/timers.ts';
@@ -21,23 +21,29 @@ interface Watched {
 export async function observe(watched: Watched, durationMs: number): Promise<void> {
   await letTimePass(durationMs, watched.signal);
   await outlastLease(watched);
-  await outlastEtcdClients(watched);
+  await outlastSpreading(watched);
 }
 
-/** Apiservers that use the etcd members of other control-plane nodes keep sending a part of their requests to one that is lost. */
-async function outlastEtcdClients({ live, topology, signal }: Watched): Promise<void> {
+/**
+ * How long a part of the requests can still go to a lost host, although others are answered: from a proxy in front of the apiservers, and
+ * from apiservers that use the etcd members of other control-plane nodes.
+ */
+function spreadingMs(topology: Topology): number {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   const usesOthers = masters.some((master) =>
     etcdMembersOf(topology, master)?.some((member) => member !== master && masters.includes(member)),
   );
-  if (!usesOthers) return;
-  const limit = {
-    timeoutMs: etcdElectionMs(topology) + ETCD_CLIENT_GIVES_UP_MS + SETTLES_MS,
-    intervalMs: 50,
-    signal,
-  };
+  const { noticeMs, hungMs } = balancerOf(topology) ?? {};
+  const ofProxy = [noticeMs, hungMs].filter((ms) => typeof ms === 'number');
+  return Math.max(usesOthers ? etcdElectionMs(topology) + ETCD_CLIENT_GIVES_UP_MS : 0, ...ofProxy);
+}
+
+async function outlastSpreading({ live, topology, signal }: Watched): Promise<void> {
+  const longestMs = spreadingMs(topology);
+  if (longestMs === 0) return;
+  const limit = { timeoutMs: longestMs + SETTLES_MS, intervalMs: 50, signal };
   let failedMs = performance.now();
-  await waitFor('answers that need etcd', limit, () => {
+  await waitFor('answers to all clients', limit, () => {
     const clients = [...live.series.values()].filter(({ capability }) => THROUGH_VIP.has(capability));
     if (clients.some(({ failingSinceMs }) => failingSinceMs !== undefined)) failedMs = performance.now();
     const isCalm = performance.now() - failedMs >= SETTLES_MS;
