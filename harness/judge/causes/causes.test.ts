@@ -254,6 +254,22 @@ test('a run that passed has neither causes nor unexplained failures', () => {
   expect({ verdict, causes, unexplained }).toEqual({ verdict: 'pass' });
 });
 
+describe('apiservers that use all members of etcd', () => {
+  const name = 'v1.34.3-kube-vip-all-etcd-members';
+
+  test('let a healthy holder give up the VIP when a follower is cut off', () => {
+    const [cause, ...others] = judgeRun(recorded(name)).causes ?? [];
+    expect([cause?.name, others]).toEqual(['kube-vip-asks-lost-member', []]);
+    expect(cause?.steps.at(-1)?.text).toBe('cp-b gives up the VIP, although no fault affects it');
+  });
+
+  test('are not blamed if kube-vip has logged no failed renewal', () => {
+    const silent = (event: JournalEvent): JournalEvent =>
+      JSON.parse(JSON.stringify(event).replaceAll('Failed to renew lease', 'Terminated')) as JournalEvent;
+    expect(causesAfter(name, silent)).toEqual([]);
+  });
+});
+
 describe('kube-vip as a DaemonSet', () => {
   const name = 'v1.34.3-kube-vip-daemon-set';
 

@@ -8,6 +8,7 @@ import type { Cause } from './cause.ts';
 import { connectionsFromTheVip } from './connections-from-the-vip.ts';
 import { etcdWithoutQuorum } from './etcd-without-quorum.ts';
 import { hangingHealthCheck } from './hanging-health-check.ts';
+import { kubeVipAsksLostMember } from './kube-vip-asks-lost-member.ts';
 import { kubeVipKeepsLease } from './kube-vip-keeps-lease.ts';
 import { kubeVipMissesRenewal } from './kube-vip-misses-renewal.ts';
 import { kubeVipReleasesLate } from './kube-vip-releases-late.ts';
@@ -30,6 +31,7 @@ const CAUSES: readonly Cause[] = [
   kubeVipKeepsLease,
   kubeVipReleasesLate,
   kubeVipMissesRenewal,
+  kubeVipAsksLostMember,
   vipWaitsForLease,
   etcdWithoutQuorum,
   lostOwnEtcdMember,
