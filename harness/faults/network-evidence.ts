@@ -97,9 +97,10 @@ export async function checkNoAnswers(
 
 /** Shell: pings all hosts at once and prints the names of those that answer. */
 export function pingEach(hosts: readonly Pick<Host, 'name' | 'address'>[]): string {
-  const pings = hosts.map(
-    ({ name, address }) => `{ ping -n -q -c 1 -W 1 ${address} > /dev/null 2>&1 && echo ${name}; } &`,
-  );
+  // Older records have the loopback address for an observer that is this machine. Every host answers that itself.
+  const pings = hosts
+    .filter(({ address }) => address !== '127.0.0.1')
+    .map(({ name, address }) => `{ ping -n -q -c 1 -W 1 ${address} > /dev/null 2>&1 && echo ${name}; } &`);
   return [...pings, 'wait'].join('\n');
 }
 

@@ -1,4 +1,6 @@
 // The topology of an existing cluster, from an inventory and what its hosts and API show.
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import ipaddr from 'ipaddr.js';
 import type { ClusterDescription, HostPlan, KeepalivedPlan, Topology } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -31,14 +33,29 @@ export async function discover(
   observer: Host,
 ): Promise<Discovery> {
   const findings = await inspectCluster({ hosts, observer, endpoint: inventory.endpoint });
-  const plan = topologyOf(inventory, observer, findings);
+  const address = inventory.observer.local ? await ownAddressTowards(findings.vip) : undefined;
+  const plan = topologyOf(inventory, address ?? inventory.observer.address ?? observer.address, findings);
   const cluster = { isLab: false, ...(await describeCluster(findings, plan.hosts, hosts)) };
   return { ...findings, topology: { ...plan, cluster } };
 }
 
+/** As hosts see the requests of this machine, unless they are translated on the way. Sends nothing. */
+async function ownAddressTowards({ address, port }: FoundVip): Promise<string | undefined> {
+  const socket = createSocket('udp4');
+  try {
+    socket.connect(port, address);
+    await once(socket, 'connect');
+    return socket.address().address;
+  } catch {
+    return undefined;
+  } finally {
+    socket.close();
+  }
+}
+
 function topologyOf(
   { name, observer, protect, upgrade, hosts: entries }: Inventory,
-  { address }: Host,
+  address: string,
   { kubernetes, surveys, vip }: Findings,
 ): Topology {
   const hosts = surveys.map((survey) => {
@@ -55,7 +72,7 @@ function topologyOf(
     serviceNetwork: serviceNetwork?.split(',')[0] ?? DEFAULT_SERVICE_NETWORK,
     keepalived: keepalivedOf(vip),
     hosts,
-    observer: { ...observer, address: observer.address ?? address },
+    observer: { ...observer, address },
     ...(upgrade && { upgrade }),
     ...(protect && {
       protect: protect.map((one) => hosts[surveys.findIndex((survey) => survey.name === one)]?.name ?? one),
