@@ -2,8 +2,9 @@
 ARG BASE=node:22-bookworm-slim
 FROM ${BASE}
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates curl iproute2 iptables openssh-client tcpdump tini \
- && rm -rf /var/lib/apt/lists/*
+ && apt-get install -y --no-install-recommends ca-certificates conntrack curl iproute2 iptables iputils-ping openssh-client \
+    openssh-server procps tcpdump tini \
+ && rm -rf /var/lib/apt/lists/* /etc/ssh/ssh_host_*
 COPY node_modules /opt/holdfast/node_modules
 COPY entrypoint /usr/local/bin/
 RUN ln -s /opt/holdfast/node_modules/.bin/holdfast /usr/local/bin/

@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { ABOUT } from '../util/version.ts';
 import { addCommonFlags, CommandWithVariables } from './flags/common-flags.ts';
+import { passOnToPods } from './in-pod.ts';
 import { withPages } from './terminal/manual.ts';
 
 interface CommandEntry {
@@ -151,6 +152,7 @@ export async function makeProgram(argv: readonly string[]): Promise<Command> {
     if (name !== selected) continue;
     (await load()).defineCommand(command);
     addCommonFlags(command);
+    passOnToPods(command);
   }
   program
     .command('version')

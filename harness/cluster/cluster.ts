@@ -4,11 +4,13 @@ import type * as k8s from '@kubernetes/client-node';
 import { controlPlanePods, type PodStates } from '../design/control-plane-pods.ts';
 import {
   apiPort,
+  electionPath,
   endpointUrl,
   hasVrrp,
   isHealthSecret,
   keepalivedConf,
   releaseOf,
+  rowOf,
   serverNameOf,
 } from '../design/facts.ts';
 import { electionIn, lastHeartbeatMs, type RenewedObject } from '../design/heartbeats.ts';
@@ -203,10 +205,10 @@ export class Cluster {
     return etcdLeaderOf(this.lab);
   }
 
-  /** The master that holds a leader-election lease in kube-system. */
+  /** The master that holds a leader-election lease. */
   async leaseHolder(lease: string): Promise<string | undefined> {
-    const found = await this.#find<RenewedObject>(`${this.#release.elections}/${lease}`);
-    if (!found) throw new EnvironmentError(`no lease ${lease} in kube-system: its leader is unknown`);
+    const found = await this.#find<RenewedObject>(electionPath(this.#release, rowOf(this.topology), lease));
+    if (!found) throw new EnvironmentError(`no lease ${lease}: its leader is unknown`);
     const { hostname } = electionIn(found);
     return hostname === undefined ? undefined : ((await this.hostsByHostname())[hostname] ?? hostname);
   }

@@ -48,7 +48,7 @@ ${HOST_NETWORK_SCRIPT}
 echo '@@ limits'; grep -H . /sys/fs/cgroup/cpu/cpu.cfs_*_us /sys/fs/cgroup/memory/memory.limit_in_bytes
 echo '@@ services'; systemctl show ${servicesOf(topology).join(' ')} -p ${UNIT_PROPERTIES.join(' -p ')}
 echo '@@ failed units'; systemctl list-units --failed --no-legend --plain
-echo '@@ mounts'; cat /proc/mounts
+echo '@@ mounts'; cat /proc/1/mounts
 echo '@@ files'; printf '%s\\n' /etc/systemd/system/*holdfast*
 echo '@@ boot'; cat /proc/1/stat /proc/sys/kernel/random/boot_id /proc/uptime
 echo '@@ clock'; cat /proc/stat

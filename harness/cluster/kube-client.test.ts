@@ -138,7 +138,7 @@ test('the state of a cluster comes from the first apiserver that answers', async
   expect(await cluster.logapiReplicas()).toEqual({ wanted: 6, available: 5 });
   expect(await cluster.dnsReplicas()).toEqual({ wanted: 3, available: 2 });
   expect(await cluster.leaseHolder('kube-scheduler')).toBe('cp-2');
-  await expect(cluster.leaseHolder('other')).rejects.toThrow('no lease other in kube-system');
+  await expect(cluster.leaseHolder('other')).rejects.toThrow('no lease other');
   expect(await cluster.serviceAddress('default', 'missing')).toBeUndefined();
   expect(await cluster.request('DELETE', '/api/v1/nodes/n')).toMatchObject({ status: 404, host: 'cp-2' });
   expect(requests.at(-1)).toBe('DELETE /api/v1/nodes/n');

@@ -87,7 +87,7 @@ function hostWith(logs: Readonly<Record<string, Readonly<Record<string, readonly
     if (link !== '') symlinkSync(join(folder, first), join(folder, 'containers', link));
   }
   return new FakeHost('cp-a').when('nice sh -c', ({ argv: [nice = '', ...words] }) => {
-    const own = words.map((word) => word.replaceAll('/var/log', folder));
+    const own = words.map((word) => word.replaceAll('/var/log', folder).replace('klog "', `klog "${folder}`));
     const env = { PATH: `${folder}:/usr/bin:/bin`, TZ: 'IST-5:30' };
     return { stdout: spawnSync(nice, own, { env, encoding: 'utf8' }).stdout };
   });
@@ -158,6 +158,33 @@ test('a log is read once, with or without a link to it, and an empty one is not 
     'without a link',
   ]);
   expect(missing).toEqual([]);
+});
+
+test('the kubelet of RKE2 logs to a file, with the local time and without a year', async () => {
+  const line = (agoS: number, text: string): string => {
+    const local = new Date(Date.now() - 1000 * agoS + 5.5 * 3_600_000).toISOString();
+    return `E${local.slice(5, 7)}${local.slice(8, 10)} ${local.slice(11, 23)}000     31 kubelet.go:1] ${text}`;
+  };
+  const file = [
+    line(900, 'first'),
+    line(800, 'second'),
+    line(700, 'early'),
+    line(50, 'wanted'),
+    line(2, 'late'),
+  ];
+  const components = [
+    { host: 'cp-a', program: 'kubelet', supervisor: 'parent', unit: 'rke2-server' },
+  ] as const;
+  const topology = { ...STACKED, cluster: { ...FOUND, distribution: 'RKE2' as const, components } };
+  const host = hostWith({ '': { 'var/lib/rancher/rke2/agent/logs/kubelet.log': file } });
+  const { lines } = await readProgramLogs(host, topology, { from: 100, to: 20 });
+  const found = lines.filter(({ program }) => program === 'kubelet');
+  expect(found.map(({ text }) => text.replace('E kubelet.go:1] ', ''))).toEqual([
+    'first',
+    'second',
+    'wanted',
+  ]);
+  expect(Date.now() - (found.at(-1)?.epochMs ?? 0)).toBeLessThan(70_000);
 });
 
 test('children of k0s are told apart in the log of their parent', async () => {

@@ -1,14 +1,16 @@
 // Reads what the programs of a cluster logged on one host in a certain period, whatever supervises them. Read-only.
+import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
+import { rowOf } from '../design/facts.ts';
 import type { Topology } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
 import type { LoggingProgram } from '../record/events.ts';
 import { printable } from '../util/escape.ts';
 import { sectionsOf } from './sections.ts';
 
-/** Where a program logs: a systemd unit, or pods with the API's names, which may contain "*". */
+/** Where a program logs: a systemd unit, a file in the format of klog, or pods with the API's names, which may contain "*". */
 interface LogSource {
   readonly program: LoggingProgram;
-  readonly place: `unit=${string}` | `pod=${string}`;
+  readonly place: `unit=${string}` | `file=${string}` | `pod=${string}`;
   /** The host may not run it. */
   readonly isOptional?: true;
   /** The place is the log of its parent, which names the program in each of its lines. */
@@ -53,6 +55,9 @@ const IN_PERIOD = `{ stamp = $1 }
 { second = substr(stamp, 1, 19); isUtc = stamp ~ /Z$/ }
 NR <= 2 || (second >= (isUtc ? from_utc : from) && second <= (isUtc ? to_utc : to))`;
 
+/** awk: lines of klog, which have the local time without a year, in the format of the CRI. */
+const AS_OF_CONTAINER = `/^[IWEF][0-9][0-9][0-9][0-9] / { print year "-" substr($1, 2, 2) "-" substr($1, 4, 2) "T" $2 zone " stderr F " $0 }`;
+
 /**
  * Arguments: the ends of the period, in seconds before now, so that the host's clock may be wrong; then the places.
  *
@@ -67,13 +72,15 @@ from_utc=$(second -u -d "@$since"); to_utc=$(second -u -d "@$until")
 journal() { journalctl --quiet --no-pager --output=short-unix "$@" 2> /dev/null; }
 files() { for log in $(readlink -f /var/log/containers/\${1}_*.log /var/log/pods/*_\${1}_*/*/*.log); do ls "$log" "$log".*; done 2> /dev/null |
   grep -v '\\.gz$' | sort -u; }
-containers() { for file in $(files "$1"); do echo "$file"; tail -c ${FILE_BYTES} "$file" |
-  awk -v from="$from" -v to="$to" -v from_utc="$from_utc" -v to_utc="$to_utc" '${IN_PERIOD}'; done; }
+period() { awk -v from="$from" -v to="$to" -v from_utc="$from_utc" -v to_utc="$to_utc" '${IN_PERIOD}'; }
+containers() { for file in $(files "$1"); do echo "$file"; tail -c ${FILE_BYTES} "$file" | period; done; }
+klog() { tail -c ${FILE_BYTES} "$1" | awk -v year="$(date +%Y)" -v zone="$(date +%:z)" '${AS_OF_CONTAINER}' | period; }
 echo '@@ system journal'; journal | head -n 1
 for place in "$@"; do
   echo "@@ $place"
   case $place in
     unit=*) journal --unit="\${place#unit=}" --since="@$since" --until="@$until" ;;
+    file=*) klog "\${place#file=}" ;;
     pod=*) containers "\${place#pod=}" ;;
   esac | head -c ${LOG_BYTES}
   echo
@@ -114,9 +121,13 @@ export async function readProgramLogs(
 
 function sourcesOn(host: string, topology: Topology): readonly LogSource[] {
   const components = topology.cluster?.components.filter((one) => one.host === host) ?? [];
+  const { kubeletLog } = rowOf(topology);
   return [
     ...components.flatMap(({ program, supervisor, unit, pod = `${program}-${host}` }): LogSource[] => {
-      if (supervisor === 'static-pod') return [{ program, place: `pod=${pod}` }];
+      const isPodOfTalos =
+        topology.cluster?.distribution === 'Talos' && CONTROL_PLANE.some((one) => one === program);
+      if (supervisor === 'static-pod' || isPodOfTalos) return [{ program, place: `pod=${pod}` }];
+      if (program === 'kubelet' && kubeletLog) return [{ program, place: `file=${kubeletLog}` }];
       if (program === 'kube-vip') return [{ program, place: 'pod=kube-vip-*' }];
       // Part of another program's process, such as that of k3s.
       return unit === undefined ? [] : [{ program, place: `unit=${unit}`, isChild: supervisor === 'parent' }];

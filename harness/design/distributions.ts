@@ -24,10 +24,14 @@ export interface Distribution {
   readonly logsFlags?: string;
   /** Of a kubelet without a process of its own. */
   readonly kubeletKubeconfig?: string;
+  /** The file to which kubelet logs, if not to the journal. */
+  readonly kubeletLog?: string;
   /** Configuration file of an etcd without a process of its own. */
   readonly etcdConfig?: string;
   /** Files with which clients of etcd authenticate, if no flag of an apiserver names them. */
   readonly etcdTls?: { readonly ca: string; readonly cert: string; readonly key: string };
+  /** Namespace of the scheduler's lease; default: kube-system. */
+  readonly schedulerLeases?: string;
   /** Time until the proxy behind its own VIP leaves out an apiserver on a silent host. */
   readonly proxyNoticeMs?: number;
 }
@@ -62,6 +66,7 @@ export const DISTRIBUTIONS = {
     kubeconfig: '/etc/rancher/rke2/rke2.yaml',
     kubectl: '/var/lib/rancher/rke2/bin/kubectl',
     manifests: '/var/lib/rancher/rke2/agent/pod-manifests',
+    kubeletLog: '/var/lib/rancher/rke2/agent/logs/kubelet.log',
     units: { 'rke2-server': RKE2_UNIT, 'rke2-agent': RKE2_UNIT },
   },
   k3s: {
@@ -90,10 +95,17 @@ export const DISTRIBUTIONS = {
     flags: '/var/snap/microk8s/current/args',
     kubeletKubeconfig: '/var/snap/microk8s/current/credentials/kubelet.config',
   },
+  // It has no systemd: machined starts etcd, kubelet and containerd. kubelet gets its static pods from a server instead of files.
+  Talos: {
+    marks: ['/system/run/machined'],
+    // It has none of its own. This one is a part of the access through pods.
+    kubeconfig: '/var/lib/holdfast/access/kubeconfig',
+  },
   OpenShift: {
     marks: ['/etc/machine-config-daemon'],
     kubeconfig:
       '/etc/kubernetes/static-pod-resources/kube-apiserver-certs/secrets/node-kubeconfigs/lb-ext.kubeconfig',
+    schedulerLeases: 'openshift-kube-scheduler',
   },
   kOps: {
     marks: ['/opt/kops'],

@@ -34,7 +34,7 @@ const OWN_CONF = '/etc/kubernetes/holdfast.conf';
 /** Shell: path of the kubeconfig on a control-plane host of any distribution. */
 export const KUBECONFIG = `$(for conf in ${OWN_CONF} ${ADMIN_CONF} ${OTHER_CONFS}; do [ ! -e $conf ] || break; conf=${ADMIN_CONF}; done; echo $conf)`;
 
-function rowOf({ cluster }: Facts): Distribution {
+export function rowOf({ cluster }: Facts): Distribution {
   return DISTRIBUTIONS[cluster?.distribution ?? 'kubeadm'];
 }
 
@@ -77,6 +77,23 @@ export function isLab({ cluster }: Facts): boolean {
 /** What is particular to the cluster's Kubernetes release. */
 export function releaseOf({ cluster, kubernetesVersion }: Facts): ReleaseFacts {
   return releaseFacts(cluster?.kubernetesVersion ?? kubernetesVersion);
+}
+
+/** Path of the object by which controller-manager or scheduler elect their leader. */
+export function electionPath(
+  { elections }: ReleaseFacts,
+  { schedulerLeases }: Distribution,
+  name: string,
+): string {
+  const namespace = (name === 'kube-scheduler' ? schedulerLeases : undefined) ?? 'kube-system';
+  return `${elections.replace('kube-system', namespace)}/${name}`;
+}
+
+/** Path of a short list that contains both. */
+export function electionsOf(facts: Facts): string {
+  return rowOf(facts).schedulerLeases === undefined
+    ? releaseOf(facts).elections
+    : '/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace!%3Dkube-node-lease';
 }
 
 /** The port of every apiserver. */

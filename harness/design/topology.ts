@@ -85,7 +85,7 @@ export interface Component {
 
 /** How a cluster was installed (distributions.ts). */
 export type DistributionName =
-  'k0s' | 'RKE2' | 'k3s' | 'MicroK8s' | 'OpenShift' | 'kOps' | 'kubespray' | 'kubeadm';
+  'k0s' | 'RKE2' | 'k3s' | 'MicroK8s' | 'Talos' | 'OpenShift' | 'kOps' | 'kubespray' | 'kubeadm';
 
 /** What a survey found on the hosts and in the API of a running cluster. Plain JSON, without secrets. */
 export interface ClusterDescription {

@@ -1,8 +1,10 @@
 // The undo that a host runs by itself: the script, the timer that runs it at the fault's time limit, and the unit that runs it at
 // boot. All of it works with systemd 219, which CentOS 7 has: transient services have no Restart= there, and a service of the type
-// oneshot cannot have it before version 244. So the retries are loops of the shell.
+// oneshot cannot have it before version 244. So the retries are loops of the shell. On hosts without systemd, a pod plays its part
+// (harness/hosts/pod-access/stay.sh).
 
 import { PARENT_UNITS } from '../design/distributions.ts';
+import { IN_STAYING_POD } from '../hosts/pod-access/host-access.ts';
 
 /** Also for what an undo needs: it survives a reboot. */
 export const UNDO_FOLDER = '/var/lib/holdfast/undo';
@@ -110,11 +112,13 @@ name=holdfast-timer-check-$$
 unit=/run/systemd/system/$name-boot.service
 mark=/run/$name
 trap 'rm -f $unit $mark' EXIT
+if ! ${IN_STAYING_POD}; then
 cat > $unit <<'UNIT'
 ${BOOT_UNIT_TEXT}
 UNIT
 state=$(systemctl show -p LoadState $name-boot.service)
 [ "$state" = LoadState=loaded ] || { echo "its systemd does not accept the unit for the undo at boot ($state)"; exit 1; }
+fi
 echo "rm $mark" > $mark
 ${startTimer('$name', '0.1', '$mark')}
 for tenth in $(seq 80); do [ ! -e $mark ] && break || sleep 0.1; done

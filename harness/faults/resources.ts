@@ -5,6 +5,7 @@
 // groups allows this: in version 2, the root of a control group namespace belongs to its creator (cgroups(7), "nsdelegate").
 import { posix } from 'node:path';
 import type { Host } from '../hosts/host.ts';
+import { IN_STAYING_POD } from '../hosts/pod-access/host-access.ts';
 import { begunPath, UNDO_FOLDER } from './own-undo.ts';
 
 /** Shell: whether the host is a container (systemd, container interface). */
@@ -23,7 +24,8 @@ export const MEMORY_LIMIT = `${GROUPS}/memory/memory.limit_in_bytes`;
  */
 export async function cannotLimit(host: Host, setting: string, onMachine = ''): Promise<string | undefined> {
   const others = 'so the other hosts on the same machine would be affected too';
-  const script = `if ! ${IN_CONTAINER}; then echo "${onMachine}"
+  const script = `if ${IN_STAYING_POD}; then echo "its commands run in a pod, which is kept apart from the other programs"
+elif ! ${IN_CONTAINER}; then echo "${onMachine}"
 elif [ -e ${GROUPS}/cgroup.controllers ]; then echo "with cgroup v2 a container cannot limit itself, ${others}"
 else { [ -e ${setting} ] && cat ${setting} > ${setting}; } 2> /dev/null || echo "it cannot change ${setting}, ${others}"; fi`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });

@@ -5,7 +5,7 @@ import { compareEtcdMembers } from '../cluster/etcd-hashes.ts';
 import { readEtcdCredentials, unreachableMembers } from '../cluster/etcd-members.ts';
 import type { KubeCredentials } from '../cluster/kube-client.ts';
 import { hasProbePod, inProbePod } from '../cluster/probe-pods.ts';
-import { apiPort, etcdTls, hasWorkload, releaseOf, serverNameOf } from '../design/facts.ts';
+import { apiPort, electionsOf, etcdTls, hasWorkload, releaseOf, serverNameOf } from '../design/facts.ts';
 import { hostsWithRole } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
@@ -217,7 +217,7 @@ async function observerOptions({ lab, cluster, windows }: MeasuredCluster, ledge
         url: `https://${address}:${apiPort(cluster.topology)}`,
       })),
       serverName: serverNameOf(cluster.topology),
-      elections: releaseOf(cluster.topology).elections,
+      elections: electionsOf(cluster.topology),
       hostnames: await cluster.hostsByHostname(),
     },
   };

@@ -8,11 +8,13 @@ import { connectAll, reach } from '../hosts/inventory/reach.ts';
 import {
   isThroughPods,
   keepAccess,
+  lendKubeconfig,
   requireSameAccess,
   unreachableNodes,
 } from '../hosts/pod-access/host-access.ts';
 import { newRunId } from '../record/run-folder.ts';
-import { EnvironmentError } from '../util/errors.ts';
+import { EnvironmentError, UsageError } from '../util/errors.ts';
+import { podsRecords } from './pods/records.ts';
 
 /** @param openAccess lets holdfast log in to the hosts */
 export async function attach(
@@ -26,11 +28,17 @@ export async function attach(
     records.map(({ topology }) => topology),
     inventory,
   );
+  if (podsRecords(inventory.name).length > 0) {
+    throw new UsageError(`${inventory.name} is attached already, with pods that stay`, {
+      hint: `detach it first: holdfast down --cluster ${inventory.name}`,
+    });
+  }
   await openAccess?.();
   const reached = reach(inventory);
   await connectAll(reached).catch((thrown: unknown) => {
     throw isThroughPods(inventory) ? unreachableNodes(thrown) : thrown;
   });
+  await lendKubeconfig(inventory, reached.hosts);
   const [discovery] = await Promise.all([
     discover(inventory, reached.hosts, reached.observer),
     requireNode(reached.observer, inventory.name),

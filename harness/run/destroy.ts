@@ -10,6 +10,7 @@ import { isLabBusy, requireUnused } from './lab-leases.ts';
 import { clustersNamed, findLabs, openProviders, withLab } from './labs.ts';
 import { describeHealing, healLeftovers } from './leftovers.ts';
 import { removeLoadRemains } from './load-remains.ts';
+import { podsRecords } from './pods/records.ts';
 import { type Keys, requireKeys } from './request.ts';
 import { watched, type Watching } from './watching.ts';
 
@@ -32,7 +33,11 @@ export async function destroy(
   const { cluster, force } = choice;
   const watch = watched(watching);
   const providers = await openProviders();
-  const labs = clustersNamed(await findLabs(watch.note, providers), cluster);
+  // A cluster in whose pod holdfast runs has no other record here. Its name does not mean a lab with the same name.
+  const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;
+  const labs = clustersNamed(await findLabs(watch.note, providers), cluster).filter(
+    ({ descriptor }) => !isWithPods || !isLab(descriptor.topology),
+  );
   if (!force) await requireUnused(labs);
   for (const found of labs) {
     if (needsConsent(found.descriptor)) await withLab(found, (lab) => healKeptHosts(lab, watch));
@@ -41,6 +46,17 @@ export async function destroy(
   // Without a matching lab, there may still be containers of a run that was killed while it created them.
   const runs = labs.length > 0 && cluster !== undefined ? labs.map((lab) => lab.descriptor.runId) : [cluster];
   for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
+  const names = [
+    cluster,
+    ...labs.flatMap(({ descriptor: { topology } }) => (isLab(topology) ? [] : topology.name)),
+  ];
+  for (const record of [...new Set(cluster === undefined ? [cluster] : names)].flatMap((name) =>
+    podsRecords(name),
+  )) {
+    // Imported on demand, because the client of Kubernetes is slow to load.
+    const { removePods } = await import('./pods/detach.ts');
+    removed.push(await removePods(record, { force, note: watch.note }));
+  }
   const docker = await findEngine();
   if (docker && cluster === undefined) await removeBuildRemains(docker);
   // Stops an engine that holdfast started, once no lab needs it.

@@ -3,7 +3,7 @@ import { Agent } from 'node:https';
 import { clientThrough, type KubeClient } from '../cluster/kube-client.ts';
 import type { ClientIdentity } from '../probes/protocol.ts';
 import { opener } from '../probes/prober/target.ts';
-import { tlsMaterial } from '../probes/prober/tls-material.ts';
+import { type TlsMaterial, tlsMaterial } from '../probes/prober/tls-material.ts';
 import type { WatchAccess } from './watch-access.ts';
 import { hostOf } from '../util/host-of-url.ts';
 
@@ -14,13 +14,20 @@ export interface WatchClient extends KubeClient {
   renew(client: ClientIdentity): void;
 }
 
-export function watchClient({ server, config }: Pick<WatchAccess, 'server' | 'config'>): WatchClient {
+type Access = Pick<WatchAccess, 'server' | 'config'>;
+
+/** Opens connections to the API. Each request has its own: one that was kept may have died in an outage. */
+export function agentFor({ server, config }: Access): { readonly agent: Agent; readonly tls: TlsMaterial } {
   const { url, serverName } = server;
   const tls = tlsMaterial({ ...config, probes: [], maxDurationMs: 0 });
-  // Each request has its own connection: one that was kept may have died in an outage.
   const agent = new Agent({ keepAlive: false });
   agent.createConnection = opener({ kind: 'https', url, authenticated: true, serverName }, tls);
-  const address = new URL(url);
+  return { agent, tls };
+}
+
+export function watchClient(access: Access): WatchClient {
+  const { agent, tls } = agentFor(access);
+  const address = new URL(access.server.url);
   const { port, pathname } = address;
   const client = clientThrough(agent, {
     host: hostOf(address),

@@ -6,9 +6,11 @@ export function fromEnvironment(text: string): string {
   return text.replaceAll(REFERENCE, (_, name: string) => process.env[name] ?? '');
 }
 
+export function referencedVariables(text: string): readonly string[] {
+  return [...text.matchAll(REFERENCE)].map(([, name = '']) => name);
+}
+
 /** Names of variables that the text refers to and that are not set. */
 export function unsetVariables(text: string): readonly string[] {
-  return [...text.matchAll(REFERENCE)].flatMap(([, name = '']) =>
-    process.env[name] === undefined ? [name] : [],
-  );
+  return referencedVariables(text).filter((name) => process.env[name] === undefined);
 }

@@ -8,9 +8,9 @@ import { stringify } from 'yaml';
 import { hostsWithRole, type Topology } from '../../harness/design/topology.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
-import { HoldfastError } from '../../harness/util/errors.ts';
+import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
-import { type Balancing, installProxies, startLoadBalancer } from './load-balancer.ts';
+import { type Balancing, installProxies, spreadConnections, startLoadBalancer } from './load-balancer.ts';
 import {
   openToSsh,
   powerCommands,
@@ -20,11 +20,12 @@ import {
   writeSshConfig,
 } from '../hosts/ssh-lab.ts';
 
-export const STAND_INS = ['kubespray', 'kOps', 'RKE2', 'k3s', 'OpenShift', 'MicroK8s'] as const;
+export const STAND_INS = ['kubespray', 'kOps', 'RKE2', 'k3s', 'OpenShift', 'MicroK8s', 'Talos'] as const;
 
 /** Their hosts do not know the load balancer of their clients, so the inventory names it: by its address, or by this name. */
 const BALANCED: Readonly<Partial<Record<ForeignVariant, Balancing & { readonly name?: string }>>> = {
   kOps: { name: 'api.foreign.test', port: 443, apiPort: 443, check: 'connection' },
+  Talos: { port: 6443, apiPort: 6443, check: 'connection' },
   MicroK8s: { port: 16443, apiPort: 16443, check: 'connection' },
 };
 
@@ -33,11 +34,12 @@ export const FOREIGN_VARIANTS = [
   'static-pod',
   'haproxy',
   'kube-vip',
+  'bgp',
   'balanced',
   ...STAND_INS,
 ] as const;
 /**
- * With kubeadm: how keepalived runs on the masters, or what has the API's address instead: a load balancer, or kube-vip. balanced:
+ * With kubeadm: how keepalived runs on the masters, or what has the API's address instead: a load balancer, or kube-vip, by ARP or BGP. balanced:
  * keepalived, and HAProxy on each master. Otherwise the stand-in for a distribution.
  */
 export type ForeignVariant = (typeof FOREIGN_VARIANTS)[number];
@@ -113,6 +115,10 @@ const BUILD_TIMEOUT_MS = 600_000;
 /** @throws HoldfastError with the last output of build.sh */
 export async function makeForeignCluster(options: ForeignClusterOptions): Promise<ForeignCluster> {
   const { progress, variant, etcd, k0s, kubeVip } = options;
+  if (variant === 'bgp' && kubeVip === undefined)
+    throw new UsageError('the variant bgp needs the real kube-vip', {
+      hint: 'name it with --kube-vip <file>',
+    });
   const bare = await makeForeignHosts(FOREIGN_TOPOLOGY, options);
   const { lab, inventory } = bare;
   const { topology } = lab.descriptor;
@@ -127,8 +133,9 @@ export async function makeForeignCluster(options: ForeignClusterOptions): Promis
     await task(progress, 'load balancer', () => startLoadBalancer(lab, balancing));
   if (balancing)
     appendFileSync(inventory, `endpoint: ${balancing.name ?? topology.vip.address}:${balancing.port}\n`);
-  if (variant === 'balanced' || isStandIn(variant))
-    await task(progress, 'HAProxy and nginx on the hosts', () => installProxies(lab));
+  if (variant === 'balanced' || variant === 'bgp' || isStandIn(variant))
+    await task(progress, 'proxies and router on the hosts', () => installProxies(lab));
+  if (variant === 'bgp') await spreadConnections(lab);
   const script = k0s !== undefined ? 'build-k0s.sh' : isStandIn(variant) ? 'build-stand-in.sh' : 'build.sh';
   await task(progress, script, () => build(lab, script, options));
   return bare;

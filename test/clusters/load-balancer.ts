@@ -1,4 +1,4 @@
-// Debian's HAProxy and nginx for foreign clusters: in a container on the lab network, or on the hosts.
+// Debian's HAProxy, nginx and BIRD for foreign clusters: in a container on the lab network, or on the hosts.
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,8 @@ import type { Lab } from '../../harness/hosts/provider.ts';
 import { followEngine, imageExists } from '../../harness/images/engine.ts';
 
 const NAME = 'lb';
-const PROGRAMS = '/usr/sbin/haproxy /usr/sbin/nginx /usr/lib/nginx/modules/ngx_stream_module.so';
+const PROGRAMS =
+  '/usr/sbin/bird /usr/sbin/haproxy /usr/sbin/nginx /usr/lib/nginx/modules/ngx_stream_module.so';
 const FIXTURE = fileURLToPath(new URL('../../fixtures/foreign-cluster/', import.meta.url));
 
 export interface Balancing {
@@ -52,7 +53,14 @@ export async function installProxies(lab: Lab): Promise<void> {
   const pack = `tar -chz ${PROGRAMS} $(ldd ${PROGRAMS} | grep -o ' /[^ ]*' | sort -u) | base64 -w 0`;
   const { stdout } = await runLocal(['docker', 'run', '--rm', '--network', 'none', image, 'sh', '-c', pack]);
   const unpack = ['sh', '-c', 'base64 -d | tar -xz -C / --keep-old-files 2> /dev/null; haproxy -v'];
-  await Promise.all(lab.hosts.map((host) => host.run(unpack, { stdin: stdout })));
+  await Promise.all([...lab.hosts, lab.observer].map((host) => host.run(unpack, { stdin: stdout })));
+}
+
+/** Like routers, the observer then chooses one of several routes for each connection. It may not change this setting itself. */
+export async function spreadConnections({ descriptor: { runId, topology } }: Lab): Promise<void> {
+  const { State } = await new Docker().getContainer(containerName(runId, topology.observer.name)).inspect();
+  const set = 'echo 1 > /proc/sys/net/ipv4/fib_multipath_hash_policy';
+  await runLocal(['nsenter', '--target', String(State.Pid), '--net', 'sh', '-c', set]);
 }
 
 const COMMAND = ['/usr/bin/tini', '--', 'sleep', 'infinity'];

@@ -7,12 +7,12 @@ import type { Lab } from '../../harness/hosts/provider.ts';
 
 /**
  * Kubernetes' chains change with its pods, and the engine's DNS resolver uses other ports after each start of the container. The kubelet
- * deletes the logs of removed pods some time later.
+ * deletes the logs of removed pods some time later. The kernel keeps an empty table of iptables once it was used.
  */
 const ON_HOST = `
 for save in iptables-save ip6tables-save arptables-save; do
-  $save 2> /dev/null | grep -Ev '^#|KUBE-|CNI-|DOCKER_' | sed 's/\\[[0-9:]*\\]//'; done
-nft list tables
+  $save 2> /dev/null | grep -Ev '^[#*]|^COMMIT|^:[A-Z]+ ACCEPT|KUBE-|CNI-|DOCKER_' | sed 's/\\[[0-9:]*\\]//'; done
+nft list tables | grep -Ev ' (filter|mangle|raw|nat)$'
 tc qdisc show dev eth0
 ip -4 -oneline address show dev eth0 | awk '{ print $4 }'
 ip -4 route show | grep -v 'dev veth\\|dev cni0'
@@ -27,6 +27,7 @@ cksum /etc/kubernetes/manifests/* /etc/keepalived/* /etc/systemd/system/*.servic
 
 const KINDS = 'namespaces,deployments,daemonsets,services,configmaps,clusterroles,clusterrolebindings';
 const IN_API = `export KUBECONFIG=${KUBECONFIG} PATH=$PATH:/opt/stand-in/bin
+[ ! -e /etc/stand-in/admin.conf ] || KUBECONFIG=/etc/stand-in/admin.conf
 kubectl get ${KINDS} --all-namespaces --no-headers -o custom-columns=K:.kind,S:.metadata.namespace,N:.metadata.name
 kubectl get nodes --no-headers -o custom-columns=N:.metadata.name,U:.spec.unschedulable,T:.spec.taints,L:.metadata.labels
 kubectl get deployments --all-namespaces --no-headers -o custom-columns=N:.metadata.name,A:.status.availableReplicas

@@ -1,37 +1,64 @@
 // What `holdfast attach --kubeconfig` needs on a foreign cluster: an image that its hosts have, and a way to the API.
 import { once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { hostsWithRole } from '../../harness/design/topology.ts';
+import { containerName } from '../../harness/hosts/containers/labels.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
+import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
 
 /** No registry is available. */
-const IMAGE = 'localhost/shell:stand-in';
+const SHELL = 'localhost/shell:stand-in';
 const IMAGE_OF_PROGRAMS = new URL('../../fixtures/foreign-cluster/image-of-programs.sh', import.meta.url);
-export const POD_FLAGS = ['--pod-image', IMAGE, '--yes'];
+export const POD_FLAGS = ['--pod-image', SHELL, '--yes'];
 
 export async function addPodImage({ hosts }: Lab): Promise<void> {
   const script = await readFile(IMAGE_OF_PROGRAMS);
   await Promise.all(
     hosts.map((host) =>
-      host.run(['bash', '-s', IMAGE, '/bin/sh', '/usr/bin/nsenter'], { stdin: script, timeoutMs: 60_000 }),
+      host.run(['bash', '-s', SHELL, '/bin/sh', '/usr/bin/nsenter'], { stdin: script, timeoutMs: 60_000 }),
     ),
   );
 }
 
+export interface PodAccess {
+  /** For `holdfast attach`. */
+  readonly flags: readonly string[];
+  close(): void;
+}
+
+/** For a cluster of kubeadm. */
+export async function shellAccess(lab: Lab, folder: string): Promise<PodAccess> {
+  await addPodImage(lab);
+  return throughProxy(lab, folder, '/etc/kubernetes/admin.conf', POD_FLAGS);
+}
+
+/** With the image of holdfast. */
+export async function talosAccess(lab: Lab, folder: string): Promise<PodAccess> {
+  await buildImage();
+  const archive = join(folder, 'image.tar');
+  await run('docker', 'save', '--output', archive, IMAGE);
+  await removeImage();
+  const load = 'docker exec -i "$0" ctr --namespace k8s.io images import - < "$1"';
+  for (const { name } of lab.hosts)
+    await run('sh', '-c', load, containerName(lab.descriptor.runId, name), archive);
+  await rm(archive);
+  return throughProxy(lab, folder, '/etc/stand-in/user.conf', ['--pod-image', IMAGE, '--yes']);
+}
+
 /**
  * This machine does not use the lab's network, so the API is reached through a proxy, whose connections start at the observer.
- * @param work gets the flags for `holdfast attach`
+ * @param path of a kubeconfig on the first master
  */
-export async function withPodAccess<T>(
+async function throughProxy(
   lab: Lab,
   folder: string,
-  work: (flags: readonly string[]) => Promise<T>,
-): Promise<T> {
-  await addPodImage(lab);
+  path: string,
+  flags: readonly string[],
+): Promise<PodAccess> {
   const proxy = createServer().listen(0, '127.0.0.1');
   proxy.on('connect', ({ url = '' }, client) => {
     const [address = '', port] = url.split(':');
@@ -45,16 +72,12 @@ export async function withPodAccess<T>(
   });
   await once(proxy, 'listening');
   const [master] = hostsWithRole(lab.descriptor.topology, 'master');
-  const admin = await lab.host(master?.name ?? '').download('/etc/kubernetes/admin.conf');
+  const admin = await lab.host(master?.name ?? '').download(path);
   const kubeconfig = join(folder, 'through-proxy.conf');
   const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   await writeFile(kubeconfig, admin.toString().replace(/^( *)server:/m, `$1proxy-url: ${url}\n$&`), {
     mode: 0o600,
   });
-  try {
-    return await work(['--kubeconfig', kubeconfig, ...POD_FLAGS]);
-  } finally {
-    proxy.close();
-    proxy.closeAllConnections();
-  }
+  const close = (): void => proxy.close().closeAllConnections();
+  return { flags: ['--kubeconfig', kubeconfig, ...flags], close };
 }

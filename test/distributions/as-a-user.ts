@@ -29,9 +29,9 @@ export class User {
   }
 
   /** @returns what holdfast says about the cluster */
-  async attach(): Promise<string> {
+  async attach(words: readonly string[] = [this.#cluster.inventory]): Promise<string> {
     this.#before = await this.#state();
-    return (await this.#succeed('attach', this.#cluster.inventory)).stdout;
+    return (await this.#succeed('attach', ...words)).stdout;
   }
 
   /** @returns what a run without names would do */
@@ -84,7 +84,7 @@ export class User {
         const [added, removed] = [without(lines, former), without(former, lines)];
         return [...added.map((line) => `${place} + ${line}`), ...removed.map((line) => `${place} - ${line}`)];
       });
-      return { missing: differences.join('\n') };
+      return { missing: differences.join('; ') };
     });
   }
 

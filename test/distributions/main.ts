@@ -10,6 +10,7 @@ import { runLabProgram } from '../../fixtures/lab-program.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
 import { oneOf } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
+import { talosAccess } from '../clusters/pod-access.ts';
 import { User } from './as-a-user.ts';
 import { type Subject, SUBJECTS } from './clusters.ts';
 import { type Tried, withRow } from './table.ts';
@@ -45,10 +46,15 @@ function tryOn(subject: Subject): Promise<number> {
         folder,
       });
       const user = new User(cluster, folder, where.signal);
-      await user.attach();
-      await writeRow({ subject, hasKubeVip: kubeVip !== undefined, scenarios: await user.runAll() });
-      await user.healAfterKill();
-      await user.detach();
+      const access = variant === 'Talos' ? await talosAccess(cluster.lab, folder) : undefined;
+      try {
+        await user.attach([cluster.inventory, ...(access?.flags ?? [])]);
+        await writeRow({ subject, hasKubeVip: kubeVip !== undefined, scenarios: await user.runAll() });
+        await user.healAfterKill();
+        await user.detach();
+      } finally {
+        access?.close();
+      }
       return `${name}: attached, tested, healed after a kill, and detached without a change`;
     },
   }));
@@ -57,8 +63,9 @@ function tryOn(subject: Subject): Promise<number> {
 const names = SUBJECTS.map(({ name }) => name);
 const chosen = values.only?.split(',').map((name) => oneOf(names, 'cluster', name)) ?? names;
 for (const subject of SUBJECTS.filter(({ name }) => chosen.includes(name))) {
-  if (subject.program === 'k0s' && values.k0s === undefined) {
-    console.error('k0s is left out: name its program with --k0s');
+  const { name, program, needsProgram } = subject;
+  if (needsProgram && program && values[program] === undefined) {
+    console.error(`${name} is left out: name the program ${program} with --${program}`);
     continue;
   }
   const exitCode = await tryOn(subject);

@@ -1,31 +1,10 @@
-// The container image, on Debian with this machine's Node, because the registry of the default base may be out of reach.
-import { execFile } from 'node:child_process';
-import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+// The container image of holdfast.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { capabilitiesWithout, missingCapabilities } from '../../harness/hosts/engine/capabilities.ts';
-import { imageSpecs } from '../../harness/images/catalogue.ts';
-import { planImages, plannedImage } from '../../harness/images/plan.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
+import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
 
-const [BASE, IMAGE] = ['holdfast-test:base', 'holdfast-test:image'];
-
-async function run(file: string, ...args: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(file, args, { maxBuffer: 2 ** 26 })).stdout;
-}
-
-beforeAll(async () => {
-  const debian = plannedImage(await planImages(imageSpecs(DEFAULT_PROFILE)), 'base').tag;
-  const context = await mkdtemp(join(tmpdir(), 'holdfast-base-'));
-  await copyFile(process.execPath, join(context, 'node'));
-  await writeFile(join(context, 'Dockerfile'), `FROM ${debian}\nCOPY node /usr/local/bin/\n`);
-  await run('docker', 'build', '--tag', BASE, context);
-  await rm(context, { recursive: true });
-  await run('image/build.sh', IMAGE, '--build-arg', `BASE=${BASE}`);
-});
-afterAll(() => run('docker', 'rmi', IMAGE, BASE));
+beforeAll(buildImage);
+afterAll(removeImage);
 
 test('it contains the command', async () => {
   expect(await run('docker', 'run', '--rm', IMAGE, '--version')).toMatch(/^\d+\.\d+\.\d+\n$/);

@@ -13,7 +13,7 @@ import { newRunId } from '../../harness/record/run-folder.ts';
 import { claimLab } from '../../harness/run/lab-leases.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
-import { withPodAccess } from '../clusters/pod-access.ts';
+import { shellAccess } from '../clusters/pod-access.ts';
 import type { SshWay } from '../hosts/ssh-lab.ts';
 import { HOLDFAST } from './child.ts';
 import { type Network, networkOf } from './network-loss.ts';
@@ -70,9 +70,8 @@ async function attachNew(
     await repeatGratuitousArp(lab);
     // A separate state folder, so that other labs on this machine are not affected.
     const state = join(folder, 'state');
-    const descriptor = usesPods
-      ? await withPodAccess(lab, folder, (flags) => attach(inventory, state, flags))
-      : await attach(inventory, state);
+    const access = usesPods ? await shellAccess(lab, folder) : undefined;
+    const descriptor = await attach(inventory, state, access?.flags).finally(() => access?.close());
     const found = new InventoryProvider(new LabNotes(join(state, 'inventory')));
     return {
       // The discovered topology describes which components such a cluster has, and where.

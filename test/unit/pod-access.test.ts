@@ -11,6 +11,7 @@ import { makeCertificate } from '../support/probes/scripted-servers.ts';
 import { startWatchedApi, writeKubeconfig } from '../support/probes/watched-api.ts';
 
 const NAMESPACES = '/api/v1/namespaces';
+const NODES = '/api/v1/nodes';
 const PODS = `${NAMESPACES}/holdfast-access/pods`;
 const LIMIT = { timeout: 120_000 };
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-pod-access-'));
@@ -44,7 +45,7 @@ test('what the cluster rejects is reported with what to allow', LIMIT, async () 
   const { api, attach } = await start();
   api.create = 403;
   const { exitCode, stderr } = await attach('--yes').ended;
-  expect(stderr).toContain('the cluster rejects holdfast-access: HTTP status 403: scripted');
+  expect(stderr).toContain('the cluster rejects Namespace holdfast-access: HTTP status 403: scripted');
   expect(stderr).toContain(
     'allow privileged pods with hostPID and hostNetwork in the namespace holdfast-access',
   );
@@ -71,6 +72,46 @@ test('exactly the printed objects are created, and removed when a host is unsuit
   const { exitCode, stderr } = await attaching.ended;
   expect(stderr).toContain('cp-1: the host does not run systemd');
   expect(exitCode).toBe(4);
+  expect(api.objects(NAMESPACES)).toEqual([]);
+});
+
+test('pods that stay are refused without what they need', LIMIT, async () => {
+  const { api, attach } = await start();
+  const refusal = async (...flags: readonly string[]): Promise<string> => {
+    const { exitCode, stderr } = await attach('--yes', ...flags).ended;
+    expect(exitCode).toBe(3);
+    return stderr;
+  };
+  expect(await refusal('--from-node', 'cp-1')).toContain('--from-node needs the image of holdfast');
+  expect(await refusal('--from-node', 'cp-2', '--pod-image', 'holdfast')).toMatch(
+    /unknown node "?cp-2.*cp-1/s,
+  );
+
+  const [node] = api.objects(NODES);
+  const status = { ...(node?.['status'] as object), nodeInfo: { osImage: 'Talos (v1.11.5)' } };
+  api.put(NODES, { metadata: { name: 'cp-1' }, ...node, status });
+  expect(await refusal()).toContain('Talos has no programs for faults, so it needs the image of holdfast');
+  expect(await refusal('--pod-image', 'holdfast')).toContain('context prod has no client certificate');
+  expect(api.creates).toBe(0);
+});
+
+test('pods that stay are not replaced, and are removed after holdfast was killed', LIMIT, async () => {
+  const { api, attach } = await start();
+  const { child, ended } = attach('--yes', '--from-node', 'cp-1', '--pod-image', 'holdfast');
+  await expect.poll(() => api.objects(PODS), { timeout: 60_000 }).toHaveLength(2);
+  child.kill('SIGKILL');
+  await ended;
+
+  const other = await attach('--yes', '--name', 'other').ended;
+  expect(other.stderr).toContain(
+    'the cluster is attached already, with pods in the namespace holdfast-access',
+  );
+  expect(api.objects(NAMESPACES)).toHaveLength(1);
+
+  api.remove(PODS, 'holdfast-command');
+  const { stdout, stderr, exitCode } = await startHoldfast(folder, 'down', '--cluster', 'prod').ended;
+  expect([exitCode, stdout]).toEqual([0, 'removed the namespace holdfast-access of prod\n']);
+  expect(stderr).toContain('the nodes may keep an SSH server on port 20022');
   expect(api.objects(NAMESPACES)).toEqual([]);
 });
 

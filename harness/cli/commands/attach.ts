@@ -1,6 +1,6 @@
 // holdfast attach: registers an existing cluster, without changing anything on it.
 import { existsSync, readFileSync } from 'node:fs';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { stringify } from 'yaml';
 import type { Discovery } from '../../cluster/survey/discover.ts';
 import { type Inventory, loadInventory } from '../../cluster/survey/inventory.ts';
@@ -8,16 +8,19 @@ import { limitsOf } from '../../cluster/survey/limits.ts';
 import { inUrl, supervisorOf, unitOf } from '../../design/facts.ts';
 import { type HostPlan, hostsWithRole, type ProcessName, type Topology } from '../../design/topology.ts';
 import { isThroughPods } from '../../hosts/pod-access/host-access.ts';
+import type { AccessPlan } from '../../hosts/pod-access/manifest.ts';
 import { attach } from '../../run/attach.ts';
 import { PROBE_IMAGE } from '../../run/inside-cluster.ts';
-import { PodAccess } from '../../run/pod-access.ts';
+import { POD_OBSERVER } from '../../run/pods/nodes-as-hosts.ts';
+import { PodAccess } from '../../run/pods/pod-access.ts';
 import { loadSettings } from '../../run/settings-file.ts';
-import { UsageError } from '../../util/errors.ts';
+import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { interruptible } from '../../util/interruptible.ts';
-import { trackTask } from '../../util/progress.ts';
+import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { count } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
+import { TO_TERMINAL } from '../in-pod.ts';
 import { confirm } from '../terminal/confirm.ts';
 import { attachedJson } from '../terminal/former-keys.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
@@ -31,6 +34,9 @@ interface AttachFlags extends ProgressFlags {
   readonly context?: string;
   readonly kubeconfig?: string;
   readonly podImage?: string;
+  readonly fromNode?: string;
+  /** In the pod of --from-node: a file with the hosts, whose access is open. */
+  readonly opened?: string;
   readonly yes?: true;
 }
 
@@ -39,7 +45,8 @@ The inventory lists the hosts and their SSH settings: a YAML file (see docs/atta
 host roles, VIP, keepalived, etcd and versions, and does not change anything on the hosts.
 
 With --context or --kubeconfig, no SSH login is needed: a privileged pod on each node starts an SSH server that only accepts a key of
-holdfast, until you run \`holdfast down\`. The hosts need systemd and OpenSSH, and this machine must reach the nodes' addresses.
+holdfast, until you run \`holdfast down\`. The hosts need systemd and OpenSSH; on Talos the pods stay instead. If this machine cannot
+reach the nodes' addresses, --from-node lets holdfast run in a pod. Both need the image of holdfast as --pod-image.
 
 To unregister the cluster, run \`holdfast down --cluster prod\`.
 
@@ -62,6 +69,11 @@ export function defineCommand(command: Command): void {
     )
     .option('--kubeconfig <file>', 'the same, with this kubeconfig (default: as kubectl)')
     .option('--pod-image <image>', `image of these pods, with nsenter (default: ${PROBE_IMAGE})`)
+    .option(
+      '--from-node <name>',
+      'with these: run later commands in a pod on this node, which no fault may affect',
+    )
+    .addOption(new Option('--opened <file>').hideHelp())
     .option('--yes', 'start the pods without asking')
     .option(
       '--print-access',
@@ -74,13 +86,17 @@ export function defineCommand(command: Command): void {
       const usesPods = ['context', 'kubeconfig'].some((name) => command.getOptionValueSource(name) === 'cli');
       if (flags.printAccess && !usesPods) return void process.stdout.write(readFileSync(ACCESS));
       if (usesPods) return attachThroughPods(path, flags);
-      if (path === undefined) {
+      if (command.getOptionValueSource('fromNode') === 'cli')
+        throw new UsageError('--from-node needs access through pods', { hint: 'add --context <name>' });
+      const inventory = flags.opened
+        ? (JSON.parse(readFileSync(flags.opened, 'utf8')) as Inventory)
+        : path && inventoryAt(path, flags);
+      if (!inventory) {
         throw new UsageError('missing argument: inventory', {
           hint: 'see docs/attach.md for an example, or use pods instead of SSH logins: --context <name>',
         });
       }
       const progress = new Progress(flags);
-      const inventory = inventoryAt(path, flags);
       report(await progress.phase('discovering the cluster', () => attach(inventory)), flags);
     });
 }
@@ -92,9 +108,9 @@ function inventoryAt(path: string, { name }: AttachFlags): Inventory {
 }
 
 async function attachThroughPods(path: string | undefined, flags: AttachFlags): Promise<void> {
-  const { context, kubeconfig, podImage: image, name } = flags;
+  const { context, kubeconfig, podImage: image, name, fromNode } = flags;
   const inventory = path === undefined ? undefined : inventoryAt(path, flags);
-  const access = await PodAccess.plan({ choice: { context, kubeconfig }, inventory, image, name });
+  const access = await PodAccess.plan({ choice: { context, kubeconfig }, inventory, image, name, fromNode });
   try {
     if (flags.printAccess) {
       const documents = access.objects.map((object) => `---\n${stringify(object, { lineWidth: 0 })}`);
@@ -102,20 +118,40 @@ async function attachThroughPods(path: string | undefined, flags: AttachFlags): 
       return;
     }
     await access.requireRights();
-    const { nodes } = access;
-    const question = `Start a privileged pod on ${count(nodes.length, 'node')} (${nodes.join(', ')}), to log in as root until "holdfast down"?`;
-    if (!flags.yes) await confirm(question, '--yes');
-    const progress = new Progress(flags);
-    const open = (signal: AbortSignal): Promise<void> => access.open(signal);
-    const found = await progress.phase('discovering the cluster', (listener) =>
-      attach(access.inventory, () =>
-        trackTask(listener, 'access through pods', () => interruptible(progress, open, 'removing the pods')),
-      ),
-    );
-    report(found, flags);
+    if (!flags.yes) await confirm(questionAbout(access.plan), '--yes');
+    await openAndAttach(access, flags);
+  } catch (thrown) {
+    await access.abandon();
+    throw thrown;
   } finally {
     access.close();
   }
+}
+
+function questionAbout({ opened, staying, fromNode }: AccessPlan): string {
+  const nodes = [...opened, ...staying];
+  const more = [
+    ...(staying.length > 0 ? [', leave your client certificate on the control-plane nodes'] : []),
+    ...(fromNode === undefined ? [] : [`, run holdfast on ${fromNode}`]),
+  ];
+  return `Start a privileged pod on ${count(nodes.length, 'node')} (${nodes.join(', ')})${more.join('')}${more.length > 0 ? ' and' : ', to'} log in as root until "holdfast down"?`;
+}
+
+async function openAndAttach(access: PodAccess, flags: AttachFlags): Promise<void> {
+  const progress = new Progress(flags);
+  const open = (listener: ProgressListener): Promise<void> =>
+    trackTask(listener, 'access through pods', () =>
+      interruptible(progress, (signal) => access.open(signal), 'removing the pods'),
+    );
+  if (access.plan.fromNode === undefined) {
+    const discover = (listener: ProgressListener) => attach(access.inventory, () => open(listener));
+    report(await progress.phase('discovering the cluster', discover), flags);
+    return;
+  }
+  await progress.phase('starting the pods', open);
+  const words = [...(flags.output ? ['--output', flags.output] : []), ...(flags.quiet ? ['--quiet'] : [])];
+  process.exitCode = await access.attachInPod({ words, ...TO_TERMINAL });
+  if (process.exitCode !== EXIT_CODES.pass) await access.abandon();
 }
 
 function report({ discovery, runId }: Awaited<ReturnType<typeof attach>>, { output }: AttachFlags): void {
@@ -141,7 +177,7 @@ export function describe(
     `  VIP ${inUrl(vip.address)}:${vip.port}, ${describeVip({ topology, vip })}`,
     `  control plane: ${hostsWithRole(topology, 'master').map(describeHost).join(', ')}`,
     `  etcd: ${describeEtcd(topology)}`,
-    `  client: ${observer.local ? 'this machine' : `${observer.name} (${observer.address})`}${topology.protect ? `; protected: ${topology.protect.join(', ')}` : ''}`,
+    `  client: ${observer.name === POD_OBSERVER ? 'the pod in which holdfast runs' : observer.local ? 'this machine' : `${observer.name} (${observer.address})`}${topology.protect ? `; protected: ${topology.protect.join(', ')}` : ''}`,
     ...(limits.length === 0 ? [] : ['Limitations:', ...limits.map((limit) => `  - ${limit}`)]),
     isThroughPods(topology)
       ? `The hosts accept logins with a key of holdfast, until: holdfast down --cluster ${name}`

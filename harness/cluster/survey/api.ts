@@ -1,6 +1,8 @@
 // Checks that an attached cluster's API serves every resource holdfast uses, so that no scenario fails with a 404 later.
 import type { V1APIGroupList, V1APIResourceList } from '@kubernetes/client-node';
 import { EnvironmentError } from '../../util/errors.ts';
+import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
+import { electionPath } from '../../design/facts.ts';
 import { electionIn, type RenewedObject } from '../../design/heartbeats.ts';
 import type { ReleaseFacts } from '../../design/release-facts.ts';
 import { findObject, type KubeClient } from '../kube-client.ts';
@@ -45,10 +47,11 @@ export async function requireApi(api: ApiAsked, release: ReleaseFacts): Promise<
 /** Lease → its duration in seconds, 0 if it has none; undefined without a lease. */
 export async function leaseSecondsOf(
   api: ApiAsked,
-  { elections }: ReleaseFacts,
+  release: ReleaseFacts,
+  row: Distribution = DISTRIBUTIONS.kubeadm,
 ): Promise<Readonly<Record<string, number | undefined>>> {
   const found = ELECTIONS.map(async (name) => {
-    const lease = await findObject<RenewedObject>(api, `${elections}/${name}`);
+    const lease = await findObject<RenewedObject>(api, electionPath(release, row, name));
     return [name, lease && electionIn(lease).durationS] as const;
   });
   return Object.fromEntries(await Promise.all(found));

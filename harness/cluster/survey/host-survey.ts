@@ -11,6 +11,7 @@ import { KUBECONFIG } from '../../design/facts.ts';
 import { staticPodPids } from '../../design/static-pods.ts';
 import type { KubeletAccess, ProcessName } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
+import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
 import { KEEPALIVED_CONF } from '../keepalived-reader.ts';
 import { sectionsOf } from '../sections.ts';
 import { flagsIn, podsIn, type RunningProgram, type StaticPod } from './manifests.ts';
@@ -43,7 +44,7 @@ export interface HostSurvey {
   readonly redirects: readonly string[];
   /** Text of haproxy.cfg, if HAProxy runs there. */
   readonly haproxyCfg?: string;
-  /** Whether systemd is new enough and its timers work, which heal faults even if holdfast is gone. */
+  /** Whether it has timers, of a pod or of a systemd that is new enough, which heal faults even if holdfast is gone. */
   readonly hasTimers: boolean;
 }
 
@@ -122,7 +123,7 @@ const SCRIPT = `${KEEPALIVED_CONF}
 section() { echo "@@ $1"; }
 section hostname; uname -n
 section root; id -u
-section container; systemd-detect-virt --container || true
+section container; systemd-detect-virt --container 2> /dev/null || cat /run/systemd/container 2> /dev/null
 section addresses; ip -4 -oneline address show scope global | awk '{ print $4 }'
 section units
 for unit in kubelet containerd docker crio keepalived etcd haproxy ${PARENT_UNITS.join(' ')}; do
@@ -152,7 +153,7 @@ for conf in $(for one in $confs; do if [ -d "$one" ]; then ls "$one"/*.conf 2> /
 if pgrep -x haproxy > /dev/null; then section haproxy; cat /etc/haproxy/haproxy.cfg 2> /dev/null; fi
 section timers; version=$(systemctl --version 2> /dev/null | sed -n '1s/^systemd \\([0-9]*\\).*/\\1/p')
 systemctl is-system-running --quiet || true
-[ "\${version:-0}" -ge ${SYSTEMD_MIN} ] && systemctl list-timers > /dev/null 2>&1 && echo yes
+{ ${IN_STAYING_POD} || [ "\${version:-0}" -ge ${SYSTEMD_MIN} ]; } && systemctl list-timers > /dev/null 2>&1 && echo yes
 true`;
 
 export async function surveyHost(host: Host): Promise<HostSurvey> {

@@ -1,5 +1,6 @@
 // Reads version, nodes and workload of an existing cluster from its API.
 import type { V1Deployment, V1Node, VersionInfo } from '@kubernetes/client-node';
+import type { Distribution } from '../../design/distributions.ts';
 import { releaseFacts } from '../../design/release-facts.ts';
 import type { ClusterDescription } from '../../design/topology.ts';
 import { findObject, type KubeClient, listObjects } from '../kube-client.ts';
@@ -24,12 +25,12 @@ export interface FoundKubernetes {
 }
 
 /** @throws EnvironmentError when the API lacks resources that holdfast needs */
-export async function readKubernetes(client: KubeClient): Promise<FoundKubernetes> {
+export async function readKubernetes(client: KubeClient, row?: Distribution): Promise<FoundKubernetes> {
   const { gitVersion = 'unknown' } = (await findObject<VersionInfo>(client, '/version')) ?? {};
   const release = releaseFacts(gitVersion);
   await requireApi(client, release);
   const [leases, nodes, logapi] = await Promise.all([
-    leaseSecondsOf(client, release),
+    leaseSecondsOf(client, release, row),
     listObjects<V1Node>(client, '/api/v1/nodes'),
     findObject<V1Deployment>(client, `${release.workloads}/namespaces/default/deployments/logapi`),
   ]);

@@ -35,10 +35,7 @@ export function limitsOf(discovery: Discovery): readonly string[] {
       !kubernetes.hasWorkload,
       'No deployment logapi in namespace default: workload scenarios and series are unavailable.',
     ],
-    [
-      withoutLease,
-      `No lease in kube-system for ${withoutLease}: scenarios that target its leader are unavailable.`,
-    ],
+    [withoutLease, `No lease found for ${withoutLease}: scenarios that target its leader are unavailable.`],
     ...ofHosts.programs,
     ...topology.cluster.unknown.map((one) => [true, `Unknown, so nothing is judged by it: ${one}.`] as const),
     [others, `Nodes that are not in the inventory are left alone: ${others}.`],

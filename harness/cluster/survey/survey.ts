@@ -79,7 +79,7 @@ export async function inspectCluster({
   const own = { ...reach, address: flagOf(apiserver, 'advertise-address') ?? master.address, port: apiPort };
   const ownName = serverName ?? (await certifiedName(own));
   const client = kubeClient({ ...own, serverName: ownName });
-  const kubernetes = await readKubernetes(client).finally(() => client.close());
+  const kubernetes = await readKubernetes(client, rowOf(survey)).finally(() => client.close());
   const server = /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;
   const vip = await findVip(endpoint === '' ? survey.server : `https://${server}`, surveys, master);
   const isHealthPublic = await answersAnybody(observer, vip, kubernetes.version);

@@ -1,6 +1,8 @@
-// The SSH server that a pod started on a host (open.sh). With it, holdfast uses the host like any other over SSH.
-import { rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+// The SSH server that a pod started on a host (open.sh), or that is the pod (stay.sh). With it, holdfast uses the host like any other over SSH.
+import { existsSync } from 'node:fs';
+import { readFile, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { DISTRIBUTIONS } from '../../design/distributions.ts';
 import type { SshSettings } from '../../design/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../util/errors.ts';
 import type { Host } from '../host.ts';
@@ -10,6 +12,11 @@ export const ACCESS_PORT = 20022;
 const UNIT = 'holdfast-access';
 const FOLDER = '/var/lib/holdfast/access';
 const TIMEOUT_MS = 20_000;
+export const REMOVAL = ['sh', `${FOLDER}/remove.sh`];
+/** Shell: whether commands for the host run in a pod that stays. */
+export const IN_STAYING_POD = '[ -d /run/holdfast-units ]';
+/** A file beside holdfast's key, until the hosts have it. */
+export const LENT_KUBECONFIG = 'kubeconfig';
 
 interface Reached {
   readonly name: string;
@@ -24,6 +31,21 @@ export function isThroughPods({ hosts }: Reached): boolean {
   return hosts.some(({ ssh }) => ssh?.fromPod);
 }
 
+function keyOf({ hosts }: Reached): string | undefined {
+  return hosts.find(({ ssh }) => ssh?.fromPod)?.ssh?.identityFile;
+}
+
+/** Control-plane hosts of Talos have no kubeconfig of an administrator, so they get that of the user, as a part of the access. */
+export async function lendKubeconfig(cluster: Reached, hosts: readonly Host[]): Promise<void> {
+  const key = keyOf(cluster);
+  const file = key && join(dirname(key), LENT_KUBECONFIG);
+  if (!file || !existsSync(file)) return;
+  const stdin = await readFile(file);
+  await rm(file);
+  const script = `umask 077; [ ! -d /system/secrets/kubernetes ] || dd of=${DISTRIBUTIONS.Talos.kubeconfig} conv=fsync`;
+  await Promise.all(hosts.map((host) => host.run(['sh', '-c', script], { stdin, timeoutMs: TIMEOUT_MS })));
+}
+
 /** Otherwise the hosts remove the access by themselves. */
 export async function keepAccess(hosts: readonly Host[]): Promise<void> {
   const script = `systemctl enable --quiet ${UNIT}.service; systemctl stop ${UNIT}-expiry.timer 2> /dev/null || true`;
@@ -35,11 +57,11 @@ export async function keepAccess(hosts: readonly Host[]): Promise<void> {
  * @throws HoldfastError that names the hosts that still have it
  */
 export async function removeAccess(cluster: Reached, hosts: readonly Host[]): Promise<void> {
-  const key = cluster.hosts.find(({ ssh }) => ssh?.fromPod)?.ssh?.identityFile;
+  const key = keyOf(cluster);
   if (key === undefined) return;
   // The session outlives its server.
   const removals = hosts.map((host) =>
-    host.run(['sh', `${FOLDER}/remove.sh`], { timeoutMs: TIMEOUT_MS }).then(
+    host.run(REMOVAL, { timeoutMs: TIMEOUT_MS }).then(
       () => [],
       (thrown: unknown) => [`${host.name}: ${asError(thrown).message}`],
     ),
@@ -49,7 +71,7 @@ export async function removeAccess(cluster: Reached, hosts: readonly Host[]): Pr
   if (problems.length === 0) return;
   const text = `these hosts of ${cluster.name} keep an SSH server on port ${ACCESS_PORT}, whose key was deleted:`;
   throw new HoldfastError([text, ...problems].join('\n'), {
-    hint: `remove it as root on each of them: sh ${FOLDER}/remove.sh`,
+    hint: `remove it as root on each of them: ${REMOVAL.join(' ')}`,
   });
 }
 
@@ -85,7 +107,7 @@ export function unreachableNodes(thrown: unknown): EnvironmentError {
   return new EnvironmentError(text, {
     cause: asError(thrown).cause,
     hint:
-      `run holdfast where the nodes' addresses and TCP port ${ACCESS_PORT} can be reached, or name a jump host in an inventory ` +
+      `let holdfast run on a worker (--from-node <name>), or name a jump host that reaches TCP port ${ACCESS_PORT} in an inventory ` +
       '(docs/attach.md, "Without SSH"). The nodes remove the access within five minutes',
   });
 }

@@ -1,9 +1,15 @@
-// What `holdfast attach --context` creates on a cluster, for as long as it runs.
+// What `holdfast attach --context` creates on a cluster.
 import { readFile } from 'node:fs/promises';
 import { shellQuote } from '../host.ts';
 import { ACCESS_PORT } from './host-access.ts';
 
 export const NAMESPACE = 'holdfast-access';
+/** Label of a namespace whose pods stay until `holdfast down`. */
+export const STAYS = 'holdfast.stays';
+/** Name of the pod in which holdfast runs, and of its container. */
+export const COMMAND_POD = 'holdfast-command';
+/** Its state folder. */
+export const STATE_IN_POD = '/var/lib/holdfast';
 const ACCOUNT = 'holdfast-access';
 /** Longer than pulling an image should take. */
 const DEADLINE_S = 300;
@@ -13,9 +19,18 @@ const ENTER_HOST = `exec > /dev/termination-log 2>&1
 [ -d /proc/1/root/run/systemd/system ] || { echo 'the host does not run systemd, which heals faults when holdfast cannot'; exit 1; }
 exec nsenter -t 1 -m -u -i -n -p sh -c "$0"`;
 
+const ON_HOST = {
+  tolerations: [{ operator: 'Exists' }],
+  hostNetwork: true,
+  serviceAccountName: ACCOUNT,
+  automountServiceAccountToken: false,
+};
+/** kubelet does not evict such pods. */
+const CRITICAL = { priorityClassName: 'system-node-critical' };
+
 export interface KubeObject {
-  readonly apiVersion: 'v1';
-  readonly kind: 'Namespace' | 'ServiceAccount' | 'Pod';
+  readonly apiVersion: 'v1' | 'apps/v1';
+  readonly kind: 'Namespace' | 'ServiceAccount' | 'Pod' | 'DaemonSet';
   readonly metadata: {
     readonly name: string;
     readonly namespace?: string;
@@ -24,23 +39,35 @@ export interface KubeObject {
   readonly [part: string]: unknown;
 }
 
-/**
- * In the order of their creation.
- * @param publicKey of holdfast
- */
-export async function accessObjects(
-  nodes: readonly string[],
-  image: string,
-  publicKey: string,
-): Promise<readonly KubeObject[]> {
-  const open = await readFile(new URL('open.sh', import.meta.url), 'utf8');
-  const script = `port=${ACCESS_PORT}\nkey=${shellQuote([publicKey])}\n${open}`;
+export interface AccessPlan {
+  /** Nodes on which a pod starts the host's SSH server, and ends. */
+  readonly opened: readonly string[];
+  /** Nodes on which the pod is the SSH server. */
+  readonly staying: readonly string[];
+  /** The node on which holdfast itself runs. */
+  readonly fromNode?: string | undefined;
+  readonly image: string;
+  /** Of holdfast. */
+  readonly publicKey: string;
+}
+
+export function podsStay({ staying, fromNode }: Pick<AccessPlan, 'staying' | 'fromNode'>): boolean {
+  return staying.length > 0 || fromNode !== undefined;
+}
+
+/** In the order of their creation. */
+export async function accessObjects(plan: AccessPlan): Promise<readonly KubeObject[]> {
+  const { opened, staying, fromNode, image, publicKey } = plan;
+  const read = (name: string): Promise<string> => readFile(new URL(name, import.meta.url), 'utf8');
+  const settings = `port=${ACCESS_PORT}\nkey=${shellQuote([publicKey])}\n`;
+  const open = `${settings}${await read('open.sh')}`;
+  const stay = `${settings}units=$(cat << 'UNITS'\n${await read('units.sh')}UNITS\n)\n${await read('stay.sh')}`;
+  const labels = {
+    'pod-security.kubernetes.io/enforce': 'privileged',
+    ...(podsStay(plan) && { [STAYS]: 'true' }),
+  };
   return [
-    {
-      apiVersion: 'v1',
-      kind: 'Namespace',
-      metadata: { name: NAMESPACE, labels: { 'pod-security.kubernetes.io/enforce': 'privileged' } },
-    },
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels } },
     // The account "default" appears some time after its namespace, and pods are rejected until then.
     {
       apiVersion: 'v1',
@@ -48,18 +75,18 @@ export async function accessObjects(
       metadata: { name: ACCOUNT, namespace: NAMESPACE },
       automountServiceAccountToken: false,
     },
-    ...nodes.map((node) => podOn(node, image, script)),
+    ...opened.map((node) => openingPod(node, image, open)),
+    ...(staying.length > 0 ? [stayingPods(staying, image, stay)] : []),
+    ...(fromNode === undefined ? [] : [commandPod(fromNode, image)]),
   ];
 }
 
-function podOn(node: string, image: string, script: string): KubeObject {
-  const container = {
-    name: 'access',
-    image,
-    imagePullPolicy: 'IfNotPresent',
-    command: ['sh', '-c', ENTER_HOST, script],
-    securityContext: { privileged: true },
-  };
+function privileged(image: string, command: readonly string[]): object {
+  const securityContext = { privileged: true };
+  return { name: 'access', image, imagePullPolicy: 'IfNotPresent', command, securityContext };
+}
+
+function openingPod(node: string, image: string, script: string): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -67,15 +94,64 @@ function podOn(node: string, image: string, script: string): KubeObject {
     spec: {
       // Not scheduled, so that it also runs on nodes that are cordoned.
       nodeName: node,
-      tolerations: [{ operator: 'Exists' }],
+      ...ON_HOST,
       hostPID: true,
-      hostNetwork: true,
-      serviceAccountName: ACCOUNT,
-      automountServiceAccountToken: false,
       restartPolicy: 'Never',
       activeDeadlineSeconds: DEADLINE_S,
       terminationGracePeriodSeconds: 0,
+      containers: [privileged(image, ['sh', '-c', ENTER_HOST, script])],
+    },
+  };
+}
+
+/** A DaemonSet, because its pods stay on drained nodes, and return after a shutdown. */
+function stayingPods(nodes: readonly string[], image: string, script: string): KubeObject {
+  const labels = { app: NAMESPACE };
+  const nodeSelectorTerms = nodes.map((name) => ({
+    matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
+  }));
+  const container = {
+    ...privileged(image, ['sh', '-c', script]),
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    volumeMounts: [{ name: 'host', mountPath: '/host', mountPropagation: 'HostToContainer' }],
+  };
+  const spec = {
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+    ...ON_HOST,
+    ...CRITICAL,
+    hostPID: true,
+    containers: [container],
+    volumes: [{ name: 'host', hostPath: { path: '/' } }],
+  };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'DaemonSet',
+    metadata: { name: NAMESPACE, namespace: NAMESPACE },
+    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  };
+}
+
+/** It waits for commands. On the host's network, so that it needs neither the network of pods nor the cluster's DNS. */
+function commandPod(node: string, image: string): KubeObject {
+  const container = {
+    name: COMMAND_POD,
+    image,
+    imagePullPolicy: 'IfNotPresent',
+    command: ['tini', '--', 'sleep', 'infinity'],
+    // For tcpdump.
+    securityContext: { capabilities: { add: ['NET_RAW'] } },
+    volumeMounts: [{ name: 'state', mountPath: STATE_IN_POD }],
+  };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: COMMAND_POD, namespace: NAMESPACE },
+    spec: {
+      nodeName: node,
+      ...ON_HOST,
+      ...CRITICAL,
       containers: [container],
+      volumes: [{ name: 'state', emptyDir: {} }],
     },
   };
 }

@@ -249,6 +249,11 @@ export class ScriptedApi {
       response.writeHead(script).end(JSON.stringify({ kind: 'Status', message: 'scripted' }));
     } else if (script === 'reset') {
       this.endWatches('reset');
+    } else if (
+      NAMESPACE.test(`${path}/${object.metadata.name}`) &&
+      this.#collection(path).has(object.metadata.name)
+    ) {
+      response.writeHead(409).end(JSON.stringify({ kind: 'Status', message: 'already exists' }));
     } else if (script !== 'lost') {
       const written = this.put(path, object);
       const answer = script === 'another answer' ? { metadata: { resourceVersion: '7' } } : written;

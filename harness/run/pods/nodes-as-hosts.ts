@@ -5,16 +5,22 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { V1Node } from '@kubernetes/client-node';
-import { type KubeClient, listObjects } from '../cluster/kube-client.ts';
-import { type Inventory, inventoryFrom } from '../cluster/survey/inventory.ts';
-import type { SshSettings } from '../design/topology.ts';
-import { ACCESS_PORT } from '../hosts/pod-access/host-access.ts';
-import { EnvironmentError, UsageError } from '../util/errors.ts';
-import type { WatchAccess } from './watch-access.ts';
+import { type KubeClient, listObjects } from '../../cluster/kube-client.ts';
+import { type Inventory, inventoryFrom } from '../../cluster/survey/inventory.ts';
+import type { SshSettings } from '../../design/topology.ts';
+import { ACCESS_PORT } from '../../hosts/pod-access/host-access.ts';
+import { EnvironmentError, UsageError } from '../../util/errors.ts';
+import { unknownName } from '../../util/suggest.ts';
+import type { WatchAccess } from '../watch-access.ts';
+
+/** The file of holdfast's private key. */
+export const KEY = 'id_ed25519';
+export const POD_OBSERVER = 'holdfast-pod';
 
 interface Node {
   readonly name: string;
   readonly addresses: readonly string[];
+  readonly isTalos: boolean;
 }
 
 /** @throws EnvironmentError */
@@ -32,6 +38,7 @@ export async function readyNodes({ server }: WatchAccess, client: KubeClient): P
   if (ready.length === 0) throw new EnvironmentError(`context ${server.context}: no Linux node is Ready`);
   return ready.map(({ metadata, status }) => ({
     name: metadata?.name ?? '',
+    isTalos: (status?.nodeInfo?.osImage ?? '').startsWith('Talos'),
     addresses: (status?.addresses ?? [])
       .filter(({ type }) => type === 'InternalIP')
       .map(({ address }) => address),
@@ -55,7 +62,7 @@ interface Places {
   /** Its name. */
   readonly cluster: string;
   readonly nodes: readonly Node[];
-  /** On this machine, for the key and the host keys. */
+  /** Where holdfast runs, for the key and the host keys. */
   readonly folder: string;
 }
 
@@ -72,11 +79,38 @@ export function throughPods({ inventory, cluster, nodes, folder }: Places): Inve
     });
   }
   const hosts = inventory.hosts.map((host) => {
-    const node = nodeOf(host, nodes) ?? { name: '', addresses: [] };
+    const node = nodeOf(host, nodes) ?? { name: '', addresses: [], isTalos: false };
     const { address, ssh } = hostOf(node, folder);
     return { address, ...host, ssh: { ...host.ssh, ...ssh } };
   });
   return { ...inventory, name: cluster, hosts };
+}
+
+/**
+ * The same hosts for holdfast on one of them, which it protects. It needs no jump host there, and is its own observer.
+ * @throws UsageError if that node is not among them
+ */
+export function fromNodeItself(
+  inventory: Inventory,
+  name: string,
+  { nodes, folder }: Pick<Places, 'nodes' | 'folder'>,
+): Inventory {
+  const pairs = inventory.hosts.flatMap((host) =>
+    [nodeOf(host, nodes) ?? []].flat().map((node) => ({ host, node })),
+  );
+  const own = pairs.find(({ node }) => node.name === name);
+  if (!own)
+    throw unknownName(
+      'node',
+      name,
+      pairs.map(({ node }) => node.name),
+    );
+  return {
+    ...inventory,
+    hosts: pairs.map(({ host, node }) => ({ ...host, ...hostOf(node, folder), name: host.name })),
+    observer: { name: POD_OBSERVER, address: '127.0.0.1', local: true },
+    protect: [...new Set([...(inventory.protect ?? []), own.host.name])],
+  };
 }
 
 function hostOf({ name, addresses }: Node, folder: string): InventoryHost & { readonly address: string } {
@@ -84,7 +118,7 @@ function hostOf({ name, addresses }: Node, folder: string): InventoryHost & { re
     port: ACCESS_PORT,
     user: 'root',
     sudo: false,
-    identityFile: join(folder, 'id_ed25519'),
+    identityFile: join(folder, KEY),
     knownHosts: knownHostsOf(folder, name),
     fromPod: true,
   };
@@ -98,7 +132,7 @@ export function knownHostsOf(folder: string, node: string): string {
 
 /** Made once for each cluster. ssh2 can make keys too, but one in 300 is invalid. */
 export async function publicKeyIn(folder: string): Promise<string> {
-  const file = join(folder, 'id_ed25519');
+  const file = join(folder, KEY);
   if (!existsSync(file)) {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await promisify(execFile)('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'holdfast', '-f', file]);

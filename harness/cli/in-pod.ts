@@ -1,0 +1,70 @@
+// Passes a command line on to holdfast in a pod, if the cluster that it names was attached with --from-node.
+import { readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import { type PodsRecord, podsRecords } from '../run/pods/records.ts';
+import { referencedVariables } from '../util/environment.ts';
+import { UsageError } from '../util/errors.ts';
+import { interruptible } from '../util/interruptible.ts';
+
+interface Flags {
+  readonly cluster?: string;
+  readonly settings?: string;
+  readonly reports?: string;
+  readonly ui?: true;
+}
+
+const PASSED_ON = ['run', 'inject', 'heal', 'status', 'exec', 'lint', 'predict'];
+/** Without --cluster, they are about all clusters. */
+const ABOUT_ALL = ['heal', 'status'];
+
+export function passOnToPods(command: Command): void {
+  if (!PASSED_ON.includes(command.name())) return;
+  command.hook('preAction', () => {
+    const { cluster } = command.opts<Flags>();
+    if (cluster === undefined && !ABOUT_ALL.includes(command.name())) return;
+    for (const record of podsRecords(cluster).filter(({ fromNode }) => fromNode !== undefined)) {
+      if (cluster !== undefined) command.action(() => passOn(record, command));
+      else
+        process.stderr.write(
+          `${record.cluster} is left out, because holdfast runs there in a pod: add --cluster ${record.cluster}\n`,
+        );
+    }
+  });
+}
+
+async function passOn(record: PodsRecord, command: Command): Promise<void> {
+  const { settings, reports, ui } = command.opts<Flags>();
+  if (ui) throw new UsageError(`--ui is not available: holdfast runs in a pod on ${record.cluster}`);
+  const [{ runInPod }, { settingsFile }] = await Promise.all([
+    import('../run/pods/command-in-pod.ts'),
+    import('../run/settings-file.ts'),
+  ]);
+  const named = command.name() === 'run' ? [...command.args, settings ?? settingsFile() ?? []].flat() : [];
+  const paths = named.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
+  const files = Object.fromEntries(paths.map((path) => [resolve(path), readFileSync(path)]));
+  const referenced = paths.flatMap((path) =>
+    /\.ya?ml$/.test(path) ? referencedVariables(readFileSync(path, 'utf8')) : [],
+  );
+  const isWanted = (name: string): boolean =>
+    referenced.includes(name) || /^HOLDFAST_(?!STATE_DIR$)\w+$/.test(name);
+  const variables = Object.entries(process.env).flatMap(([name, value = '']) =>
+    isWanted(name) ? [[name, value] as const] : [],
+  );
+  const progress = { note: (text: string) => process.stderr.write(`${text}\n`) };
+  const work = (signal: AbortSignal): Promise<number> =>
+    runInPod(record, {
+      words: process.argv.slice(2),
+      files,
+      variables: Object.fromEntries(variables),
+      reports: reports && resolve(reports),
+      signal,
+      ...TO_TERMINAL,
+    });
+  process.exitCode = await interruptible(progress, work, 'telling the pod, as soon as the API answers');
+}
+
+export const TO_TERMINAL = {
+  stdout: (bytes: Buffer): void => void process.stdout.write(bytes),
+  stderr: (bytes: Buffer): void => void process.stderr.write(bytes),
+};

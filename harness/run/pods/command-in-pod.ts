@@ -1,0 +1,132 @@
+// Runs a holdfast command in the pod on a protected node, for clusters whose nodes this machine cannot reach. The command does not depend
+// on the connection: its output is collected there, and read whenever the API answers. Files have the same paths as on this machine.
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { gunzipSync } from 'node:zlib';
+import { shellQuote } from '../../hosts/host.ts';
+import { tarEntries } from '../../images/archive/tar-walk.ts';
+import { linkLatest } from '../../record/run-folder.ts';
+import { asError, EnvironmentError, HoldfastError, InterruptedError } from '../../util/errors.ts';
+import { PodShell } from './pod-shell.ts';
+import { type PodsRecord, writePodsRecord } from './records.ts';
+
+/** Until then, nothing has happened, so a user does not wait for long. */
+const START_TIMEOUT_MS = 30_000;
+const IN_RUN_FOLDER = /^\d{8}-\d{6}-[0-9a-f]{4}(\/|$)/;
+
+export interface PodCommand {
+  /** After "holdfast". */
+  readonly words: readonly string[];
+  /** Content by absolute path. */
+  readonly files?: Readonly<Record<string, string | Buffer>>;
+  readonly variables?: Readonly<Record<string, string>>;
+  /** Absolute path of the folder to which it writes reports. */
+  readonly reports?: string | undefined;
+  /** With an InterruptedError, whose signal the command gets. */
+  readonly signal?: AbortSignal;
+  readonly stdout: (bytes: Buffer) => void;
+  readonly stderr: (bytes: Buffer) => void;
+}
+
+/**
+ * Also brings back the reports of earlier commands that were not awaited.
+ * @returns its exit code
+ * @throws HoldfastError if the pod cannot be reached
+ */
+export async function runInPod(known: PodsRecord, command: PodCommand): Promise<number> {
+  const reports = [...new Set([...known.reports, command.reports ?? []].flat())];
+  if (reports.length > known.reports.length) writePodsRecord({ ...known, reports });
+  const shell = new PodShell(known.choice);
+  const job = `/tmp/holdfast-command-${randomBytes(6).toString('hex')}`;
+  try {
+    await shell.run(startScript(job, command), START_TIMEOUT_MS).catch((cause: unknown) => {
+      throw new EnvironmentError(`cannot run holdfast in its pod on ${known.cluster}`, {
+        cause,
+        hint: 'check with: kubectl --namespace holdfast-access get pods',
+      });
+    });
+    const exitCode = await follow(shell, job, command).catch((cause: unknown) => {
+      throw new HoldfastError(`lost the command that runs in the pod on ${known.cluster}`, {
+        cause,
+        hint: `it heals its faults by itself; this brings its report back: holdfast status --cluster ${known.cluster}`,
+      });
+    });
+    for (const folder of reports) await bringBack(shell, folder);
+    return exitCode;
+  } finally {
+    shell.close();
+  }
+}
+
+/** Its last line starts the command, at most once. */
+function startScript(job: string, { words, files = {}, variables = {} }: PodCommand): string {
+  const written = Object.entries(files).map(
+    ([path, content]) => `mkdir -p ${shellQuote([dirname(path)])}
+echo ${Buffer.from(content).toString('base64')} | base64 -d > ${shellQuote([path])}`,
+  );
+  const exported = Object.entries(variables).map(([name, value]) => `export ${name}=${shellQuote([value])}`);
+  const wait = `holdfast "$@" & echo $! > ${job}/pid; wait $!; echo $? > ${job}/exit; mv ${job}/exit ${job}/code`;
+  const here = shellQuote([process.cwd()]);
+  return `[ ! -e ${job} ] || exit 0
+umask 077
+${[...written, ...exported].join('\n')}
+mkdir -p ${here} ${job}
+cd ${here}
+touch ${job}/out ${job}/err
+setsid ${shellQuote(['sh', '-c', wait, 'sh', ...words])} < /dev/null >> ${job}/out 2>> ${job}/err &
+until [ -s ${job}/pid ]; do sleep 0.1; done`;
+}
+
+async function follow(shell: PodShell, job: string, { stdout, stderr, signal }: PodCommand): Promise<number> {
+  let [outBytes, errBytes, isSignalled] = [0, 0, false];
+  for (;;) {
+    const reason = signal?.aborted && !isSignalled ? asError(signal.reason) : undefined;
+    const name = reason instanceof InterruptedError ? reason.signal.replace('SIG', '') : undefined;
+    // Each request starts processes on the node that measures, so it waits for news.
+    const answer = await shell.run(`cd ${job}
+${name ? `[ -e code ] || kill -${name} $(cat pid) || true` : ''}
+for look in 1 2 3 4; do
+  [ ! -e code ] || break
+  sleep 0.5
+  [ "$(cat out err | wc -c)" -eq ${outBytes + errBytes} ] || break
+done
+cat code 2> /dev/null || echo
+tail -c +${outBytes + 1} out | base64 -w 0; echo
+tail -c +${errBytes + 1} err | base64 -w 0`);
+    isSignalled ||= name !== undefined;
+    const [code = '', ...streams] = answer.toString().split('\n');
+    const [out = Buffer.alloc(0), err = Buffer.alloc(0)] = streams.map((one) => Buffer.from(one, 'base64'));
+    stderr(err);
+    stdout(out);
+    outBytes += out.length;
+    errBytes += err.length;
+    if (code !== '') return Number(code);
+  }
+}
+
+/** The files of runs that have changed since the last time. Nothing else is written, whatever the pod sends. */
+async function bringBack(shell: PodShell, reports: string): Promise<void> {
+  const folder = shellQuote([reports]);
+  const packed = await shell.run(`mkdir -p ${folder}
+cd ${folder}
+[ -e .brought ] || touch -d @0 .brought
+touch -d '2 seconds ago' .bringing
+find . -maxdepth 1 -name latest -print0 -o -name '[0-9]*' -exec find {} -type f -newer .brought -print0 ';' |
+  tar --create --gzip --null --files-from - || [ $? = 1 ]`);
+  for await (const { name, kind, target = '', content } of tarEntries(
+    Readable.from([gunzipSync(packed)]),
+    reports,
+  )) {
+    if (kind === 'file' && IN_RUN_FOLDER.test(name)) {
+      mkdirSync(dirname(join(reports, name)), { recursive: true });
+      writeFileSync(join(reports, name), await buffer(content));
+    } else if (name === 'latest' && IN_RUN_FOLDER.test(target)) {
+      mkdirSync(reports, { recursive: true });
+      linkLatest(reports, target);
+    }
+  }
+  await shell.run(`cd ${folder}; [ ! -e .bringing ] || mv .bringing .brought`);
+}

@@ -1,0 +1,57 @@
+// The part of `holdfast down` for pods that stay on a cluster.
+import { findObject } from '../../cluster/kube-client.ts';
+import { ACCESS_PORT, REMOVAL } from '../../hosts/pod-access/host-access.ts';
+import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
+import { HoldfastError, UsageError, EXIT_CODES } from '../../util/errors.ts';
+import { openAccess } from '../watch-access.ts';
+import { watchClient } from '../watch-client.ts';
+import { deleteNamespace } from './access-namespace.ts';
+import { runInPod } from './command-in-pod.ts';
+import { PODS } from './pod-outcomes.ts';
+import { type PodsRecord, removePodsRecord } from './records.ts';
+
+interface Options {
+  readonly force: boolean | undefined;
+  readonly note: (text: string) => void;
+}
+
+/**
+ * If holdfast runs in one of them, it heals and detaches the cluster first.
+ * @returns what was removed
+ * @throws HoldfastError; then the pods and their record stay
+ */
+export async function removePods(record: PodsRecord, options: Options): Promise<string> {
+  const { cluster, choice, fromNode } = record;
+  const access = await openAccess(choice);
+  const client = watchClient(access);
+  try {
+    if (fromNode !== undefined) {
+      if (await findObject(client, `${PODS}/${COMMAND_POD}`)) await detachInPod(record, options);
+      else {
+        options.note(
+          `${cluster}: the pod ${COMMAND_POD} is gone, so the nodes may keep an SSH server on port ${ACCESS_PORT}\n` +
+            `→ attach and detach the cluster again, or run as root on each node: ${REMOVAL.join(' ')}`,
+        );
+      }
+    }
+    await deleteNamespace(client);
+  } finally {
+    client.close();
+    access.close();
+  }
+  removePodsRecord(cluster);
+  return `the namespace ${NAMESPACE} of ${cluster}`;
+}
+
+async function detachInPod(record: PodsRecord, { force, note }: Options): Promise<void> {
+  const said: Buffer[] = [];
+  const exitCode = await runInPod(record, {
+    words: ['down', '--cluster', record.cluster, ...(force ? ['--force'] : [])],
+    stdout: () => undefined,
+    stderr: (bytes) => said.push(bytes),
+  });
+  const text = Buffer.concat(said).toString().trim();
+  if (exitCode !== EXIT_CODES.pass)
+    throw exitCode === EXIT_CODES.usage ? new UsageError(text) : new HoldfastError(text);
+  for (const line of text.split('\n').filter(Boolean)) note(line.replace(/^\[[^\]]*\] /, ''));
+}

@@ -1,0 +1,272 @@
+// Access to the nodes of a cluster without an SSH login, through a pod on each node (harness/hosts/pod-access). During a fault, neither
+// the API nor kubelet may be needed, so the pods only start an SSH server: that of the host, or on Talos their own.
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+import { stringify } from 'yaml';
+import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
+import type { Inventory } from '../../cluster/survey/inventory.ts';
+import { clusterName } from '../../design/schema.ts';
+import { LENT_KUBECONFIG } from '../../hosts/pod-access/host-access.ts';
+import {
+  accessObjects,
+  type AccessPlan,
+  type KubeObject,
+  podsStay,
+  STATE_IN_POD,
+} from '../../hosts/pod-access/manifest.ts';
+import { EnvironmentError, UsageError } from '../../util/errors.ts';
+import { ABOUT } from '../../util/version.ts';
+import { PROBE_IMAGE } from '../inside-cluster.ts';
+import { isAttached } from '../labs.ts';
+import { OwnNamespace, type Right } from '../own-namespace.ts';
+import { openAccess, type WatchAccess } from '../watch-access.ts';
+import { watchClient, type WatchClient } from '../watch-client.ts';
+import { createNamespace, createObject, deleteNamespace } from './access-namespace.ts';
+import { type PodCommand, runInPod } from './command-in-pod.ts';
+import {
+  fromNodeItself,
+  KEY,
+  knownHostsOf,
+  nodeOf,
+  publicKeyIn,
+  readyNodes,
+  throughPods,
+} from './nodes-as-hosts.ts';
+import { awaitPods } from './pod-outcomes.ts';
+import { accessFolder, type PodsRecord, podsRecords, removePodsRecord, writePodsRecord } from './records.ts';
+
+const RIGHTS: readonly Right[] = [
+  { verb: 'create', resource: 'serviceaccounts' },
+  { verb: 'create', resource: 'pods' },
+  { verb: 'list', resource: 'pods' },
+];
+const STAYING_RIGHTS: readonly Right[] = [
+  { verb: 'create', resource: 'daemonsets', group: 'apps' },
+  { verb: 'get', resource: 'pods/log' },
+];
+/** Which of the two is needed depends on the release. */
+const COMMAND_RIGHTS: readonly Right[] = ['get', 'create'].map((verb) => ({ verb, resource: 'pods/exec' }));
+
+export interface PodAccessRequest {
+  readonly choice: KubeconfigChoice;
+  /** Default: the name of the context. */
+  readonly name?: string | undefined;
+  /** Default: all Linux nodes that are Ready. */
+  readonly inventory?: Inventory | undefined;
+  /** With a shell and nsenter. That of holdfast, if pods stay. */
+  readonly image?: string | undefined;
+  /** The node on which holdfast is to run. */
+  readonly fromNode?: string | undefined;
+}
+
+interface Parts {
+  readonly access: WatchAccess;
+  readonly client: WatchClient;
+  readonly plan: AccessPlan;
+  readonly objects: readonly KubeObject[];
+  readonly record: PodsRecord;
+}
+
+export class PodAccess {
+  /** The hosts as they can be reached once the access is open. */
+  readonly inventory: Inventory;
+  readonly #parts: Parts;
+  #hasNamespace = false;
+
+  /**
+   * Creates nothing on the cluster.
+   * @throws UsageError or EnvironmentError
+   */
+  static async plan(request: PodAccessRequest): Promise<PodAccess> {
+    const access = await openAccess(request.choice);
+    try {
+      return await PodAccess.#planWith(access, request);
+    } catch (thrown) {
+      access.close();
+      throw thrown;
+    }
+  }
+
+  static async #planWith(access: WatchAccess, request: PodAccessRequest): Promise<PodAccess> {
+    const { name, inventory, image, fromNode, choice } = request;
+    const { context } = access.server;
+    const client = watchClient(access);
+    const nodes = await readyNodes(access, client);
+    const cluster = name ?? inventory?.name ?? context.toLowerCase().replaceAll(/[^a-z0-9.-]+/g, '-');
+    if (!clusterName.safeParse(cluster).success) {
+      throw new UsageError(`"${cluster}" is not a valid cluster name`, { hint: 'choose one: --name prod' });
+    }
+    const folder = accessFolder(cluster, fromNode === undefined ? undefined : STATE_IN_POD);
+    const fromHere = throughPods({ inventory, cluster, nodes, folder });
+    const reached = fromNode === undefined ? fromHere : fromNodeItself(fromHere, fromNode, { nodes, folder });
+    const chosen = reached.hosts.flatMap((host) => nodeOf(host, nodes) ?? []);
+    const named = (isTalos: boolean): readonly string[] =>
+      chosen.filter((node) => node.isTalos === isTalos).map((node) => node.name);
+    const places = { opened: named(false), staying: named(true), fromNode };
+    await requireFit(places, request, { cluster, access });
+    const plan = {
+      ...places,
+      image: image ?? PROBE_IMAGE,
+      publicKey: await publicKeyIn(accessFolder(cluster)),
+    };
+    const kubeconfig = choice.kubeconfig && resolve(choice.kubeconfig);
+    const record = { cluster, choice: { context, kubeconfig }, fromNode, reports: [] };
+    return new PodAccess(reached, { access, client, plan, record, objects: await accessObjects(plan) });
+  }
+
+  private constructor(inventory: Inventory, parts: Parts) {
+    this.inventory = inventory;
+    this.#parts = parts;
+  }
+
+  get plan(): AccessPlan {
+    return this.#parts.plan;
+  }
+
+  /** Exactly what `open` creates. */
+  get objects(): readonly KubeObject[] {
+    return this.#parts.objects;
+  }
+
+  /** @throws EnvironmentError that names what the user or the cluster does not allow */
+  async requireRights(): Promise<void> {
+    const { client, plan } = this.#parts;
+    const rights = [
+      ...RIGHTS,
+      ...(plan.staying.length > 0 ? STAYING_RIGHTS : []),
+      ...(plan.fromNode === undefined ? [] : COMMAND_RIGHTS),
+    ];
+    const otherwise = 'list the hosts with their SSH settings in an inventory';
+    await new OwnNamespace(client).requireRights('access through pods', rights, otherwise);
+  }
+
+  /**
+   * Resolves when all nodes accept the key of holdfast. They remove the access after five minutes, unless holdfast keeps it.
+   * @throws EnvironmentError with the reason of each node that does not
+   */
+  async open(signal: AbortSignal): Promise<void> {
+    const { access, client, plan, objects, record } = this.#parts;
+    const folder = accessFolder(record.cluster);
+    try {
+      for (const object of objects) {
+        if (object.kind !== 'Namespace') await createObject(client, object);
+        else await this.#createNamespace(object, signal);
+      }
+      const keys = await awaitPods(client, plan, signal);
+      for (const node of [...plan.opened, ...plan.staying])
+        await writeFile(knownHostsOf(folder, node), `* ${keys.get(node) ?? ''}\n`);
+      if (plan.staying.length > 0) await writeFile(join(folder, LENT_KUBECONFIG), kubeconfigOf(access));
+    } finally {
+      if (!podsStay(plan)) await this.abandon();
+    }
+  }
+
+  async #createNamespace(namespace: KubeObject, signal: AbortSignal): Promise<void> {
+    const { client, plan, record } = this.#parts;
+    await createNamespace(client, namespace, signal);
+    this.#hasNamespace = true;
+    if (podsStay(plan)) writePodsRecord(record);
+  }
+
+  /**
+   * After `open`, with `fromNode`: holdfast in the pod registers the cluster.
+   * @returns its exit code
+   */
+  async attachInPod(command: Omit<PodCommand, 'files'>): Promise<number> {
+    const { plan, record } = this.#parts;
+    let version = '';
+    const ignore = (): void => undefined;
+    await runInPod(record, {
+      words: ['--version'],
+      stdout: (bytes) => (version += String(bytes)),
+      stderr: ignore,
+    });
+    if (version.trim() !== ABOUT.version) {
+      throw new EnvironmentError(
+        `${plan.image} has ${version ? `holdfast ${version.trim()}` : 'no holdfast'}`,
+        {
+          hint: `name the image of holdfast ${ABOUT.version} with --pod-image (docs/container.md)`,
+        },
+      );
+    }
+    const [here, there] = [accessFolder(record.cluster), accessFolder(record.cluster, STATE_IN_POD)];
+    const paths = [
+      join(here, KEY),
+      ...[...plan.opened, ...plan.staying].map((node) => knownHostsOf(here, node)),
+      ...(plan.staying.length > 0 ? [join(here, LENT_KUBECONFIG)] : []),
+    ];
+    const inventory = join(there, 'inventory.json');
+    const files: Record<string, string | Buffer> = { [inventory]: JSON.stringify(this.inventory) };
+    for (const path of paths) files[join(there, basename(path))] = await readFile(path);
+    await rm(join(here, LENT_KUBECONFIG), { force: true });
+    return runInPod(record, {
+      ...command,
+      files,
+      words: ['attach', '--opened', inventory, ...command.words],
+    });
+  }
+
+  /** Removes what `open` has created in the API. Idempotent. */
+  async abandon(): Promise<void> {
+    const { client, plan, record } = this.#parts;
+    if (!this.#hasNamespace) return;
+    await deleteNamespace(client);
+    this.#hasNamespace = false;
+    if (podsStay(plan)) removePodsRecord(record.cluster);
+  }
+
+  close(): void {
+    this.#parts.client.close();
+    this.#parts.access.close();
+  }
+}
+
+/** @throws UsageError */
+async function requireFit(
+  places: Pick<AccessPlan, 'staying' | 'fromNode'>,
+  { image }: PodAccessRequest,
+  { cluster, access }: { readonly cluster: string; readonly access: WatchAccess },
+): Promise<void> {
+  if (!podsStay(places)) return;
+  const isTalos = places.staying.length > 0;
+  if (image === undefined) {
+    throw new UsageError(
+      `${isTalos ? 'Talos has no programs for faults, so it' : '--from-node'} needs the image of holdfast`,
+      {
+        hint: 'put it in a registry of the cluster (docs/container.md), and name it with --pod-image',
+      },
+    );
+  }
+  if (isTalos && access.credentials.certPem === undefined) {
+    throw new UsageError(
+      `context ${access.server.context} has no client certificate, which holdfast needs on Talos`,
+      {
+        hint: 'use the kubeconfig that "talosctl kubeconfig" writes',
+      },
+    );
+  }
+  if (podsRecords(cluster).length > 0 || (await isAttached(cluster))) {
+    throw new UsageError(`${cluster} is attached already`, {
+      hint: `detach it first: holdfast down --cluster ${cluster}`,
+    });
+  }
+}
+
+/** With everything in it, for hosts that have none of an administrator. */
+function kubeconfigOf({ server, credentials }: WatchAccess): string {
+  const data = (pem = ''): string => Buffer.from(pem).toString('base64');
+  const name = 'holdfast';
+  const user = {
+    'client-certificate-data': data(credentials.certPem),
+    'client-key-data': data(credentials.keyPem),
+  };
+  const config = {
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': name,
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    clusters: [{ name, cluster: { server: server.url, 'certificate-authority-data': data(server.caPem) } }],
+    users: [{ name, user }],
+  };
+  return stringify(config, { lineWidth: 0 });
+}

@@ -1,0 +1,74 @@
+// Waits until the pods of an access have done their work, and says why some have not.
+import type { V1Pod } from '@kubernetes/client-node';
+import { type KubeClient, listObjects } from '../../cluster/kube-client.ts';
+import { type AccessPlan, COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
+import { EnvironmentError } from '../../util/errors.ts';
+import { type Attempt, waitFor } from '../../util/wait.ts';
+import { LASTING } from '../probe-pods.ts';
+
+export const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
+/** The nodes may have to pull the image first. */
+const START_TIMEOUT_MS = 120_000;
+const HOST_KEY = /^ssh-\S+ \S+/m;
+
+interface Outcome {
+  /** The host key, as type and base64. Empty for the pod in which holdfast runs. */
+  readonly key?: string;
+  /** Why there is none. */
+  readonly text?: string;
+  readonly isFinal: boolean;
+}
+
+/**
+ * @returns the host keys, by node
+ * @throws EnvironmentError with the reason of each node whose pod does not work
+ */
+export async function awaitPods(
+  client: KubeClient,
+  { opened, staying, fromNode }: AccessPlan,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
+  const wanted = [...opened, ...staying, ...(fromNode === undefined ? [] : [COMMAND_POD])];
+  const outcomes = new Map<string, Outcome>();
+  const look = async (): Promise<Attempt<true>> => {
+    for (const pod of await listObjects<V1Pod>(client, PODS)) {
+      const name = pod.metadata?.ownerReferences ? (pod.spec?.nodeName ?? '') : (pod.metadata?.name ?? '');
+      if (!outcomes.get(name)?.isFinal) outcomes.set(name, await outcomeOf(client, pod));
+    }
+    const isDone = wanted.every((name) => outcomes.get(name)?.isFinal);
+    return isDone ? { done: true } : { missing: 'some pods are not ready' };
+  };
+  const limit = { timeoutMs: START_TIMEOUT_MS, intervalMs: 500, signal };
+  await waitFor('the pods', limit, look).catch(() => signal.throwIfAborted());
+  const problems = wanted.flatMap((name) => {
+    const { key, text = 'no pod was started' } = outcomes.get(name) ?? {};
+    return key === undefined ? [`${name}: ${text}`] : [];
+  });
+  if (problems.length === 0) return new Map(wanted.map((name) => [name, outcomes.get(name)?.key ?? '']));
+  const image = wanted.length > opened.length ? 'the image of holdfast' : 'an image with nsenter';
+  throw new EnvironmentError(`no access through pods to ${problems.length} nodes:\n${problems.join('\n')}`, {
+    hint: `choose ${image} that the nodes can pull (--pod-image), or list only the other nodes in an inventory`,
+  });
+}
+
+async function outcomeOf(client: KubeClient, { metadata, status }: V1Pod): Promise<Outcome> {
+  const { state, lastState } = status?.containerStatuses?.[0] ?? {};
+  if (state?.running && metadata?.name === COMMAND_POD) return { isFinal: true, key: '' };
+  if (state?.running && metadata?.ownerReferences) {
+    const { body } = await client.request('GET', `${PODS}/${metadata.name ?? ''}/log`);
+    const key = HOST_KEY.exec(body)?.[0];
+    return key === undefined
+      ? { isFinal: false, text: `its log: ${body.slice(0, 300)}` }
+      : { isFinal: true, key };
+  }
+  const [terminated, waiting] = [state?.terminated ?? lastState?.terminated, state?.waiting];
+  const output = terminated?.message?.trim() ?? '';
+  const key = HOST_KEY.exec(output)?.[0];
+  if (terminated?.exitCode === 0 && key !== undefined) return { isFinal: true, key };
+  const reasons = [
+    output || terminated?.reason || waiting?.reason || status?.reason || status?.phase,
+    terminated?.message ? undefined : (waiting?.message ?? status?.message),
+  ];
+  const isFinal = terminated !== undefined || status?.phase === 'Failed' || LASTING.has(waiting?.reason);
+  return { isFinal, text: reasons.filter(Boolean).join(': ') };
+}

@@ -1,0 +1,121 @@
+// Runs shell scripts in the pod in which holdfast runs, through the API. The API is under test, so they are repeated until it answers.
+import type { RequestOptions } from 'node:https';
+import { PassThrough } from 'node:stream';
+import { Exec, type V1Status } from '@kubernetes/client-node';
+import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
+import { readKubeconfig } from '../../cluster/access/kubeconfig.ts';
+import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
+import { type BackOff, backOffMs } from '../../util/back-off.ts';
+import { HoldfastError } from '../../util/errors.ts';
+import { waitFor } from '../../util/wait.ts';
+import { openAccess, type WatchAccess } from '../watch-access.ts';
+import { agentFor } from '../watch-client.ts';
+
+/** A connection without data for this long has died in an outage. */
+const SILENT_MS = 10_000;
+/** For a connection. A load balancer may have chosen an apiserver that hangs, so the first attempts are short. */
+const CONNECT: BackOff = { baseMs: 2_000, maxMs: 15_000 };
+/** Longer than any fault of a scenario lasts. */
+const ANSWER_TIMEOUT_MS = 600_000;
+const CHUNK_BYTES = 32 * 1024;
+/** Before Kubernetes v1.30, the end of the input cannot be announced. Output without its last line is incomplete. */
+const RUN = 'script=$(head -c "$0") && printf %s "$script" | sh -eu && printf "\\nend"';
+const END = '\nend';
+
+/** The package of its WebSockets comes without types. */
+interface Socket {
+  on(event: 'close', listener: () => void): void;
+  terminate(): void;
+}
+
+export class PodShell {
+  readonly #choice: KubeconfigChoice;
+  #access: WatchAccess | undefined;
+
+  constructor(choice: KubeconfigChoice) {
+    this.#choice = choice;
+  }
+
+  /**
+   * @param script must be idempotent
+   * @returns its output
+   * @throws HoldfastError if it fails, or WaitTimeoutError
+   */
+  async run(script: string, timeoutMs = ANSWER_TIMEOUT_MS): Promise<Buffer> {
+    const limit = { timeoutMs, intervalMs: 500 };
+    let attempts = 0;
+    const answer = await waitFor(`the pod ${COMMAND_POD}`, limit, async () => {
+      try {
+        const access = (this.#access ??= await openAccess(this.#choice));
+        return { done: await this.#attempt(access, script, backOffMs(CONNECT, (attempts += 1))) };
+      } catch (thrown) {
+        // The credentials may have expired.
+        this.close();
+        throw thrown;
+      }
+    });
+    if (answer instanceof Error) throw answer;
+    return answer;
+  }
+
+  close(): void {
+    this.#access?.close();
+    this.#access = undefined;
+  }
+
+  /** @returns the error of the script. @throws those of the connection */
+  async #attempt(access: WatchAccess, script: string, connectMs: number): Promise<Buffer | Error> {
+    const { agent, tls } = agentFor(access);
+    const applyToHTTPSOptions = (options: RequestOptions): Promise<void> => {
+      Object.assign(options, { agent, headers: tls.client.headers });
+      return Promise.resolve();
+    };
+    const exec = new Exec(Object.assign(readKubeconfig(this.#choice), { applyToHTTPSOptions }));
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    const input = Buffer.from(script);
+    for (let at = 0; at < input.length; at += CHUNK_BYTES) stdin.write(input.subarray(at, at + CHUNK_BYTES));
+    const [output, errors]: [Buffer[], Buffer[]] = [[], []];
+    let silence: NodeJS.Timeout | undefined;
+    let connection: Promise<Socket> | undefined;
+    try {
+      const status = await new Promise<V1Status>((resolve, reject) => {
+        const giveUp = (): void => reject(new Error('the API does not answer'));
+        silence = setTimeout(giveUp, connectMs);
+        stdout.on('data', (chunk: Buffer) => output.push(chunk)).on('data', () => silence?.refresh());
+        stderr.on('data', (chunk: Buffer) => errors.push(chunk));
+        const command = ['sh', '-c', RUN, String(input.length)];
+        const ended = (last: V1Status): void => void setImmediate(resolve, last);
+        connection = exec.exec(
+          NAMESPACE,
+          COMMAND_POD,
+          COMMAND_POD,
+          command,
+          stdout,
+          stderr,
+          stdin,
+          false,
+          ended,
+        );
+        connection.then(
+          (socket) => {
+            clearTimeout(silence);
+            silence = setTimeout(giveUp, SILENT_MS);
+            // The last messages may still be on their way through the streams.
+            socket.on('close', () => setTimeout(reject, 100, new Error('the connection was closed')));
+          },
+          (event: unknown) => reject(new Error((event as { readonly message: string }).message)),
+        );
+      });
+      const all = Buffer.concat(output);
+      if (status.reason === 'NonZeroExitCode')
+        return new HoldfastError(`in the pod ${COMMAND_POD}: ${Buffer.concat(errors).toString().trim()}`);
+      if (all.subarray(-END.length).toString() !== END)
+        throw new Error(status.message ?? 'incomplete output');
+      return all.subarray(0, -END.length);
+    } finally {
+      clearTimeout(silence);
+      agent.destroy();
+      connection?.then((socket) => socket.terminate()).catch(() => undefined);
+    }
+  }
+}

@@ -1,0 +1,121 @@
+// Pods that stay: on the stand-in for Talos they are the only access, and carry the timers. In one more, holdfast itself runs.
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import { providerKind } from '../../harness/hosts/providers.ts';
+import { newRunId } from '../../harness/record/run-folder.ts';
+import { silentProgress } from '../../harness/util/progress.ts';
+import { waitFor } from '../../harness/util/wait.ts';
+import { User } from '../distributions/as-a-user.ts';
+import { testImages } from '../hosts/test-images.ts';
+import { makeForeignCluster } from './foreign-cluster.ts';
+import { type Started, startHoldfast } from './holdfast-command.ts';
+import { type PodAccess, talosAccess } from './pod-access.ts';
+
+const CONSENT = ['--cluster', 'foreign', '--yes-break', 'foreign'];
+const SCENARIO = `hypothesis: A worker whose container runtime hangs for a moment stays Ready.
+faults:
+  - { fault: pause-process, target: worker-2, params: { process: containerd }, for: 2s }
+`;
+
+describe('the stand-in for Talos', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-talos-'));
+  const reports = join(folder, 'reports');
+  const runId = newRunId(new Date());
+  let provider: Provider;
+  let lab: Lab;
+  let inventory: string;
+  let access: PodAccess | undefined;
+  let user: User;
+
+  const holdfast = (...words: readonly string[]): Started => startHoldfast(join(folder, 'state'), ...words);
+  const inject = (...words: readonly string[]): Started =>
+    holdfast('inject', ...words, ...CONSENT, '--reports', reports);
+  const undosOn = async (host: string): Promise<string> =>
+    (await lab.host(host).run(['sh', '-c', 'ls /var/lib/holdfast/undo; true'])).stdout;
+
+  beforeAll(async () => {
+    provider = await providerKind('containers').open(await testImages());
+    const where = { provider, runId, folder, progress: silentProgress };
+    const cluster = await makeForeignCluster({ ...where, variant: 'Talos', way: 'management' });
+    ({ lab, inventory } = cluster);
+    access = await talosAccess(lab, folder);
+    user = new User(cluster, folder);
+  });
+
+  afterAll(async () => {
+    access?.close();
+    await provider.destroy(runId);
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test('it is attached through pods', { retry: 0 }, async () => {
+    const said = await user.attach([inventory, ...(access?.flags ?? [])]);
+    expect(said).toContain('(Talos) on containerd, 3 control-plane nodes, 2 workers');
+  });
+
+  test('the pod undoes a fault on the container runtime after holdfast was killed', async () => {
+    const { child, ended, said } = inject(
+      'pause-process',
+      'worker-2',
+      '--param',
+      'process=containerd',
+      '--for',
+      '3s',
+    );
+    await said('press Ctrl-C to heal now');
+    child.kill('SIGKILL');
+    await ended;
+    const state = async (): Promise<string> =>
+      (await lab.host('worker-2').run(['ps', '-C', 'containerd', '-o', 'state='])).stdout.trim();
+    expect(await state()).toBe('T');
+    const timers = await lab.host('worker-2').run(['systemctl', 'list-timers', '--no-legend', 'holdfast*']);
+    expect(timers.stdout).toBe('');
+    await waitFor('the undo', { timeoutMs: 60_000, intervalMs: 1_000 }, async () =>
+      (await undosOn('worker-2')) === '' ? { done: true } : { missing: 'it has not run' },
+    );
+    expect(await state()).not.toBe('T');
+  });
+
+  test('it is unchanged after it was detached', { retry: 0 }, () => user.detach());
+
+  describe('with holdfast in a pod', () => {
+    test('it is attached without any connection to the nodes', { retry: 0 }, async () => {
+      const said = await user.attach([
+        '--name',
+        'foreign',
+        '--from-node',
+        'worker-1',
+        ...(access?.flags ?? []),
+      ]);
+      expect(said).toContain('client: the pod in which holdfast runs; protected: worker-1');
+      const refused = await inject('isolate-host', 'worker-1', '--for', '1s').ended;
+      expect([refused.exitCode, refused.stderr]).toEqual([
+        4,
+        expect.stringContaining('worker-1 is protected'),
+      ]);
+    });
+
+    test("a run takes the user's scenario there, and brings the report back", async () => {
+      const scenario = join(folder, 'own.scenario.yaml');
+      writeFileSync(scenario, SCENARIO);
+      expect(await user.run(scenario)).toMatchObject([{ name: 'own', cleanliness: 'clean' }]);
+      expect(existsSync(join(reports, 'latest', 'report.html'))).toBe(true);
+    });
+
+    test('Ctrl-C heals the fault, and its journal comes back', async () => {
+      const before = readdirSync(reports).length;
+      const { child, ended, said } = inject('isolate-host', 'cp-c', '--for', '5m');
+      await said('press Ctrl-C to heal now');
+      child.kill('SIGINT');
+      const { exitCode, stderr } = await ended;
+      expect(exitCode, stderr).toBe(130);
+      expect(await undosOn('cp-c')).toBe('');
+      expect(readdirSync(reports)).toHaveLength(before + 1);
+    });
+
+    test('it is unchanged after it was detached', { retry: 0 }, () => user.detach());
+  });
+});
