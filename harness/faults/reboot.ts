@@ -34,7 +34,10 @@ export const reboot = {
     }),
   }),
 
-  unavailable: unsupportedByPower('reboot'),
+  unavailable: (call) =>
+    call.params['how'] === ORDERLY && call.topology.cluster?.distribution === 'Talos'
+      ? Promise.resolve('only the API of Talos shuts a host down cleanly; how=reset cuts its power instead')
+      : unsupportedByPower('reboot')(call),
 
   outside: (plan) =>
     describeOutOfBand(plan, ({ off }) => ({

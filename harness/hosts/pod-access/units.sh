@@ -45,6 +45,8 @@ for word; do case $word in --quiet) say=: ;; --*) ;; *) unit=${word%.service} ;;
 case $verb in
   stop) stop "$unit" ;;
   is-active) if is_active "$unit"; then $say active; else $say inactive && exit 3; fi ;;
+  # The pod starts after the host has booted.
+  is-system-running) $say running ;;
   enable) touch /var/lib/holdfast/access/kept ;;
   daemon-reload | reset-failed | list-units | list-timers) ;;
   *) echo "systemctl $verb: this host has no systemd" >&2 && exit 1 ;;

@@ -24,6 +24,10 @@ test('the rehearsal of an undo succeeds', () => {
   expect(inPod().run(UNDO_REHEARSAL)).toBe(0);
 });
 
+test('a host whose pod answers has booted', () => {
+  expect(inPod().run('[ "$(systemctl is-system-running --wait)" = running ]')).toBe(0);
+});
+
 test('the timer undoes a fault, again and again until that succeeds', async () => {
   const { folder, own, run } = inPod();
   const [tried, undone] = [join(folder, 'tried'), join(folder, 'undone')];

@@ -251,7 +251,7 @@ export class ScriptedApi {
       this.endWatches('reset');
     } else if (
       NAMESPACE.test(`${path}/${object.metadata.name}`) &&
-      this.#collection(path).has(object.metadata.name)
+      this.#collection(path).has(object.metadata.name ?? '')
     ) {
       response.writeHead(409).end(JSON.stringify({ kind: 'Status', message: 'already exists' }));
     } else if (script !== 'lost') {
