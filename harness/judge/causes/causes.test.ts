@@ -254,6 +254,12 @@ test('a run that passed has neither causes nor unexplained failures', () => {
   expect({ verdict, causes, unexplained }).toEqual({ verdict: 'pass' });
 });
 
+test('the proxy of k0s leaves an open connection with an apiserver that has lost its etcd member', () => {
+  const [cause, ...others] = judgeRun(recorded('v1.34.3-k0s-open-connection')).causes ?? [];
+  expect([cause?.name, others]).toEqual(['connection-outlasts-check', []]);
+  expect(cause?.steps.at(-1)?.text).toBe('api-vip-reused-h2 is still connected to cp-b, and gets errors');
+});
+
 describe('apiservers that use all members of etcd', () => {
   const name = 'v1.34.3-kube-vip-all-etcd-members';
 

@@ -5,6 +5,7 @@ import { groupedBy } from '../../util/grouped.ts';
 import { blindHealthCheck } from './blind-health-check.ts';
 import { busyMachine } from './busy-machine.ts';
 import type { Cause } from './cause.ts';
+import { connectionOutlastsCheck } from './connection-outlasts-check.ts';
 import { connectionsFromTheVip } from './connections-from-the-vip.ts';
 import { etcdWithoutQuorum } from './etcd-without-quorum.ts';
 import { hangingHealthCheck } from './hanging-health-check.ts';
@@ -42,6 +43,7 @@ const CAUSES: readonly Cause[] = [
   slowHealthCheck,
   missedGratuitousArp,
   connectionsFromTheVip,
+  connectionOutlastsCheck,
   missedChanges,
   podsOfADeadNode,
   leaderLeaseNotExpired,

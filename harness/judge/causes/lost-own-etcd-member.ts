@@ -1,7 +1,7 @@
 // Stacked etcd: the apiserver with the VIP loses its etcd member and uses no other.
 //
 // kubeadm configures each apiserver to use only the member on its own host (kubernetes.io, "Options for Highly Available Topology").
-import { asksOwnMemberOnly } from '../../design/facts.ts';
+import { asksOwnMemberOnly, balancerOf } from '../../design/facts.ts';
 import { hostsWithRole, type Topology } from '../../design/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
@@ -20,6 +20,8 @@ export const lostOwnEtcdMember: Cause = {
     'Each apiserver uses only the etcd member on its own host. Without it, the apiserver can neither read nor write, although etcd still has its quorum. Clients wait until the VIP is on another host.',
   consequences: ['hanging-health-check', 'slow-health-check', 'vip-waits-for-lease'],
   prove(record, result) {
+    // A proxy sends clients to any apiserver, whoever has the VIP.
+    if (balancerOf(record.run.topology)) return undefined;
     const [loss] = injectedFaults(record).flatMap((fault) => lossBy(record, result, fault));
     const remedy = loss && remedyFor(record, loss);
     if (!remedy) return undefined;
