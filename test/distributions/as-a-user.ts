@@ -88,12 +88,14 @@ export class User {
     });
   }
 
-  /** Without the VIP, which any control-plane node may have. */
+  /** Without the VIP, which any control-plane node may have, and the rule with which k0s redirects it there. */
   async #state(): Promise<Readonly<Record<string, readonly string[]>>> {
     const { lab } = this.#cluster;
     const vip = `${lab.descriptor.topology.vip.address}/32`;
     const places = Object.entries(await stateOf(lab));
-    return Object.fromEntries(places.map(([place, lines]) => [place, without(lines, [vip])]));
+    return Object.fromEntries(
+      places.map(([place, lines]) => [place, lines.filter((line) => !line.includes(vip))]),
+    );
   }
 
   #reports(): readonly string[] {

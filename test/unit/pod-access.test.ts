@@ -108,7 +108,6 @@ test('pods that stay are not replaced, and are removed after holdfast was killed
   );
   expect(api.objects(NAMESPACES)).toHaveLength(1);
 
-  api.remove(PODS, 'holdfast-command');
   const { stdout, stderr, exitCode } = await startHoldfast(folder, 'down', '--cluster', 'prod').ended;
   expect([exitCode, stdout]).toEqual([0, 'removed the namespace holdfast-access of prod\n']);
   expect(stderr).toContain('the nodes may keep an SSH server on port 20022');

@@ -1,4 +1,5 @@
 // The part of `holdfast down` for pods that stay on a cluster.
+import type { V1Pod } from '@kubernetes/client-node';
 import { findObject } from '../../cluster/kube-client.ts';
 import { ACCESS_PORT, REMOVAL } from '../../hosts/pod-access/host-access.ts';
 import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
@@ -26,10 +27,11 @@ export async function removePods(record: PodsRecord, options: Options): Promise<
   const client = watchClient(access);
   try {
     if (fromNode !== undefined) {
-      if (await findObject(client, `${PODS}/${COMMAND_POD}`)) await detachInPod(record, options);
+      const pod = await findObject<V1Pod>(client, `${PODS}/${COMMAND_POD}`);
+      if (pod?.status?.phase === 'Running') await detachInPod(record, options);
       else {
         options.note(
-          `${cluster}: the pod ${COMMAND_POD} is gone, so the nodes may keep an SSH server on port ${ACCESS_PORT}\n` +
+          `${cluster}: the pod ${COMMAND_POD} does not run, so the nodes may keep an SSH server on port ${ACCESS_PORT}\n` +
             `→ attach and detach the cluster again, or run as root on each node: ${REMOVAL.join(' ')}`,
         );
       }
