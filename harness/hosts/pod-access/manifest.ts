@@ -25,8 +25,6 @@ const ON_HOST = {
   serviceAccountName: ACCOUNT,
   automountServiceAccountToken: false,
 };
-/** kubelet does not evict such pods. */
-const CRITICAL = { priorityClassName: 'system-node-critical' };
 
 export interface KubeObject {
   readonly apiVersion: 'v1' | 'apps/v1';
@@ -118,7 +116,8 @@ function stayingPods(nodes: readonly string[], image: string, script: string): K
   const spec = {
     affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
     ...ON_HOST,
-    ...CRITICAL,
+    // kubelet does not evict such pods.
+    priorityClassName: 'system-node-critical',
     hostPID: true,
     containers: [container],
     volumes: [{ name: 'host', hostPath: { path: '/' } }],
@@ -138,6 +137,8 @@ function commandPod(node: string, image: string): KubeObject {
     image,
     imagePullPolicy: 'IfNotPresent',
     command: ['tini', '--', 'sleep', 'infinity'],
+    // Without a request, every other pod would delay its samples.
+    resources: { requests: { cpu: '500m' } },
     // For tcpdump.
     securityContext: { capabilities: { add: ['NET_RAW'] } },
     volumeMounts: [{ name: 'state', mountPath: STATE_IN_POD }],
@@ -149,7 +150,6 @@ function commandPod(node: string, image: string): KubeObject {
     spec: {
       nodeName: node,
       ...ON_HOST,
-      ...CRITICAL,
       containers: [container],
       volumes: [{ name: 'state', emptyDir: {} }],
     },
