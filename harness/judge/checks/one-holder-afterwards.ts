@@ -48,7 +48,9 @@ function judgeEnd(record: ScenarioRecord, { fromMs, holders, unwatched }: VipStr
 function contradictionOnWire(record: ScenarioRecord, holder: string, sinceMs: number): Judgement | undefined {
   if (!hasVrrp(record.run.topology)) return undefined;
   const wire = advertTimelineOf(record);
-  const endMs = wire?.captured.at(-1)?.toMs;
+  // A capture that starts after the last one has ended belongs to the next scenario, with its adverts.
+  const ended = eventsOfType(record.events, 'capture').findLast(({ state }) => state !== 'started');
+  const endMs = ended?.atMs ?? wire?.captured.at(-1)?.toMs;
   if (!wire || endMs === undefined) return undefined;
   const { virtualRouterId, advertIntervalS } = record.run.topology.keepalived;
   const isOurs = (one: { readonly virtualRouterId: number }): boolean =>

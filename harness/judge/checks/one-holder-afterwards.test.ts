@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { goodRun } from '../../../fixtures/runs/good-run.ts';
+import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import type { JournalEvent } from '../../record/events.ts';
+import { oneHolderAfterwards } from './one-holder-afterwards.ts';
+
+test('the capture of the next scenario, which has no adverts yet, does not contradict the holder', () => {
+  const events = goodRun().flatMap((event): JournalEvent[] =>
+    event.type === 'scenario.finished'
+      ? [
+          { type: 'capture', atMs: event.atMs, state: 'started' },
+          { ...event, atMs: event.atMs + 10_000 },
+        ]
+      : [event],
+  );
+  expect(oneHolderAfterwards.judge(recordOf(events)).verdict).toBe('pass');
+});
