@@ -34,6 +34,7 @@ import {
   ETCD_CHECK_MS,
   ETCD_CLIENT_GIVES_UP_MS,
   etcdElectionMs,
+  etcdShutdownMs,
   leaseTimes,
   UNDER_WAY_MS,
 } from './timers.ts';
@@ -247,7 +248,7 @@ function etcdOutcome(host: string, plane: ControlPlane): Outcome {
   const isImpaired = quorum.alive.some((member) => damage.impairment(member) !== undefined);
   const certain = quorum.state === 'possible' || isImpaired ? undefined : true;
   const answer = quorum.serving.includes(host) ? certain : false;
-  return outcome(answer, quorumInWords(quorum), electionWithin(plane));
+  return outcome(answer, quorumInWords(quorum), leavingMs(plane) + electionWithin(plane));
 }
 
 function schedulingOutcome(plane: ControlPlane): Outcome {
@@ -278,6 +279,13 @@ function serviceAsAWhole(plane: ControlPlane): Outcome {
   const best = serving.toSorted((one, other) => one.transitionMs - other.transitionMs)[0];
   if (best) return best;
   return outcome(anyOf(nodes.map(({ settled }) => settled)), nodes.map(({ because }) => because).join('; '));
+}
+
+/** On a host that shuts down cleanly, a leader ends only some time after the host has stopped to answer. Then the election begins. */
+function leavingMs({ quorum, damage, topology }: ControlPlane): number {
+  const isShuttingDown = (host: string): boolean =>
+    !damage.runs(host) && damage.lostProcess(host, 'keepalived')?.how === 'stopped';
+  return quorum.members.some(isShuttingDown) ? etcdShutdownMs(topology) : 0;
 }
 
 /** How long clients of a lost member take to switch to another: at once if it closed its connections, else after a timeout. */

@@ -82,6 +82,13 @@ describe('with etcd stacked on the masters', () => {
     expect(predict(slowElection, down, 'apiserver cp-2').transitionMs).toBe(10_000);
   });
 
+  test('after a clean shutdown, the election of etcd can begin 7 s later than after a power cut', () => {
+    const down = { hostsDown: ['cp-3'] };
+    const processesDown = [{ host: 'cp-3', process: 'keepalived', how: 'stopped' }] as const;
+    expect(predict(STACKED, [down], 'etcd cp-1').transitionMs).toBe(4_000);
+    expect(predict(STACKED, [{ ...down, processesDown }], 'etcd cp-1').transitionMs).toBe(11_000);
+  });
+
   test('a service is expected only if there is a workload', () => {
     const names = expectationsOf(STACKED, STACKED_INSTANCES, []).map(({ capability }) => capability);
     expect(names.filter((name) => name.startsWith('service'))).toEqual([]);

@@ -15,6 +15,11 @@ export function etcdElectionMs(facts: Facts): number {
   return 2 * 2 * timerMs(facts, 'etcdElection');
 }
 
+/** etcd: how long a member that is asked to end waits for its clients, while it still leads (server/config: ReqTimeout). */
+export function etcdShutdownMs(facts: Facts): number {
+  return 5_000 + 2 * timerMs(facts, 'etcdElection');
+}
+
 /**
  * kube-apiserver: how long its etcd client keeps using an unreachable member: keepalive after 30 s, timeout 10 s later
  * (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go).
