@@ -46,13 +46,10 @@ export async function destroy(
   // Without a matching lab, there may still be containers of a run that was killed while it created them.
   const runs = labs.length > 0 && cluster !== undefined ? labs.map((lab) => lab.descriptor.runId) : [cluster];
   for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
-  const names = [
-    cluster,
-    ...labs.flatMap(({ descriptor: { topology } }) => (isLab(topology) ? [] : topology.name)),
-  ];
-  for (const record of [...new Set(cluster === undefined ? [cluster] : names)].flatMap((name) =>
-    podsRecords(name),
-  )) {
+  // A run ID means the pods of that cluster too.
+  const attached = labs.flatMap(({ descriptor: { topology } }) => (isLab(topology) ? [] : topology.name));
+  const names = cluster === undefined ? [undefined] : new Set([cluster, ...attached]);
+  for (const record of [...names].flatMap((name) => podsRecords(name))) {
     // Imported on demand, because the client of Kubernetes is slow to load.
     const { removePods } = await import('./pods/detach.ts');
     removed.push(await removePods(record, { force, note: watch.note }));

@@ -1,4 +1,5 @@
 // The objects of the probe pods in the namespace of a watch.
+import { onlyOn } from '../design/node-affinity.ts';
 
 export const NAME = 'holdfast-probes';
 /** ConfigMap with the prober. */
@@ -48,9 +49,6 @@ export interface DaemonSetOptions {
 /** Its pods stay on nodes that are drained. */
 export function daemonSet({ image, nodes, ownerUid }: DaemonSetOptions): object {
   const owner = { apiVersion: 'batch/v1', kind: 'Job', name: NAME, uid: ownerUid };
-  const nodeSelectorTerms = nodes.map((name) => ({
-    matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
-  }));
   const container = {
     name: 'prober',
     image,
@@ -69,9 +67,7 @@ export function daemonSet({ image, nodes, ownerUid }: DaemonSetOptions): object 
       template: {
         metadata: { labels: { app: NAME } },
         spec: {
-          affinity: {
-            nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
-          },
+          affinity: onlyOn(nodes),
           tolerations: [{ operator: 'Exists' }],
           terminationGracePeriodSeconds: 0,
           containers: [container],

@@ -1,5 +1,6 @@
 // What `holdfast attach --context` creates on a cluster.
 import { readFile } from 'node:fs/promises';
+import { onlyOn } from '../../design/node-affinity.ts';
 import { shellQuote } from '../host.ts';
 import { ACCESS_PORT } from './host-access.ts';
 
@@ -105,16 +106,13 @@ function openingPod(node: string, image: string, script: string): KubeObject {
 /** A DaemonSet, because its pods stay on drained nodes, and return after a shutdown. */
 function stayingPods(nodes: readonly string[], image: string, script: string): KubeObject {
   const labels = { app: NAMESPACE };
-  const nodeSelectorTerms = nodes.map((name) => ({
-    matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
-  }));
   const container = {
     ...privileged(image, ['sh', '-c', script]),
     terminationMessagePolicy: 'FallbackToLogsOnError',
     volumeMounts: [{ name: 'host', mountPath: '/host', mountPropagation: 'HostToContainer' }],
   };
   const spec = {
-    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+    affinity: onlyOn(nodes),
     ...ON_HOST,
     // kubelet does not evict such pods.
     priorityClassName: 'system-node-critical',

@@ -1,5 +1,5 @@
 // A proxy behind the VIP leaves out an apiserver that fails, but only for new connections. That of k0s never closes open ones, and HAProxy
-// only if it is told to.
+// only with on-marked-down shutdown-sessions.
 import { balancerOf } from '../../design/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Sample } from '../../record/events.ts';

@@ -5,12 +5,12 @@
 // With an election timeout of 2.5 s this happened in 3 of 3 runs, with 1 s in none, and never when the lost host did not lead etcd.
 import { etcdMembersOf, timerOf, vipLease } from '../../design/facts.ts';
 import type { EtcdMember, ScenarioRecord, VipAddress } from '../../record/events.ts';
-import { etcdElectionMs } from '../expectations/timers.ts';
+import { etcdElectionMs, etcdRequestMs } from '../expectations/timers.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
 import { type Cause, clientOutages, hasFailedDuring, hits, injection } from './cause.ts';
-import { betterLease, ELECTION_MS, releasedWithinMs, writeGivenUpMs } from './kube-vip-settings.ts';
+import { betterLease, ELECTION_MS, releasedWithinMs } from './kube-vip-settings.ts';
 
 export const kubeVipMissesRenewal: Cause = {
   name: 'kube-vip-misses-renewal',
@@ -123,7 +123,7 @@ function servedAgainMs(record: ScenarioRecord, result: ScenarioResult, { atMs }:
 function remedyFor({ run: { topology } }: ScenarioRecord): string | undefined {
   const electionMs = timerOf(topology, 'etcdElection')?.value ?? ELECTION_MS;
   const election = `--election-timeout=${ELECTION_MS} for etcd (now ${electionMs})`;
-  const [waitedMs, leastMs] = [writeGivenUpMs(electionMs), writeGivenUpMs(ELECTION_MS)];
+  const [waitedMs, leastMs] = [etcdRequestMs(electionMs), etcdRequestMs(ELECTION_MS)];
   // The renew deadline is shorter than the lease, so it may be long enough only if this one is.
   const isLeaseLong = 1000 * (vipLease(topology)?.durationS ?? 0) > leastMs;
   if (electionMs > ELECTION_MS && isLeaseLong) {

@@ -6,18 +6,14 @@ import type { KubeVipLease, Topology } from '../../design/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { leaseTakeoverMs } from '../expectations/lease-election.ts';
+import { etcdRequestMs } from '../expectations/timers.ts';
 import { type InjectedFault, injectedFaults } from '../scenario-view.ts';
 
 /** etcd's default, and the longest for which the settings below leave enough time. */
 export const ELECTION_MS = 1_000;
 
-/** How long a write waits that was sent to a lost leader (etcd, server/config: ReqTimeout). */
-export function writeGivenUpMs(electionMs: number): number {
-  return 5_000 + 2 * electionMs;
-}
-
 const RETRY_S = 1;
-const RENEW_DEADLINE_S = writeGivenUpMs(ELECTION_MS) / 1000 + 1;
+const RENEW_DEADLINE_S = etcdRequestMs(ELECTION_MS) / 1000 + 1;
 const DURATION_S = 2 * RENEW_DEADLINE_S + RETRY_S + 1;
 
 /** The renewal outlasts a write that etcd gives up, and the lease outlasts a renewal, its release and a retry. */

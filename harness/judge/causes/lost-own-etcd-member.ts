@@ -20,7 +20,7 @@ export const lostOwnEtcdMember: Cause = {
     'Each apiserver uses only the etcd member on its own host. Without it, the apiserver can neither read nor write, although etcd still has its quorum. Clients wait until the VIP is on another host.',
   consequences: ['hanging-health-check', 'slow-health-check', 'vip-waits-for-lease'],
   prove(record, result) {
-    // A proxy sends clients to any apiserver, whoever has the VIP.
+    // Behind a proxy, clients do not depend on the apiserver of the host with the VIP.
     if (balancerOf(record.run.topology)) return undefined;
     const [loss] = injectedFaults(record).flatMap((fault) => lossBy(record, result, fault));
     const remedy = loss && remedyFor(record, loss);

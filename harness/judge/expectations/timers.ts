@@ -15,9 +15,14 @@ export function etcdElectionMs(facts: Facts): number {
   return 2 * 2 * timerMs(facts, 'etcdElection');
 }
 
-/** etcd: how long a member that is asked to end waits for its clients, while it still leads (server/config: ReqTimeout). */
+/** etcd: how long it waits for a request, such as a write that was sent to a lost leader (server/config: ReqTimeout). */
+export function etcdRequestMs(electionTimeoutMs: number): number {
+  return 5_000 + 2 * electionTimeoutMs;
+}
+
+/** etcd: a member that is asked to end waits as long for its clients, while it still leads. */
 export function etcdShutdownMs(facts: Facts): number {
-  return 5_000 + 2 * timerMs(facts, 'etcdElection');
+  return etcdRequestMs(timerMs(facts, 'etcdElection'));
 }
 
 /**
