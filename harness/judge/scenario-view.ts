@@ -47,6 +47,8 @@ export interface FaultCourse {
   readonly injected: FaultInjected | undefined;
   readonly evidence: readonly Evidence[];
   readonly healed: FaultHealed | undefined;
+  /** When the first attempt to heal it began, even if that failed. From then on, it may be without effect. */
+  readonly healingMs: number | undefined;
   /** Healed after the scenario's process had died; used by reports, not by checks. */
   readonly healedAfterwards: FaultHealed | undefined;
 }
@@ -62,6 +64,8 @@ export function injectedFaults(record: ScenarioRecord): InjectedFault[] {
 export function faultCourses({ events, healedAfterwards }: ScenarioRecord): FaultCourse[] {
   return eventsOfType(events, 'fault.prepared').map((prepared) => {
     const isOfThis = ({ id }: { readonly id: string }): boolean => id === prepared.id;
+    const healed = eventsOfType(events, 'fault.healed').find(isOfThis);
+    const attempt = eventsOfType(events, 'healing.failed').find(isOfThis) ?? healed;
     return {
       prepared,
       effect: prepared.effect,
@@ -69,7 +73,8 @@ export function faultCourses({ events, healedAfterwards }: ScenarioRecord): Faul
       evidence: eventsOfType(events, 'fault.evidence')
         .filter(isOfThis)
         .flatMap(({ evidence }) => evidence),
-      healed: eventsOfType(events, 'fault.healed').find(isOfThis),
+      healed,
+      healingMs: attempt?.fromMs ?? attempt?.atMs,
       healedAfterwards: healedAfterwards.find(isOfThis),
     };
   });

@@ -225,6 +225,15 @@ export interface FaultHealed {
   readonly by: 'scenario' | 'harness';
 }
 
+/** An attempt to heal has failed. The fault may have lost its effect nevertheless, since `fromMs`. */
+export interface HealingFailed {
+  readonly type: 'healing.failed';
+  readonly atMs: number;
+  readonly fromMs: number;
+  readonly id: string;
+  readonly reason: string;
+}
+
 /** The state of the hosts and the cluster, compared before and after a scenario. */
 export interface FingerprintTaken {
   readonly type: 'fingerprint';
@@ -320,6 +329,7 @@ export type JournalEvent =
   | FaultInjected
   | FaultEvidence
   | FaultHealed
+  | HealingFailed
   | FingerprintTaken
   | SafetyAborted
   | MisledMended

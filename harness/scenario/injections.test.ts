@@ -38,6 +38,17 @@ describe('a fault', () => {
     expect(lab.powerStates.size).toBe(0);
   });
 
+  it('whose healing fails is recorded with the start of that attempt, and stays to be healed', async () => {
+    const lab = fakeLab(topology);
+    lab.observer.when('ping', { exitCode: 1 });
+    const on = (): Promise<void> => Promise.reject(new Error('the BMC does not answer'));
+    const { events, injections } = injecting({ ...lab, power: (name) => ({ ...lab.power(name), on }) });
+    const { id, heal } = await injections.inject(POWER_OFF);
+    await expect(heal()).rejects.toThrow('the BMC does not answer');
+    expect(events.at(-1)).toMatchObject({ type: 'healing.failed', id, reason: 'the BMC does not answer' });
+    expect(unhealedFaults(events)).toHaveLength(1);
+  });
+
   it('that takes effect during healAll is healed again and reported as an error', async () => {
     const lab = fakeLab(topology);
     let release: () => void = () => undefined;

@@ -187,12 +187,15 @@ export class Injections {
   #healOnce(fault: Prepared): () => Promise<void> {
     let healed: Promise<void> | undefined;
     const heal = async (): Promise<void> => {
+      const fromMs = this.#clock.now();
       try {
         await healFault(this.#lab, this.#recorder, this.#clock, fault, 'scenario');
         this.#standing.delete(fault.id);
       } catch (thrown) {
         // Allows a retry, at the latest at the end of the scenario, when the host may be reachable again.
         healed = undefined;
+        const failure = { fromMs, id: fault.id, reason: asError(thrown).message };
+        this.#recorder.append({ type: 'healing.failed', atMs: this.#clock.now(), ...failure });
         throw thrown;
       }
     };

@@ -58,7 +58,7 @@ function misleadingIn(record: ScenarioRecord, result: ScenarioResult, fault: Inj
         ({ atMs, failure }) => atMs >= fault.injected.toMs && failure === 'status',
       );
       if (host === undefined || !ready || !noticed || !needsEtcd(host)) return [];
-      const healedMs = fault.healed?.fromMs ?? fault.healed?.atMs ?? Infinity;
+      const healedMs = fault.healingMs ?? Infinity;
       const outage = other.outages.find(({ startMs, endMs = Infinity }) => {
         return startMs <= noticed.atMs && noticed.atMs < endMs;
       });

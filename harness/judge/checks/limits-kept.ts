@@ -59,8 +59,7 @@ function judgeOutage(
 
 /** Whether a fault was healed during the outage, before it had reached the limit: how long it would have lasted is unknown. */
 function isCutShort(record: ScenarioRecord, { startMs, endMs = Infinity }: Outage, limitMs: number): boolean {
-  return injectedFaults(record).some(({ healed }) => {
-    const healedMs = healed?.fromMs ?? healed?.atMs ?? Infinity;
+  return injectedFaults(record).some(({ healingMs: healedMs = Infinity }) => {
     return startMs < healedMs && healedMs < Math.min(endMs, startMs + limitMs);
   });
 }

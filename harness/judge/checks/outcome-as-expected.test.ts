@@ -193,6 +193,19 @@ describe('the span of a fault', () => {
     expect(spanOf(goodRun().filter(({ type }) => type !== 'fault.healed')).untilMs).toBeGreaterThan(97_000);
   });
 
+  test.each([false, true])(
+    'ends with an attempt to heal that fails; a second one succeeds: %s',
+    (isHealed) => {
+      const fromMs = MOMENTS.healedMs - 5_000;
+      const events = goodRun().flatMap((event): JournalEvent[] => {
+        if (event.type !== 'fault.healed') return [event];
+        const failed = { id: event.id, fromMs, atMs: fromMs + 1_000, reason: 'timed out' };
+        return [{ type: 'healing.failed', ...failed }, ...(isHealed ? [event] : [])];
+      });
+      expect(faultSpans(recordOf(events))).toMatchObject([{ untilMs: fromMs }]);
+    },
+  );
+
   test('ends when another fault is injected, and the next span has the effects of both', () => {
     const events = goodRun().flatMap((event): JournalEvent[] => {
       if (event.type === 'fault.prepared') {

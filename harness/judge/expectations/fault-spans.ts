@@ -192,8 +192,8 @@ function costOf({ expected, settled, transitionMs }: Prediction): number {
 }
 
 /** The earliest time at which the fault may have lost its effect. */
-function healedFromMs({ healed, injected, evidence }: InjectedFault): number {
-  if (!healed) return Infinity;
+function healedFromMs({ healed, healingMs = Infinity, injected, evidence }: InjectedFault): number {
+  if (!healed || healed.fromMs !== undefined) return healingMs;
   const earliestMs = evidence.length > 0 ? injected.toMs : 0;
-  return healed.fromMs ?? Math.max(earliestMs, healed.atMs - HEALING_TAKES_MS);
+  return Math.max(earliestMs, healed.atMs - HEALING_TAKES_MS);
 }

@@ -83,8 +83,8 @@ export function isSeenLongEnough(record: ScenarioRecord): boolean {
  * How long a fault was in force while the same controller-manager renewed its lease, and holdfast saw it. A new one gives every node the
  * whole time again.
  */
-function watchedMs({ events }: ScenarioRecord, { injected, healed }: InjectedFault): number {
-  const untilMs = healed?.fromMs ?? healed?.atMs ?? Infinity;
+function watchedMs({ events }: ScenarioRecord, { injected, healingMs }: InjectedFault): number {
+  const untilMs = healingMs ?? Infinity;
   const renewals = inOrder(eventsOfType(events, 'lease')).filter(
     ({ lease, atMs }) => lease === 'kube-controller-manager' && atMs < untilMs,
   );

@@ -28,12 +28,11 @@ export interface FailureView {
 export function failureView(record: ScenarioRecord): FailureView | undefined {
   const [fault] = injectedFaults(record);
   if (!fault) return undefined;
-  const { injected, healed, effect = {} } = fault;
+  const { injected, healingMs: healedMs, effect = {} } = fault;
   const premise = failoverPremise(record, fault);
   const damage = damageOf([effect]);
   const names = record.run.topology.hosts.map(({ name }) => name);
   const endMs = recordEndMs(record);
-  const healedMs = healed?.fromMs ?? healed?.atMs;
   return {
     record,
     observer: record.run.topology.observer.name,

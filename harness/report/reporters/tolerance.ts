@@ -57,7 +57,7 @@ interface Context {
 function timesOf(record: ScenarioRecord): Pick<Context, 'injectedMs' | 'healedMs'> {
   const courses = injectedFaults(record);
   const injections = courses.map(({ injected }) => injected.fromMs);
-  const healed = courses.map((course) => course.healed?.fromMs ?? course.healed?.atMs ?? Infinity);
+  const healed = courses.map((course) => course.healingMs ?? Infinity);
   return {
     injectedMs: courses.length === 0 ? record.started.atMs : Math.min(...injections),
     healedMs: courses.length === 0 ? Infinity : Math.max(...healed),

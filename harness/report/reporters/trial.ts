@@ -104,8 +104,8 @@ interface TrialSpan {
   readonly untilMs: number;
 }
 
-function healedFromMs({ healed, effect }: InjectedFault): number {
-  return effect && endsByItself(effect) ? Infinity : (healed?.fromMs ?? healed?.atMs ?? Infinity);
+function healedFromMs({ healingMs = Infinity, effect }: InjectedFault): number {
+  return effect && endsByItself(effect) ? Infinity : healingMs;
 }
 
 /** Hosts that reboot and processes that are restarted are back without a repair. */
