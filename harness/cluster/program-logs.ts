@@ -1,5 +1,4 @@
 // Reads what the programs of a cluster logged on one host in a certain period, whatever supervises them. Read-only.
-import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
 import { rowOf } from '../design/facts.ts';
 import type { Topology } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
@@ -121,12 +120,11 @@ export async function readProgramLogs(
 
 function sourcesOn(host: string, topology: Topology): readonly LogSource[] {
   const components = topology.cluster?.components.filter((one) => one.host === host) ?? [];
-  const { kubeletLog } = rowOf(topology);
+  const { kubeletLog, podsWithoutManifests = [] } = rowOf(topology);
   return [
     ...components.flatMap(({ program, supervisor, unit, pod = `${program}-${host}` }): LogSource[] => {
-      const isPodOfTalos =
-        topology.cluster?.distribution === 'Talos' && CONTROL_PLANE.some((one) => one === program);
-      if (supervisor === 'static-pod' || isPodOfTalos) return [{ program, place: `pod=${pod}` }];
+      if (supervisor === 'static-pod' || podsWithoutManifests.includes(program))
+        return [{ program, place: `pod=${pod}` }];
       if (program === 'kubelet' && kubeletLog) return [{ program, place: `file=${kubeletLog}` }];
       if (program === 'kube-vip') return [{ program, place: 'pod=kube-vip-*' }];
       // Part of another program's process, such as that of k3s.

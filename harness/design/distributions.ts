@@ -16,6 +16,10 @@ export interface Distribution {
   readonly units?: Readonly<Record<string, UnitContent>>;
   /** Programs that a static pod starts, and starts again when they end. */
   readonly startedByPods?: readonly ProcessName[];
+  /** Programs in static pods that have no manifests on the host. */
+  readonly podsWithoutManifests?: readonly ProcessName[];
+  /** What shuts a host down cleanly, if no command on it does. */
+  readonly shutsDownOnlyBy?: string;
   /** A file that only workers have, if they run the same unit as control-plane hosts. */
   readonly workerMark?: string;
   /** Folder with the flags of programs that have no process of their own, one file each. */
@@ -100,6 +104,8 @@ export const DISTRIBUTIONS = {
     marks: ['/system/run/machined'],
     // It has none of its own. This one is a part of the access through pods.
     kubeconfig: '/var/lib/holdfast/access/kubeconfig',
+    podsWithoutManifests: CONTROL_PLANE,
+    shutsDownOnlyBy: 'the API of Talos',
   },
   OpenShift: {
     marks: ['/etc/machine-config-daemon'],

@@ -1,4 +1,5 @@
 // Reboots a host. The fault is healed once the host has booted.
+import { rowOf } from '../design/facts.ts';
 import type { Evidence } from '../record/events.ts';
 import { asError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
@@ -34,10 +35,12 @@ export const reboot = {
     }),
   }),
 
-  unavailable: (call) =>
-    call.params['how'] === ORDERLY && call.topology.cluster?.distribution === 'Talos'
-      ? Promise.resolve('only the API of Talos shuts a host down cleanly; how=reset cuts its power instead')
-      : unsupportedByPower('reboot')(call),
+  unavailable(call) {
+    const { shutsDownOnlyBy } = rowOf(call.topology);
+    return call.params['how'] === ORDERLY && shutsDownOnlyBy
+      ? Promise.resolve(`only ${shutsDownOnlyBy} shuts a host down cleanly; how=reset cuts its power instead`)
+      : unsupportedByPower('reboot')(call);
+  },
 
   outside: (plan) =>
     describeOutOfBand(plan, ({ off }) => ({
