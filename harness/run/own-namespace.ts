@@ -128,7 +128,7 @@ export class OwnNamespace {
     throw new HoldfastError(`the namespace ${this.name} was deleted during the measurement`);
   }
 
-  /** Idempotent. Kubernetes deletes the content afterwards. @returns why the namespace is left, if it is */
+  /** Idempotent. @returns why the namespace is left, if it is */
   remove(): Promise<string | undefined> {
     return (this.#removal ??= this.#remove());
   }
@@ -139,18 +139,20 @@ export class OwnNamespace {
     await withTimeout('other watches', TIDYING_TIMEOUT_MS, this.#tidying).catch(() => undefined);
     this.#ending.abort();
     if (!this.#mayExist) return undefined;
-    const limit = { timeoutMs: REMOVAL_TIMEOUT_MS, intervalMs: 1_000 };
-    try {
-      // 409: it is being deleted.
-      await waitFor(`the deletion of ${this.name}`, limit, async () => {
-        await request(this.#ask, [200, 202, 404, 409], 'DELETE', this.path);
-        return { done: true };
-      });
-      return undefined;
-    } catch (thrown) {
-      return asError(thrown).message;
-    }
+    return deleteNamespace(this.#api, this.name).then(
+      () => undefined,
+      (thrown: unknown) => asError(thrown).message,
+    );
   }
+}
+
+/** Idempotent. Kubernetes deletes the content afterwards. @throws WaitTimeoutError */
+export async function deleteNamespace(api: Api, name: string): Promise<void> {
+  await waitFor(`the deletion of ${name}`, { timeoutMs: REMOVAL_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
+    // 409: it is being deleted.
+    await request(api.request.bind(api), [200, 202, 404, 409], 'DELETE', `${NAMESPACES}/${name}`);
+    return { done: true };
+  });
 }
 
 /** Removes the namespaces of watches that were killed. Ends when no other is left, or all others are in use. */

@@ -110,7 +110,16 @@ function inventoryAt(path: string, { name }: AttachFlags): Inventory {
 async function attachThroughPods(path: string | undefined, flags: AttachFlags): Promise<void> {
   const { context, kubeconfig, podImage: image, name, fromNode } = flags;
   const inventory = path === undefined ? undefined : inventoryAt(path, flags);
-  const access = await PodAccess.plan({ choice: { context, kubeconfig }, inventory, image, name, fromNode });
+  const progress = new Progress(flags);
+  const note = (text: string): void => progress.note(text);
+  const access = await PodAccess.plan({
+    choice: { context, kubeconfig },
+    inventory,
+    image,
+    name,
+    fromNode,
+    note,
+  });
   try {
     if (flags.printAccess) {
       const documents = access.objects.map((object) => `---\n${stringify(object, { lineWidth: 0 })}`);
@@ -119,7 +128,7 @@ async function attachThroughPods(path: string | undefined, flags: AttachFlags): 
     }
     await access.requireRights();
     if (!flags.yes) await confirm(questionAbout(access.plan), '--yes');
-    await openAndAttach(access, flags);
+    await openAndAttach(access, flags, progress);
   } catch (thrown) {
     await access.abandon();
     throw thrown;
@@ -137,8 +146,7 @@ function questionAbout({ opened, staying, fromNode }: AccessPlan): string {
   return `Start a privileged pod on ${count(nodes.length, 'node')} (${nodes.join(', ')})${more.join('')}${more.length > 0 ? ' and' : ', to'} log in as root until "holdfast down"?`;
 }
 
-async function openAndAttach(access: PodAccess, flags: AttachFlags): Promise<void> {
-  const progress = new Progress(flags);
+async function openAndAttach(access: PodAccess, flags: AttachFlags, progress: Progress): Promise<void> {
   const open = (listener: ProgressListener): Promise<void> =>
     trackTask(listener, 'access through pods', () =>
       interruptible(progress, (signal) => access.open(signal), 'removing the pods'),

@@ -54,7 +54,7 @@ export function podsStay({ staying, fromNode }: Pick<AccessPlan, 'staying' | 'fr
   return staying.length > 0 || fromNode !== undefined;
 }
 
-/** In the order of their creation. */
+/** Each after those that it needs. */
 export async function accessObjects(plan: AccessPlan): Promise<readonly KubeObject[]> {
   const { opened, staying, fromNode, image, publicKey } = plan;
   const read = (name: string): Promise<string> => readFile(new URL(name, import.meta.url), 'utf8');

@@ -1,4 +1,4 @@
-// Creates and deletes the namespace of an access through pods, and the objects in it.
+// Creates the namespace of an access through pods, and the objects in it.
 import type { V1Namespace } from '@kubernetes/client-node';
 import { type ApiAnswer, findObject, type KubeClient } from '../../cluster/kube-client.ts';
 import { type KubeObject, NAMESPACE, STAYS } from '../../hosts/pod-access/manifest.ts';
@@ -41,19 +41,6 @@ export async function createNamespace(
 
 export async function createObject(client: KubeClient, object: KubeObject): Promise<void> {
   requireCreated(object, await client.request('POST', COLLECTIONS[object.kind], object));
-}
-
-/** Kubernetes ends the pods afterwards. */
-export async function deleteNamespace(client: KubeClient): Promise<void> {
-  await waitFor(
-    `the deletion of the namespace ${NAMESPACE}`,
-    { timeoutMs: DELETION_TIMEOUT_MS },
-    async () => {
-      const { status, body } = await client.request('DELETE', PATH);
-      // 409: it is being deleted.
-      return [200, 202, 404, 409].includes(status) ? { done: true } : { missing: messageIn(body) };
-    },
-  );
 }
 
 /** @throws EnvironmentError with the words of the API, such as those of Pod Security */

@@ -4,9 +4,9 @@ import { findObject } from '../../cluster/kube-client.ts';
 import { ACCESS_PORT, REMOVAL } from '../../hosts/pod-access/host-access.ts';
 import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
 import { HoldfastError, UsageError, EXIT_CODES } from '../../util/errors.ts';
+import { deleteNamespace } from '../own-namespace.ts';
 import { openAccess } from '../watch-access.ts';
 import { watchClient } from '../watch-client.ts';
-import { deleteNamespace } from './access-namespace.ts';
 import { runInPod } from './command-in-pod.ts';
 import { PODS } from './pod-outcomes.ts';
 import { type PodsRecord, removePodsRecord } from './records.ts';
@@ -36,7 +36,7 @@ export async function removePods(record: PodsRecord, options: Options): Promise<
         );
       }
     }
-    await deleteNamespace(client);
+    await deleteNamespace(client, NAMESPACE);
   } finally {
     client.close();
     access.close();

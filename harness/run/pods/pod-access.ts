@@ -11,17 +11,18 @@ import {
   accessObjects,
   type AccessPlan,
   type KubeObject,
+  NAMESPACE,
   podsStay,
   STATE_IN_POD,
 } from '../../hosts/pod-access/manifest.ts';
-import { EnvironmentError, UsageError } from '../../util/errors.ts';
+import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
 import { ABOUT } from '../../util/version.ts';
 import { PROBE_IMAGE } from '../inside-cluster.ts';
 import { isAttached } from '../labs.ts';
-import { OwnNamespace, type Right } from '../own-namespace.ts';
+import { deleteNamespace, OwnNamespace, type Right } from '../own-namespace.ts';
 import { openAccess, type WatchAccess } from '../watch-access.ts';
 import { watchClient, type WatchClient } from '../watch-client.ts';
-import { createNamespace, createObject, deleteNamespace } from './access-namespace.ts';
+import { createNamespace, createObject } from './access-namespace.ts';
 import { type PodCommand, runInPod } from './command-in-pod.ts';
 import {
   fromNodeItself,
@@ -57,9 +58,11 @@ export interface PodAccessRequest {
   readonly image?: string | undefined;
   /** The node on which holdfast is to run. */
   readonly fromNode?: string | undefined;
+  /** Is told what could not be removed. */
+  readonly note: (text: string) => void;
 }
 
-interface Parts {
+interface Parts extends Pick<PodAccessRequest, 'note'> {
   readonly access: WatchAccess;
   readonly client: WatchClient;
   readonly plan: AccessPlan;
@@ -88,7 +91,7 @@ export class PodAccess {
   }
 
   static async #planWith(access: WatchAccess, request: PodAccessRequest): Promise<PodAccess> {
-    const { name, inventory, image, fromNode, choice } = request;
+    const { name, inventory, image, fromNode, choice, note } = request;
     const { context } = access.server;
     const client = watchClient(access);
     const nodes = await readyNodes(access, client);
@@ -111,7 +114,7 @@ export class PodAccess {
     };
     const kubeconfig = choice.kubeconfig && resolve(choice.kubeconfig);
     const record = { cluster, choice: { context, kubeconfig }, fromNode, reports: [] };
-    return new PodAccess(reached, { access, client, plan, record, objects: await accessObjects(plan) });
+    return new PodAccess(reached, { access, client, plan, record, note, objects: await accessObjects(plan) });
   }
 
   private constructor(inventory: Inventory, parts: Parts) {
@@ -149,9 +152,10 @@ export class PodAccess {
     const folder = accessFolder(record.cluster);
     try {
       for (const object of objects) {
-        if (object.kind !== 'Namespace') await createObject(client, object);
-        else await this.#createNamespace(object, signal);
+        if (object.kind === 'Namespace') await this.#createNamespace(object, signal);
+        else if (object.kind !== 'Pod') await createObject(client, object);
       }
+      await Promise.all(objects.filter(({ kind }) => kind === 'Pod').map((pod) => createObject(client, pod)));
       const keys = await awaitPods(client, plan, signal);
       for (const node of [...plan.opened, ...plan.staying])
         await writeFile(knownHostsOf(folder, node), `* ${keys.get(node) ?? ''}\n`);
@@ -206,13 +210,20 @@ export class PodAccess {
     });
   }
 
-  /** Removes what `open` has created in the API. Idempotent. */
+  /** Removes what `open` has created in the API. Idempotent. Does not throw, which would hide why the access is given up. */
   async abandon(): Promise<void> {
-    const { client, plan, record } = this.#parts;
+    const { client, plan, record, note } = this.#parts;
     if (!this.#hasNamespace) return;
-    await deleteNamespace(client);
     this.#hasNamespace = false;
-    if (podsStay(plan)) removePodsRecord(record.cluster);
+    try {
+      await deleteNamespace(client, NAMESPACE);
+      if (podsStay(plan)) removePodsRecord(record.cluster);
+    } catch (thrown) {
+      const removal = podsStay(plan)
+        ? `holdfast down --cluster ${record.cluster}`
+        : `kubectl delete namespace ${NAMESPACE}`;
+      note(`${asError(thrown).message}\n→ remove the pods: ${removal}`);
+    }
   }
 
   close(): void {

@@ -52,6 +52,7 @@ export class ScriptedApi {
   /** Watches from a version fail because it has expired. */
   compacted = false;
   listStatus = 200;
+  refusesDeletes = false;
   /** Seconds after which clients may return, in the answers to lists and watches. */
   retryAfterS: number | undefined;
   /** The next page of a list fails because its version has expired. */
@@ -170,7 +171,8 @@ export class ScriptedApi {
       if (url.pathname === ACCESS_REVIEWS) this.#review(object, response);
       else this.#create(url.pathname, object, response);
     } else if (request.method === 'DELETE') {
-      this.#delete(url, response);
+      if (this.refusesDeletes) response.writeHead(503).end();
+      else this.#delete(url, response);
     } else if (NAMESPACE.test(url.pathname)) {
       const body = request.method === 'PATCH' ? (JSON.parse(await text(request)) as NewObject) : undefined;
       this.#namespace(url.pathname, body, response);
