@@ -20,8 +20,8 @@ systemctl list-unit-files --no-legend --plain | awk '{ print $1, $2 }'
 systemctl list-units --no-legend --plain --all --type=service,timer | awk '{ print $1, $3, $4 }' |
   grep -Ev 'tmpfiles-clean|^user|session|logrotate|ssh@|getty|udev'
 awk '$2 !~ "^/(var/.*/(kubelet|containerd)|run/|proc|sys)" { print $2, $3 }' /proc/mounts
-find / -xdev -name '*holdfast*' -not -path '*/containerd/*' 2> /dev/null
-find /var /run /tmp -xdev -name '*holdfast*' -not -path '*/containerd/*' -not -path '/var/log/*' 2> /dev/null
+find / -xdev -name '*holdfast*' -not -path '*/io.containerd.*' 2> /dev/null
+find /var /run /tmp -xdev -name '*holdfast*' -not -path '*/io.containerd.*' -not -path '/var/log/*' 2> /dev/null
 cksum /etc/kubernetes/manifests/* /etc/keepalived/* /etc/systemd/system/*.service 2> /dev/null
 `;
 

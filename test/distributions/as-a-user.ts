@@ -92,9 +92,10 @@ export class User {
   async #state(): Promise<Readonly<Record<string, readonly string[]>>> {
     const { lab } = this.#cluster;
     const vip = `${lab.descriptor.topology.vip.address}/32`;
+    const redirect = `-A PREROUTING -d ${vip} -p tcp -m tcp --dport 6443 -j REDIRECT --to-ports 6444`;
     const places = Object.entries(await stateOf(lab));
     return Object.fromEntries(
-      places.map(([place, lines]) => [place, lines.filter((line) => !line.includes(vip))]),
+      places.map(([place, lines]) => [place, lines.filter((line) => line !== vip && line !== redirect)]),
     );
   }
 
