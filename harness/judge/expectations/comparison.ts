@@ -84,7 +84,7 @@ function compareWorking(
         lastFailedMs + uncertaintyMs >= span.fromMs && startMs - uncertaintyMs <= span.untilMs,
     )
     .map((outage) => ({
-      ...judgeOutage(outage, definition, prediction, span),
+      ...unlessDownBefore(judgeOutage(outage, definition, prediction, span), outage, samples, span),
       moment: { fromMs: outage.startMs, toMs: outage.endMs },
     }));
   if (judged.length === 0) return { verdict: 'pass', text: `${definition.name} never failed` };
@@ -97,6 +97,21 @@ function compareWorking(
 }
 
 type Judged = Pick<Comparison, 'verdict' | 'text'>;
+
+/** No fault is to blame for a service that had stopped working before the first one. */
+function unlessDownBefore(
+  judged: Judged,
+  { startMs }: Outage,
+  samples: Series['samples'],
+  { firstFaultMs = -Infinity }: FaultSpan,
+): Judged {
+  const last = samples.findLast(
+    ({ atMs, durationMs, uncertaintyMs = 0 }) => atMs + durationMs + uncertaintyMs < firstFaultMs,
+  );
+  if (judged.verdict === 'pass' || judged.verdict === undefined) return judged;
+  if (!last || last.ok || last.atMs < startMs) return judged;
+  return { verdict: 'invalid', text: `was already down ${ms(firstFaultMs - startMs)} before the fault` };
+}
 
 /**
  * An outage during the transition is measured from the injection of the fault. Any other outage is judged by its own length;
@@ -137,7 +152,8 @@ function judgeOutage(
   // What follows the injection of the next fault is judged by its expectations.
   const overMs = Math.min(endMs ?? Infinity, nextFaultMs + uncertaintyMs);
   const upperMs = lastGoodMs === undefined || overMs === Infinity ? undefined : overMs - lastGoodMs;
-  const text = `was down for ${bounds(lowerMs, upperMs)}, starting ${ms(startMs - fromMs)} after the ${effects.length === 0 ? 'start' : 'fault'} (${kinds})`;
+  const when = `${ms(Math.abs(startMs - fromMs))} ${startMs < fromMs ? 'before' : 'after'}`;
+  const text = `was down for ${bounds(lowerMs, upperMs)}, starting ${when} the ${effects.length === 0 ? 'start' : 'fault'} (${kinds})`;
   const { timeoutMs } = definition;
   const isReturn = span.vipReturnsMs?.some((atMs) => Math.abs(atMs - startMs) <= timeoutMs + uncertaintyMs);
   const verdict = judgeAtMost({ lowerMs, upperMs }, isReturn ? Math.max(timeoutMs, limitMs) : timeoutMs);

@@ -29,6 +29,8 @@ const HEALING_TAKES_MS = 3_000;
  */
 export interface FaultSpan extends Span {
   readonly untilMs: number;
+  /** When the first fault of the scenario was injected, if it has any. */
+  readonly firstFaultMs?: number;
   /** When the next fault is injected; Infinity: never. */
   readonly nextFaultMs: number;
   readonly effects: readonly FaultEffect[];
@@ -72,6 +74,7 @@ export function faultSpans(record: ScenarioRecord): readonly FaultSpan[] | { rea
       fromMs,
       toMs,
       untilMs: Math.max(toMs, Math.min(recordEndMs(record), ...endsMs)),
+      firstFaultMs: first.injected.fromMs,
       nextFaultMs,
       effects,
       predictions:
