@@ -44,7 +44,9 @@ describe('a restart', () => {
       );
       const cluster = {
         ...FOUND,
-        components: [{ host: THIRD, program, supervisor: 'systemd', unit: 'k3s' } as const],
+        components: ([program, 'containerd'] as const).map(
+          (one) => ({ host: THIRD, program: one, supervisor: 'systemd', unit: 'k3s' }) as const,
+        ),
       };
       const run = { ...record.run, topology: { ...record.run.topology, cluster } };
       expect(onlyDeclaredFaults.judge({ ...record, run })).toMatchObject({ verdict });

@@ -28,11 +28,11 @@ export function explainedBy(record: ScenarioRecord): (host: string, unit: string
   const damages = [effects, ...effects.map((effect) => [effect])].map((some) => damageOf(some));
   return (host, unit) => {
     // Vitals name the runtime by its unit, fault effects always call it containerd.
-    const isRuntime = unit === `${unitOf('containerd', topology)}.service`;
-    const what = isRuntime ? 'containerd' : unit.replace(/\.service$/, '');
+    const name = unit.replace(/\.service$/, '');
+    const what = unit === `${unitOf('containerd', topology)}.service` ? 'containerd' : name;
     // All of k3s ends when its controller-manager loses the lease.
     const contained = (topology.cluster?.components ?? [])
-      .filter((one) => one.host === host && one.supervisor === 'systemd' && one.unit === what)
+      .filter((one) => one.host === host && one.supervisor === 'systemd' && one.unit === name)
       .map(({ program }) => program);
     return (
       faults.some(({ effect, target }) =>
