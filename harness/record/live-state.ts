@@ -23,6 +23,8 @@ export interface LiveSeries {
   readonly capability: Capability;
   /** Start of the first failed request since the newest good one; undefined while they do not fail. */
   readonly failingSinceMs?: number | undefined;
+  /** Number of failed requests, also of those that ended after a newer good one. */
+  readonly failures: number;
   /** Duration of the newest good request. */
   readonly latencyMs?: number | undefined;
 }
@@ -30,6 +32,7 @@ export interface LiveSeries {
 interface SeriesState extends LiveSeries {
   readonly loginExpires: boolean;
   isFailing: boolean;
+  failures: number;
   newestMs: number;
   failingSinceMs?: number | undefined;
   latencyMs?: number;
@@ -58,7 +61,7 @@ export class LiveState {
       case 'probes.started':
         for (const definition of event.probes) {
           const { name, capability, loginExpires = false } = definition;
-          const series = { capability, loginExpires, isFailing: false, newestMs: 0 };
+          const series = { capability, loginExpires, isFailing: false, failures: 0, newestMs: 0 };
           this.#series.set(name, series);
           if (isApiClient(definition)) this.#apiClient = series;
           // Silence counts from the moment at which an answer could have come.
@@ -102,6 +105,7 @@ export class LiveState {
     const series = this.#series.get(probe);
     if (!series || (series.loginExpires && status === 401)) return;
     series.isFailing = !ok;
+    if (!ok) series.failures += 1;
     // Timeouts are written late, and say nothing about the time after a newer sample.
     if (atMs >= series.newestMs) {
       series.newestMs = atMs;

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import type { Topology } from '../design/topology.ts';
-import type { LiveState } from '../record/live-state.ts';
+import type { ProbeDefinition } from '../record/events.ts';
+import { LiveState } from '../record/live-state.ts';
 import { awaitVipMove, observe } from './observing.ts';
 
 const lease = { name: 'plndr-cp-lock', durationS: 0.2, retryPeriodS: 0.01 };
@@ -17,9 +18,8 @@ function moving(afterMs: number): Pick<LiveState, 'failingSinceMs' | 'vipHolders
       return [hasMoved() ? 'cp-2' : 'cp-1'];
     },
     get series() {
-      return new Map([
-        ['reads', { capability: 'api-read', failingSinceMs: hasMoved() ? undefined : 0 } as const],
-      ]);
+      const failures = Math.min(afterMs, Math.round(performance.now() - startMs));
+      return new Map([['reads', { capability: 'api-read', failures } as const]]);
     },
     failingSinceMs: () => (hasMoved() ? undefined : 0),
   };
@@ -40,12 +40,30 @@ test('a fault stays in force while clients wait for the lease of kube-vip', asyn
   expect(live.failingSinceMs()).toBeUndefined();
 });
 
-test('a fault stays in force until the proxy behind the VIP can have noticed it', async () => {
-  const topology = { ...STACKED, cluster: { ...FOUND, balancer: { noticeMs: 25_000 } } };
-  const live = moving(400);
-  await observe({ live, signal, topology }, 50);
-  expect(live.failingSinceMs()).toBeUndefined();
-});
+test(
+  'a fault stays in force while a proxy sends some requests to the lost host',
+  { timeout: 30_000 },
+  async () => {
+    const topology = { ...STACKED, cluster: { ...FOUND, balancer: { noticeMs: 25_000 } } };
+    const live = new LiveState();
+    live.see({
+      type: 'probes.started',
+      atMs: 0,
+      probes: [{ name: 'new', capability: 'api' } as ProbeDefinition],
+    });
+    const sample = { type: 'sample', probe: 'new', lateMs: 0 } as const;
+    let rounds = 0;
+    // For four seconds. Each timeout is written after a newer request has succeeded.
+    const sampler = setInterval(() => {
+      const atMs = 1_000 + 100 * ++rounds;
+      live.see({ ...sample, atMs, ok: true, durationMs: 5 });
+      if (rounds <= 40)
+        live.see({ ...sample, atMs: atMs - 1_000, ok: false, durationMs: 1_000, failure: 'timeout' });
+    }, 100);
+    await observe({ live, signal, topology }, 50).finally(() => clearInterval(sampler));
+    expect(rounds).toBeGreaterThan(40);
+  },
+);
 
 test('a fault stays in force while apiservers still use an etcd member on a lost control-plane node', async () => {
   const servers = { 'cp-1': ['cp-1', 'cp-2', 'cp-3'] };

@@ -42,11 +42,12 @@ async function outlastSpreading({ live, topology, signal }: Watched): Promise<vo
   const longestMs = spreadingMs(topology);
   if (longestMs === 0) return;
   const limit = { timeoutMs: longestMs + SETTLES_MS, intervalMs: 50, signal };
-  let failedMs = performance.now();
+  let seen = { failures: 0, sinceMs: performance.now() };
   await waitFor('answers to all clients', limit, () => {
     const clients = [...live.series.values()].filter(({ capability }) => THROUGH_VIP.has(capability));
-    if (clients.some(({ failingSinceMs }) => failingSinceMs !== undefined)) failedMs = performance.now();
-    const isCalm = performance.now() - failedMs >= SETTLES_MS;
+    const failures = clients.reduce((sum, one) => sum + one.failures, 0);
+    if (failures > seen.failures) seen = { failures, sinceMs: performance.now() };
+    const isCalm = performance.now() - seen.sinceMs >= SETTLES_MS;
     return Promise.resolve(isCalm ? { done: undefined } : { missing: 'some fail' });
   }).catch(() => signal.throwIfAborted());
 }
