@@ -7,7 +7,6 @@ import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
-import { waitFor } from '../../harness/util/wait.ts';
 import { User } from '../distributions/as-a-user.ts';
 import { testImages } from '../hosts/test-images.ts';
 import { makeForeignCluster } from './foreign-cluster.ts';
@@ -15,6 +14,8 @@ import { type Started, startHoldfast } from './holdfast-command.ts';
 import { type PodAccess, talosAccess } from './pod-access.ts';
 
 const CONSENT = ['--cluster', 'foreign', '--yes-break', 'foreign'];
+const KUBECTL = ['/opt/stand-in/bin/kubectl', '--kubeconfig', '/etc/stand-in/admin.conf'];
+const LIMIT = { timeout: 60_000, interval: 1_000 };
 const SCENARIO = `hypothesis: A worker whose container runtime hangs for a moment stays Ready.
 faults:
   - { fault: pause-process, target: worker-2, params: { process: containerd }, for: 2s }
@@ -33,6 +34,13 @@ describe('the stand-in for Talos', () => {
   const holdfast = (...words: readonly string[]): Started => startHoldfast(join(folder, 'state'), ...words);
   const inject = (...words: readonly string[]): Started =>
     holdfast('inject', ...words, ...CONSENT, '--reports', reports);
+  /** Injects a fault, and kills holdfast. */
+  const abandon = async (...words: readonly string[]): Promise<void> => {
+    const { child, ended, said } = inject(...words);
+    await said('press Ctrl-C to heal now');
+    child.kill('SIGKILL');
+    await ended;
+  };
   const undosOn = async (host: string): Promise<string> =>
     (await lab.host(host).run(['sh', '-c', 'ls /var/lib/holdfast/undo; true'])).stdout;
 
@@ -57,26 +65,26 @@ describe('the stand-in for Talos', () => {
   });
 
   test('the pod undoes a fault on the container runtime after holdfast was killed', async () => {
-    const { child, ended, said } = inject(
-      'pause-process',
-      'worker-2',
-      '--param',
-      'process=containerd',
-      '--for',
-      '3s',
-    );
-    await said('press Ctrl-C to heal now');
-    child.kill('SIGKILL');
-    await ended;
+    await abandon('pause-process', 'worker-2', '--param', 'process=containerd', '--for', '3s');
     const state = async (): Promise<string> =>
       (await lab.host('worker-2').run(['ps', '-C', 'containerd', '-o', 'state='])).stdout.trim();
     expect(await state()).toBe('T');
     const timers = await lab.host('worker-2').run(['systemctl', 'list-timers', '--no-legend', 'holdfast*']);
     expect(timers.stdout).toBe('');
-    await waitFor('the undo', { timeoutMs: 60_000, intervalMs: 1_000 }, async () =>
-      (await undosOn('worker-2')) === '' ? { done: true } : { missing: 'it has not run' },
-    );
+    await expect.poll(() => undosOn('worker-2'), LIMIT).toBe('');
     expect(await state()).not.toBe('T');
+  });
+
+  test('a pod that is deleted undoes its fault at once, and the next one lets holdfast in', async () => {
+    await abandon('cut-link', 'worker-2', '--param', 'to=worker-1', '--allow-hosts', '2', '--for', '5m');
+    const rules = async (): Promise<string> => (await lab.host('worker-2').run(['iptables-save'])).stdout;
+    expect(await rules()).toMatch(/holdfast/i);
+    const removal = 'delete pods --namespace holdfast-access --field-selector spec.nodeName=worker-2';
+    await lab.host('cp-a').run([...KUBECTL, ...removal.split(' ')], { timeoutMs: 60_000 });
+    expect(await rules()).not.toMatch(/holdfast/i);
+    const heal = async (): Promise<unknown> =>
+      (await holdfast('heal', '--cluster', 'foreign').ended).exitCode;
+    await expect.poll(heal, LIMIT).toBe(0);
   });
 
   test('it is unchanged after it was detached', { retry: 0 }, () => user.detach());
