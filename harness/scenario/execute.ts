@@ -170,7 +170,7 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
   errors.push(...(await injections.healAll()));
   // After an abort, the recovery is still recorded.
   const ending = guard.signal.aborted ? options : guarded;
-  const hostsAfter = signal.aborted ? undefined : await seeTheEnd(ending, cluster).catch(note);
+  const hostsAfter = signal.aborted ? undefined : await seeTheEnd(ending, cluster, injections).catch(note);
   guard.close();
   await Promise.all([
     measuring.close().catch(note),
@@ -186,7 +186,12 @@ async function unlessAborted(signal: AbortSignal, work: Promise<void>): Promise<
 }
 
 /** Waits for steady state, and then for the end of every outage, which would otherwise have no end in the journal. */
-async function seeTheEnd(options: ExecuteOptions, cluster: Cluster): Promise<HostStates | undefined> {
+async function seeTheEnd(
+  options: ExecuteOptions,
+  cluster: Cluster,
+  injections: Injections,
+): Promise<HostStates | undefined> {
+  await injections.settle(options.signal);
   const hosts = await awaitSteady(options, cluster, 'after');
   await outlastOutages(options.measuring.live, options.signal);
   return hosts;
@@ -294,6 +299,7 @@ function stageOf(options: ExecuteOptions, cluster: Cluster, injections: Injectio
       if (missing !== undefined) recorder.append({ type: 'note', atMs: clock.now(), text: missing });
     },
     steadyAgain: async (timeoutMs = STEADY_AGAIN_MS) => {
+      await injections.settle(signal);
       await awaitSteady(options, cluster, 'between', timeoutMs);
     },
     demand: createDemand(recorder, clock, signal),

@@ -43,9 +43,13 @@ describe('a fault', () => {
     lab.observer.when('ping', { exitCode: 1 });
     const on = (): Promise<void> => Promise.reject(new Error('the BMC does not answer'));
     const { events, injections } = injecting({ ...lab, power: (name) => ({ ...lab.power(name), on }) });
-    const { id, heal } = await injections.inject(POWER_OFF);
-    await expect(heal()).rejects.toThrow('the BMC does not answer');
-    expect(events.at(-1)).toMatchObject({ type: 'healing.failed', id, reason: 'the BMC does not answer' });
+    const injection = await injections.inject(POWER_OFF);
+    await expect(injection.heal()).rejects.toThrow('the BMC does not answer');
+    expect(events.at(-1)).toMatchObject({
+      type: 'healing.failed',
+      id: injection.id,
+      reason: 'the BMC does not answer',
+    });
     expect(unhealedFaults(events)).toHaveLength(1);
   });
 

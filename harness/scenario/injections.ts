@@ -6,10 +6,12 @@ import type { Fault, FaultCall, FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Lab } from '../hosts/provider.ts';
-import type { FaultPrepared, JournalWriter } from '../record/events.ts';
+import type { FaultEffect, FaultPrepared, JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, HoldfastError } from '../util/errors.ts';
 import { Scope } from '../util/scope.ts';
+import { letTimePass } from '../util/wait.ts';
+import { lateExitMs } from './lost-lease.ts';
 import { requireAllowed, requireUndoable } from './safeguard.ts';
 import { type Circumstances, type PlannedFault, plannedFault } from './safety/refusals.ts';
 
@@ -51,6 +53,7 @@ export class Injections {
   readonly #standing = new Map<string, PlannedFault>();
   readonly #underWay = new Set<Promise<unknown>>();
   #isClosed = false;
+  #settledAtMs = 0;
 
   constructor(lab: Lab, recorder: JournalWriter, clock: RunClock, safety: Safety) {
     this.#lab = lab;
@@ -90,7 +93,7 @@ export class Injections {
       ...prepared,
       effect: planned.effect,
     });
-    const heal = this.#healOnce(prepared);
+    const heal = this.#healOnce(prepared, planned.effect);
     this.#scope.push({ name: `healing ${kind} on ${target}`, timeoutMs: HEAL_TIMEOUT_MS, undo: heal });
 
     const injected = await fault.inject(call);
@@ -152,6 +155,12 @@ export class Injections {
     return errors;
   }
 
+  /** Waits until the healed faults can have no further consequences that a steady state would not show. */
+  async settle(signal: AbortSignal): Promise<void> {
+    const leftMs = this.#settledAtMs - this.#clock.now();
+    if (leftMs > 0) await letTimePass(leftMs, signal).catch(() => signal.throwIfAborted());
+  }
+
   /** Checks everything that may prevent the fault, before anything is changed, and registers it as in force. */
   async #admit(fault: Fault, call: FaultCall, intended: PlannedFault): Promise<void> {
     const { id, targets } = call;
@@ -184,12 +193,14 @@ export class Injections {
     this.#requireOpen(fault.kind);
   }
 
-  #healOnce(fault: Prepared): () => Promise<void> {
+  #healOnce(fault: Prepared, effect: FaultEffect): () => Promise<void> {
     let healed: Promise<void> | undefined;
     const heal = async (): Promise<void> => {
       const fromMs = this.#clock.now();
       try {
         await healFault(this.#lab, this.#recorder, this.#clock, fault, 'scenario');
+        const lateMs = lateExitMs(this.#lab.descriptor.topology, effect);
+        this.#settledAtMs = Math.max(this.#settledAtMs, this.#clock.now() + lateMs);
         this.#standing.delete(fault.id);
       } catch (thrown) {
         // Allows a retry, at the latest at the end of the scenario, when the host may be reachable again.

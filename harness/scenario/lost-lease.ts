@@ -1,0 +1,30 @@
+// A controller-manager that was suspended notices only after its renew deadline that it has lost its lease, and then exits. In k3s and
+// MicroK8s, the apiserver ends with it. Until then the cluster only seems steady, and the next fault could cost etcd its quorum.
+import { endingWith } from '../design/facts.ts';
+import type { Topology } from '../design/topology.ts';
+import { leaseTimes } from '../judge/expectations/timers.ts';
+import type { FaultEffect } from '../record/events.ts';
+
+/** Also for timers that are unknown. */
+const LONGEST_MS = 60_000;
+
+/** How long after the healing of a fault an apiserver may still end because of it. */
+export function lateExitMs(
+  topology: Topology,
+  { hostsFrozen = [], processesDown = [] }: FaultEffect,
+): number {
+  const suspended = [
+    ...hostsFrozen,
+    ...processesDown
+      .filter(({ process, how }) => process === 'kube-controller-manager' && how === 'paused')
+      .map(({ host }) => host),
+  ];
+  if (
+    !suspended.some((host) =>
+      endingWith('kube-controller-manager', topology, host).includes('kube-apiserver'),
+    )
+  )
+    return 0;
+  const { lookMs, renewDeadlineMs } = leaseTimes(topology);
+  return Math.min(lookMs + renewDeadlineMs, LONGEST_MS);
+}
