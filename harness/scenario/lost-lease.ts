@@ -19,12 +19,8 @@ export function lateExitMs(
       .filter(({ process, how }) => process === 'kube-controller-manager' && how === 'paused')
       .map(({ host }) => host),
   ];
-  if (
-    !suspended.some((host) =>
-      endingWith('kube-controller-manager', topology, host).includes('kube-apiserver'),
-    )
-  )
-    return 0;
+  const ending = suspended.flatMap((host) => endingWith('kube-controller-manager', topology, host));
+  if (!ending.includes('kube-apiserver')) return 0;
   const { lookMs, renewDeadlineMs } = leaseTimes(topology);
   return Math.min(lookMs + renewDeadlineMs, LONGEST_MS);
 }

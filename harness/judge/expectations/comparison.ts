@@ -105,10 +105,10 @@ function unlessDownBefore(
   samples: Series['samples'],
   { firstFaultMs = -Infinity }: FaultSpan,
 ): Judged {
+  if (judged.verdict === 'pass' || judged.verdict === undefined) return judged;
   const last = samples.findLast(
     ({ atMs, durationMs, uncertaintyMs = 0 }) => atMs + durationMs + uncertaintyMs < firstFaultMs,
   );
-  if (judged.verdict === 'pass' || judged.verdict === undefined) return judged;
   if (!last || last.ok || last.atMs < startMs) return judged;
   return { verdict: 'invalid', text: `was already down ${ms(firstFaultMs - startMs)} before the fault` };
 }

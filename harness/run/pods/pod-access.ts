@@ -58,7 +58,7 @@ export interface PodAccessRequest {
   readonly image?: string | undefined;
   /** The node on which holdfast is to run. */
   readonly fromNode?: string | undefined;
-  /** Is told what could not be removed. */
+  /** Reports what could not be removed. */
   readonly note: (text: string) => void;
 }
 
