@@ -56,8 +56,14 @@ export interface NodeStates {
 }
 
 interface ControlPlanePods extends PodStates {
-  /** Pod → IDs of its containers, as far as the API knows them. */
-  readonly containers: ReadonlyMap<string, readonly string[]>;
+  readonly containers: readonly PodContainers[];
+}
+
+export interface PodContainers {
+  readonly pod: string;
+  readonly host: string;
+  /** As far as the API knows them. */
+  readonly ids: readonly string[];
 }
 
 export interface Replicas {
@@ -121,15 +127,17 @@ export class Cluster {
       this.masters.map(async ({ name }) => {
         const path = `/api/v1/namespaces/${namespace}/pods?fieldSelector=spec.nodeName%3D${name}`;
         const found = await this.#list<k8s.V1Pod>(path);
-        return found.map((pod) => [`${namespace}/${pod.metadata?.name ?? ''}`, pod] as const);
+        return found.map((pod) => ({
+          pod: `${namespace}/${pod.metadata?.name ?? ''}`,
+          host: name,
+          ids: containerIds(pod),
+          isReady: isPodReady(pod),
+        }));
       }),
     );
-    const pods = new Map((await Promise.all(lists)).flat());
-    const seen = new Map([...pods].map(([name, pod]) => [name, isPodReady(pod)]));
-    return {
-      ...controlPlanePods(this.topology, seen),
-      containers: new Map([...pods].map(([name, pod]) => [name, containerIds(pod)])),
-    };
+    const containers = (await Promise.all(lists)).flat();
+    const seen = new Map(containers.map((one) => [one.pod, one.isReady]));
+    return { ...controlPlanePods(this.topology, seen), containers };
   }
 
   /** Node → when its kubelet last reported to the API, in milliseconds since 1970. */

@@ -9,7 +9,7 @@ import { Cluster } from './cluster.ts';
 import { type ClusterContext, onEach } from './context.ts';
 import { randomToken } from './kubeadm.ts';
 import { writeMarker } from './marker.ts';
-import { attemptSteadyState } from './steady.ts';
+import { steadyStateAttempts } from './steady.ts';
 import * as controlPlane from './steps/control-plane.ts';
 import { deployDns } from './steps/dns.ts';
 import { startEtcd } from './steps/etcd.ts';
@@ -131,7 +131,7 @@ export async function restoreCluster(lab: Lab, options: RunStepsOptions): Promis
           return { done: undefined };
         });
         await Promise.all([leadership, restartKubelets(lab, signal)]);
-        await waitFor('steady state', limit, () => attemptSteadyState(cluster));
+        await waitFor('steady state', limit, steadyStateAttempts(cluster));
       } finally {
         cluster.close();
       }

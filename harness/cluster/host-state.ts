@@ -92,11 +92,17 @@ interface KubeletAge {
 /** Host → its state. */
 export type HostStates = ReadonlyMap<string, HostState>;
 
-/** @throws CommandError when a host does not answer */
-export async function inspectHosts({ hosts, descriptor: { topology } }: Lab): Promise<HostStates> {
+/**
+ * @param only names of hosts; default: all
+ * @throws CommandError when a host does not answer
+ */
+export async function inspectHosts(
+  { hosts, descriptor: { topology } }: Lab,
+  only?: readonly string[],
+): Promise<HostStates> {
   const stdin = hostStateScript(topology);
   const states = new Map<string, HostState>();
-  const waiting = [...hosts];
+  const waiting = hosts.filter(({ name }) => only?.includes(name) ?? true);
   const inspectNext = async (): Promise<void> => {
     for (let host = waiting.shift(); host; host = waiting.shift()) {
       const { stdout } = await host.run(['sh', '-s'], { stdin, timeoutMs: 20_000 });

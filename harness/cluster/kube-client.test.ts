@@ -134,7 +134,9 @@ test('the state of a cluster comes from the first apiserver that answers', async
   expect(await cluster.nodeStates()).toEqual({ ready: ['cp-1'], notReady: ['cp-2'] });
   const pods = await cluster.controlPlanePods();
   expect(pods.ready).toEqual(['kube-system/kube-apiserver-cp-1']);
-  expect(pods.containers.get('kube-system/kube-apiserver-cp-1')).toEqual(['e0a3']);
+  expect(pods.containers).toContainEqual(
+    expect.objectContaining({ pod: 'kube-system/kube-apiserver-cp-1', host: 'cp-1', ids: ['e0a3'] }),
+  );
   expect(await cluster.logapiReplicas()).toEqual({ wanted: 6, available: 5 });
   expect(await cluster.dnsReplicas()).toEqual({ wanted: 3, available: 2 });
   expect(await cluster.leaseHolder('kube-scheduler')).toBe('cp-2');

@@ -6,9 +6,9 @@ import { controlPlanePods } from '../design/control-plane-pods.ts';
 import type { HostPlan, Topology } from '../design/topology.ts';
 import type { VrrpInstance } from '../design/vrrp.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster, PodContainers } from './cluster.ts';
 import { etcdEndpoints } from './etcd.ts';
-import { attemptSteadyState } from './steady.ts';
+import { steadyStateAttempts } from './steady.ts';
 
 describe('steady state', () => {
   const RUNNING_CONTAINER = 'a'.repeat(64);
@@ -48,20 +48,18 @@ ${RUNNING_CONTAINER}
     readonly running?: Readonly<Record<string, readonly string[]>>;
     /** Pod → whether it is Ready; default: all are. */
     readonly pods?: Readonly<Record<string, boolean>>;
-    /** Pod → IDs of its containers. */
-    readonly containers?: Readonly<Record<string, readonly string[]>>;
-    readonly leaseRenewedS?: number;
+    readonly containers?: readonly PodContainers[];
+    /** Host → when its kubelet last reported; default: a second ago. */
+    readonly leaseRenewedS?: Readonly<Record<string, number>>;
     /** Masters whose apiserver says so. */
     readonly notReady?: readonly string[];
   }
 
-  /** The first condition that does not hold. */
-  const firstMissing = async (topology: Topology, seen: Seen): Promise<string> => {
+  const clusterWith = (topology: Topology, seen: Seen) => {
     const { holder = 'cp-1', instances = STACKED_INSTANCES, running = {}, pods = {} } = seen;
     const allPods = Object.fromEntries(
       controlPlanePods(topology, new Map()).notReady.map((pod) => [pod, true]),
     );
-    const { leaseRenewedS = 1_099, containers = {} } = seen;
     const lab = fakeLab(topology);
     for (const plan of topology.hosts) {
       const vip = plan.name === holder ? topology.vip.address : undefined;
@@ -73,11 +71,12 @@ ${RUNNING_CONTAINER}
       topology,
       lab,
       nodeStates: () => Promise.resolve({ ready: names, notReady: [] }),
-      heartbeatsMs: () => Promise.resolve(new Map(names.map((name) => [name, leaseRenewedS * 1000]))),
+      heartbeatsMs: () =>
+        Promise.resolve(new Map(names.map((name) => [name, (seen.leaseRenewedS?.[name] ?? 1_099) * 1000]))),
       controlPlanePods: () =>
         Promise.resolve({
           ...controlPlanePods(topology, new Map(Object.entries({ ...allPods, ...pods }))),
-          containers: new Map(Object.entries(containers)),
+          containers: seen.containers ?? [],
         }),
       dnsReplicas: () => Promise.resolve(undefined),
       etcdHealthy: () => Promise.resolve(etcdEndpoints(topology)),
@@ -85,9 +84,25 @@ ${RUNNING_CONTAINER}
       mastersNotReady: () => Promise.resolve(seen.notReady ?? []),
       vipError: () => Promise.resolve(undefined),
     } as unknown as Cluster;
-    const attempt = await attemptSteadyState(cluster);
-    return 'missing' in attempt ? attempt.missing : 'steady';
+    return { cluster, lab };
   };
+
+  /** Each call returns the first condition that does not hold, and the hosts that got a command. */
+  const attemptsOn = (topology: Topology, seen: Seen) => {
+    const { cluster, lab } = clusterWith(topology, seen);
+    const next = steadyStateAttempts(cluster);
+    return async (): Promise<{ readonly missing: string; readonly asked: readonly string[] }> => {
+      const attempt = await next();
+      const asked = [...lab.hosts, lab.observer].filter(({ commands }) => commands.splice(0).length > 0);
+      return {
+        missing: 'missing' in attempt ? attempt.missing : 'steady',
+        asked: asked.map(({ name }) => name),
+      };
+    };
+  };
+
+  const firstMissing = async (topology: Topology, seen: Seen): Promise<string> =>
+    (await attemptsOn(topology, seen)()).missing;
 
   test('requires the VIP on the master that the live configuration prefers', async () => {
     expect(await firstMissing(STACKED, {})).toBe('steady');
@@ -113,10 +128,18 @@ ${RUNNING_CONTAINER}
     expect(await firstMissing(STACKED, { running })).toBe('keepalived runs on every master: no, not on cp-3');
   });
 
-  test('waits for kubelets that have not reached the API recently', async () => {
-    expect(await firstMissing(STACKED, { leaseRenewedS: 1_079 })).toMatch(
-      /^every kubelet reports to the API: no, waiting for cp-1, /,
-    );
+  test('waits for kubelets that have not reached the API recently, and meanwhile inspects only one host', async () => {
+    const leaseRenewedS = { 'cp-2': 1_079, 'cp-3': 1_079 };
+    const attempt = attemptsOn(STACKED, { leaseRenewedS });
+    const waiting = 'every kubelet reports to the API: no, waiting for';
+    const everyone = [...STACKED.hosts, STACKED.observer].map(({ name }) => name);
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-2, cp-3`, asked: everyone });
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-2`, asked: ['cp-2'] });
+    leaseRenewedS['cp-2'] = 1_099;
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-3`, asked: everyone });
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-3`, asked: ['cp-3'] });
+    leaseRenewedS['cp-3'] = 1_099;
+    expect(await attempt()).toEqual({ missing: 'steady', asked: everyone });
   });
 
   test('lists control-plane pods that are missing or not Ready', async () => {
@@ -129,13 +152,16 @@ ${RUNNING_CONTAINER}
   });
 
   test('lists control-plane pods that the API still shows as Ready after their containers have ended', async () => {
-    const names = ['cp-1', 'cp-2', 'cp-3'].map((name) => `kube-system/kube-scheduler-${name}`);
-    const pods = Object.fromEntries(names.map((name) => [name, true]));
-    const containers = Object.fromEntries(names.map((name) => [name, [RUNNING_CONTAINER]]));
+    const schedulers = (second: string): readonly PodContainers[] =>
+      Object.entries({ 'cp-1': RUNNING_CONTAINER, 'cp-2': second, 'cp-3': RUNNING_CONTAINER }).map(
+        ([host, id]) => ({ pod: `kube-system/kube-scheduler-${host}`, host, ids: [id] }),
+      );
+    const containers = schedulers(RUNNING_CONTAINER);
+    const pods = Object.fromEntries(containers.map(({ pod }) => [pod, true]));
     expect(await firstMissing(STACKED, { pods, containers })).toBe('steady');
-    containers['kube-system/kube-scheduler-cp-2'] = ['b'.repeat(64)];
-    expect(await firstMissing(STACKED, { pods, containers })).toBe(
-      'control-plane processes run: no, ended: kube-system/kube-scheduler-cp-2',
-    );
+    const attempt = attemptsOn(STACKED, { pods, containers: schedulers('b'.repeat(64)) });
+    const missing = 'control-plane processes run: no, ended: kube-system/kube-scheduler-cp-2';
+    expect(await attempt()).toMatchObject({ missing });
+    expect(await attempt()).toEqual({ missing, asked: ['cp-2'] });
   });
 });

@@ -10,7 +10,14 @@ import { type HostStates, inspectHosts } from './host-state.ts';
 import { askForVip, misledBy } from './vip-neighbours.ts';
 
 /** What was found instead of the condition; undefined when it holds. `because`: why it does not apply to this cluster. */
-type Finding = string | { readonly because: string } | undefined;
+type Finding = string | OnHost | { readonly because: string } | undefined;
+
+/** Of a condition that each host meets by itself. Its check skips the hosts that were not inspected. */
+interface OnHost {
+  readonly instead: string;
+  /** One of the hosts that do not meet it. */
+  readonly host: string;
+}
 
 interface Condition {
   readonly needs?: readonly Need[];
@@ -35,20 +42,25 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       const [hosts, reportedMs] = await Promise.all([inspected, cluster.heartbeatsMs()]);
       const silent = clusterMembers(cluster.topology).filter(({ name }) => {
         const kubelet = hosts.get(name)?.kubelet;
-        if (!kubelet || kubelet.ageS < kubeletSettlesS) return true;
+        if (!kubelet) return false;
+        if (kubelet.ageS < kubeletSettlesS) return true;
         const sinceS = kubelet.nowS - Math.min(kubelet.ageS, REPORT_IS_FRESH_S);
         return (reportedMs.get(name) ?? 0) <= sinceS * 1000;
       });
-      return without('waiting for', namesOf(silent));
+      const [first] = silent;
+      return first && { instead: `waiting for ${namesOf(silent).join(', ')}`, host: first.name };
     },
   },
   // After a reboot or a network failure, the API can show the old state of a pod for another 10 s.
   'control-plane processes run': {
     check: async (cluster, inspected) => {
       const [hosts, { ready, containers }] = await Promise.all([inspected, cluster.controlPlanePods()]);
-      const running = new Set([...hosts.values()].flatMap((host) => host.containers));
-      const hasEnded = (pod: string): boolean => containers.get(pod)?.some((id) => !running.has(id)) ?? false;
-      return without('ended:', ready.filter(hasEnded));
+      const ended = containers.filter(({ pod, host, ids }) => {
+        const running = hosts.get(host)?.containers;
+        return running && ready.includes(pod) && ids.some((id) => !running.includes(id));
+      });
+      const [first] = ended;
+      return first && { instead: `ended: ${ended.map(({ pod }) => pod).join(', ')}`, host: first.host };
     },
   },
   'all nodes Ready': {
@@ -203,17 +215,26 @@ export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindin
 }
 
 /**
- * For waitFor: the findings once all conditions hold, or the first that does not. Commands on hosts would slow down a cluster that
- * is recovering on the same machine, so they run only when the API reports no problem.
+ * Attempts for waitFor: the findings once all conditions hold, or the first that does not. Commands on hosts slow down a cluster that
+ * is recovering on the same machine. So they run only when the API reports no problem, and while one host is behind, only there.
  */
-export async function attemptSteadyState(cluster: Cluster): Promise<SteadyAttempt> {
-  for (const condition of conditionsFor(cluster).filter(([, { asksApi }]) => asksApi)) {
-    const found = await inspect(cluster, condition, Promise.resolve(new Map()));
-    if (!found.ok) return missing(found);
-  }
-  const findings = await inspectSteadyState(cluster);
-  const [first] = findings.broken;
-  return first ? missing(first) : { done: findings };
+export function steadyStateAttempts(cluster: Cluster): () => Promise<SteadyAttempt> {
+  const conditions = conditionsFor(cluster);
+  let awaited: Inspected | undefined;
+  return async () => {
+    for (const condition of conditions.filter(([, { asksApi }]) => asksApi)) {
+      const found = await inspect(cluster, condition, Promise.resolve(new Map()));
+      if (!found.ok) return missing(found);
+    }
+    const condition = conditions.find(([name]) => name === awaited?.condition);
+    if (condition && awaited?.host !== undefined) {
+      const found = await inspect(cluster, condition, inspectHosts(cluster.lab, [awaited.host]));
+      if (!found.ok) return missing(found);
+    }
+    const findings = await inspectSteadyState(cluster);
+    [awaited] = findings.broken;
+    return awaited ? missing(awaited) : { done: findings };
+  };
 }
 
 export type SteadyAttempt = Attempt<SteadyFindings> & {
@@ -229,6 +250,8 @@ interface Inspected {
   readonly condition: string;
   readonly ok: boolean;
   readonly line: string;
+  /** Inspecting this host is enough to see that the condition still does not hold. */
+  readonly host?: string;
 }
 
 async function inspect(
@@ -238,6 +261,9 @@ async function inspect(
 ): Promise<Inspected> {
   const found = await check(cluster, inspected).catch((thrown: unknown) => asError(thrown).message);
   if (typeof found === 'string') return { condition: name, ok: false, line: `${name}: no, ${found}` };
+  if (found && 'host' in found) {
+    return { condition: name, ok: false, line: `${name}: no, ${found.instead}`, host: found.host };
+  }
   return {
     condition: name,
     ok: true,

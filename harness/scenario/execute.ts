@@ -3,7 +3,7 @@
 import { Cluster } from '../cluster/cluster.ts';
 import { takeFingerprint } from '../cluster/fingerprint.ts';
 import type { HostStates } from '../cluster/host-state.ts';
-import { attemptSteadyState, inspectSteadyState } from '../cluster/steady.ts';
+import { inspectSteadyState, steadyStateAttempts } from '../cluster/steady.ts';
 import { hasWorkload, isLab, missingRequirement, releaseOf } from '../design/facts.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import type { Topology } from '../design/topology.ts';
@@ -238,9 +238,10 @@ async function awaitSteady(
     }
     // Between two scenarios the cluster is usually steady, so everything is checked at once.
     const look = when === 'before' ? await inspectSteadyState(cluster) : undefined;
+    const attemptSteadyState = steadyStateAttempts(cluster);
     const { findings, hosts } = look?.ok
       ? look
-      : await waitFor(`steady state ${when}`, limit, () => mending(attemptSteadyState(cluster)));
+      : await waitFor(`steady state ${when}`, limit, () => mending(attemptSteadyState()));
     recorder.append({ type: 'steady', atMs: clock.now(), when, ok: true, findings, waitedMs });
     return hosts;
   } catch (thrown) {

@@ -62,15 +62,14 @@ test('an entry that stays outdated is flushed on the affected host only, and rec
       .map(({ name }) => name);
 
   await lookAt(0, [THIRD]);
-  await lookAt(15_000, [THIRD, LOSER]);
+  await lookAt(10_000, [THIRD, LOSER]);
   // THIRD has recovered by itself in between, so its time starts again.
-  await lookAt(19_000, [LOSER]);
-  await lookAt(30_000, [THIRD, LOSER]);
+  await lookAt(20_000, [LOSER]);
   expect(events).toEqual([]);
   expect(flushedOn()).toEqual([]);
-  await lookAt(36_000, [THIRD, LOSER]);
+  await lookAt(31_000, [THIRD, LOSER]);
   expect(events).toEqual([
-    { type: 'vip.misled', atMs: 36_000, holder: HOLDER, hosts: [LOSER], forMs: 21_000 },
+    { type: 'vip.misled', atMs: 31_000, holder: HOLDER, hosts: [LOSER], forMs: 21_000 },
   ]);
   expect(flushedOn()).toEqual([LOSER]);
 });

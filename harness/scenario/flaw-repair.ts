@@ -11,7 +11,7 @@ import { asError } from '../util/errors.ts';
 import type { ScenarioDefinition } from './definition.ts';
 
 /** Looking takes a command on every host, which would slow down a cluster that is recovering on the same machine. */
-const INTERVAL_MS = 4_000;
+const INTERVAL_MS = 10_000;
 
 interface Flaw {
   /** By then the hosts would have recovered by themselves. */

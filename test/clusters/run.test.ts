@@ -7,7 +7,7 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildMirror } from '../../fixtures/release-mirror/build-mirror.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { attemptSteadyState } from '../../harness/cluster/steady.ts';
+import { steadyStateAttempts } from '../../harness/cluster/steady.ts';
 import { readInotifyLimits } from '../../harness/hosts/engine/inotify.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
@@ -188,7 +188,7 @@ describe('a cluster that is up', () => {
     await power.on();
     // Without any help: containerd, etcd, kubelet, routes and the pod network start with the host.
     const limit = { timeoutMs: 120_000, intervalMs: 1000 };
-    const { findings } = await waitFor('steady state', limit, () => attemptSteadyState(cluster));
+    const { findings } = await waitFor('steady state', limit, steadyStateAttempts(cluster));
     expect(findings).toContain('all etcd members healthy: yes');
     for (const node of ['10.10.103.96', '10.10.103.97']) {
       // The NodePort of each node must reach the pods of both.

@@ -2,7 +2,7 @@
 // is met.
 import { beforeAll, describe, expect, test } from 'vitest';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { attemptSteadyState } from '../../harness/cluster/steady.ts';
+import { steadyStateAttempts } from '../../harness/cluster/steady.ts';
 import { pendingUndosOn } from '../../harness/faults/on-host.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
@@ -145,7 +145,7 @@ export function testSafety(created: () => Lab): void {
       const master = '10-10-102-92.master';
       const cluster = await Cluster.attach(attached);
       const steady = (): Promise<unknown> =>
-        waitFor('steady state', { timeoutMs: 120_000, intervalMs: 1_000 }, () => attemptSteadyState(cluster));
+        waitFor('steady state', { timeoutMs: 120_000, intervalMs: 1_000 }, steadyStateAttempts(cluster));
       try {
         await steady();
         await requireHealthy(cluster);

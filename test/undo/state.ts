@@ -1,7 +1,7 @@
 // Compares the state of a lab with its previous one: the fingerprint, and anything that holdfast could leave on a host.
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { takeFingerprint } from '../../harness/cluster/fingerprint.ts';
-import { attemptSteadyState, type SteadyFindings } from '../../harness/cluster/steady.ts';
+import { type SteadyFindings, steadyStateAttempts } from '../../harness/cluster/steady.ts';
 import { pidsOf } from '../../harness/faults/processes.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import { type Attempt, waitFor } from '../../harness/util/wait.ts';
@@ -73,7 +73,7 @@ export async function waitUntilRestored(
 
 /** Steady state with all control-plane processes. kubelet delays the restart of a static pod that has ended several times. */
 async function attemptComplete(cluster: Cluster): Promise<Attempt<SteadyFindings>> {
-  const steady = await attemptSteadyState(cluster);
+  const steady = await steadyStateAttempts(cluster)();
   if ('missing' in steady) return steady;
   const missing = await Promise.all(
     cluster.masters.map(async (host) => {
