@@ -65,7 +65,7 @@ describe('an engine that holdfast starts itself', () => {
           () => undefined,
         ),
       commandPrefix: inNamespace,
-      daemonArguments: [
+      daemonArguments: () => [
         ...['--host', `unix://${socketPath}`, '--pidfile', join(folder, 'docker.pid')],
         ...['--data-root', join(folder, 'data'), '--exec-root', join(folder, 'exec')],
         ...['--storage-driver', 'vfs'],
@@ -136,7 +136,7 @@ describe('an engine that holdfast starts itself', () => {
   test('a failed start is reported with the log and leaves nothing behind', async () => {
     const broken = {
       ...machine,
-      daemonArguments: [...machine.daemonArguments, '--no-such-option'],
+      daemonArguments: () => [...machine.daemonArguments(), '--no-such-option'],
     };
     await expect(ensureEngine({ progress: silentProgress }, broken)).rejects.toThrow(
       /dockerd could not be started/,

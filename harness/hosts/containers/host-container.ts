@@ -21,13 +21,12 @@ export interface Address {
 // name without an IPv6 address would hang for ten seconds.
 const NAMES_FROM_FILES = `printf 'passwd: files\\ngroup: files\\nshadow: files\\nhosts: files\\n' > /etc/nsswitch.conf`;
 
-/** The default of other containers is 1024. */
-const OBSERVER_CPU_SHARES = 20_480;
 /**
- * An etcd member that waits for a CPU blocks all writes of the cluster. On separate machines it would not compete with other
- * hosts. Much more would let the pods on its host slow down the control plane.
+ * Twice the default. The same for all hosts: a request needs an apiserver and etcd, and is late if either waits for a CPU. With much more,
+ * holdfast's own commands would time out.
  */
-const ETCD_HOST_CPU_SHARES = 2_048;
+const HOST_CPU_SHARES = 2_048;
+const OBSERVER_CPU_SHARES = 10 * HOST_CPU_SHARES;
 
 /** A host of the cluster, which runs systemd with all privileges that the machine allows. */
 export function hostContainer(
@@ -42,7 +41,7 @@ export function hostContainer(
     Tmpfs: { '/run': 'exec', '/tmp': 'exec' },
     // For loading kernel modules.
     Binds: existsSync('/lib/modules') ? ['/lib/modules:/lib/modules:ro'] : [],
-    ...(plan.roles.includes('etcd') && { CpuShares: ETCD_HOST_CPU_SHARES }),
+    CpuShares: HOST_CPU_SHARES,
   });
   return { ...options, Volumes: { [VOLUME]: {} } };
 }

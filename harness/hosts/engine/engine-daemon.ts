@@ -1,6 +1,6 @@
 // Starts and stops dockerd on machines without systemd, and cleans up what it changed in the kernel.
 import { spawn } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../util/errors.ts';
@@ -14,7 +14,7 @@ export interface EngineMachine {
   find(signal?: AbortSignal): Promise<Docker | undefined>;
   /** Prefix of every command that changes the network: `nsenter --net=<path>`. */
   readonly commandPrefix: readonly string[];
-  readonly daemonArguments: readonly string[];
+  daemonArguments(): readonly string[];
 }
 
 interface DaemonState {
@@ -26,13 +26,23 @@ const START_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 60_000;
 const LOG_LINES_SHOWN = 15;
 
+/**
+ * By default all containers are in one cgroup, which has no more claim to a CPU than each program outside it. On a busy machine a whole
+ * cluster would wait for the commands that holdfast starts. At the top level, each host has a claim of its own.
+ * @param configuration dockerd does not start if a flag repeats a setting of this file
+ */
+export function cgroupArguments(configuration = '/etc/docker/daemon.json'): readonly string[] {
+  const isConfigured = existsSync(configuration) && readFileSync(configuration, 'utf8').includes('cgroup');
+  return isConfigured ? [] : ['--cgroup-parent=/'];
+}
+
 export async function startDaemon(machine: EngineMachine, signal?: AbortSignal): Promise<void> {
   const folder = engineFolder(machine);
   mkdirSync(folder, { recursive: true });
   const before = await readKernelState(machine.commandPrefix);
   const logPath = join(folder, 'dockerd.log');
   const log = openSync(logPath, 'a');
-  const [program = '', ...words] = [...machine.commandPrefix, 'dockerd', ...machine.daemonArguments];
+  const [program = '', ...words] = [...machine.commandPrefix, 'dockerd', ...machine.daemonArguments()];
   const daemon = spawn(program, words, { detached: true, stdio: ['ignore', log, log], cwd: '/' });
   closeSync(log);
   let ended: string | undefined;

@@ -8,7 +8,14 @@ import type { ProgressListener } from '../../util/progress.ts';
 import { waitFor } from '../../util/wait.ts';
 import { hasProgram, runLocal } from '../local.ts';
 import { stateDirectory } from '../state-directory.ts';
-import { engineFolder, type EngineMachine, hasDaemon, startDaemon, stopDaemon } from './engine-daemon.ts';
+import {
+  cgroupArguments,
+  engineFolder,
+  type EngineMachine,
+  hasDaemon,
+  startDaemon,
+  stopDaemon,
+} from './engine-daemon.ts';
 import { returnLease, takeLease, withLock } from './engine-leases.ts';
 
 interface EnsureEngineOptions {
@@ -25,7 +32,12 @@ const APT_TIMEOUT_MS = 600_000;
 const SYSTEMD_START_TIMEOUT_MS = 60_000;
 
 function thisMachine(): EngineMachine {
-  return { stateDirectory: stateDirectory(), find: findEngine, commandPrefix: [], daemonArguments: [] };
+  return {
+    stateDirectory: stateDirectory(),
+    find: findEngine,
+    commandPrefix: [],
+    daemonArguments: cgroupArguments,
+  };
 }
 
 /** The running engine, from DOCKER_HOST or at one of the usual sockets. */
