@@ -17,6 +17,10 @@ const uncachedScenarios: Plugin = {
 /** For tests on real hosts: a machine that stalls would otherwise fail a run of half an hour. A defect fails both times. */
 const repeated = { retry: 1, setupFiles: ['test/failed-attempts.ts'] };
 
+const tags = [
+  { name: 'long', description: 'Not in npm test, which has 90 minutes in CI, also on a slow machine.' },
+];
+
 export default defineConfig({
   test: {
     // One more than there are cores, because many tests wait for processes that they started.
@@ -56,6 +60,7 @@ export default defineConfig({
           name: 'clusters',
           ...repeated,
           include: ['test/clusters/**/*.test.ts'],
+          tags,
           globalSetup: ['test/hosts/global-setup.ts'],
           // Several clusters at once would only fight for the same two cores.
           fileParallelism: false,
@@ -88,6 +93,7 @@ export default defineConfig({
           name: 'legacy',
           ...repeated,
           include: ['test/legacy/**/*.test.ts'],
+          tags,
           globalSetup: ['test/legacy/global-setup.ts'],
           fileParallelism: false,
           testTimeout: 600_000,

@@ -64,7 +64,7 @@ export function maintenanceTests({ holdfast, folder, lab, inventory }: Attached)
     test.each([
       ['replace-control-plane-node', []],
       ['etcd-snapshot-restore', ['--allow-hosts', '3', '--allow-quorum-loss']],
-    ])('passes %s', MEASURED, async (name, flags) => {
+    ])('passes %s', { ...MEASURED, tags: ['long'] }, async (name, flags) => {
       const ended = await run(name, '--allow-lasting-changes', ...flags);
       const last = scenariosOf(ended).at(-1);
       expect(

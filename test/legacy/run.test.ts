@@ -9,11 +9,19 @@ import { MEASURED, startHoldfast } from '../clusters/holdfast-command.ts';
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-legacy-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('scenarios pass on a cluster of the bundle, which is removed afterwards', MEASURED, async () => {
+test('a scenario passes on a cluster of the bundle, which is removed afterwards', MEASURED, () =>
+  expectToPass('kill-kubelet-on-standby'),
+);
+
+test('failovers pass on a cluster of the bundle', { ...MEASURED, tags: ['long'] }, () =>
+  expectToPass('kill-apiserver-on-vip-holder', 'power-off-vip-holder'),
+);
+
+async function expectToPass(...wanted: readonly string[]): Promise<void> {
   const state = join(folder, 'state');
   const { exitCode, stdout, stderr } = await startHoldfast(
     state,
-    ...['run', 'kill-apiserver-on-vip-holder', 'power-off-vip-holder', '--reports', join(folder, 'reports')],
+    ...['run', ...wanted, '--reports', join(folder, 'reports')],
     ...['--profile', 'v1.4.5', '--bundle', process.env.HOLDFAST_BUNDLE ?? '', '--json'],
   ).ended;
   expect(exitCode, stderr).toBe(0);
@@ -22,7 +30,7 @@ test('scenarios pass on a cluster of the bundle, which is removed afterwards', M
   expect(cleanliness).toBe('clean');
   // On a busy machine, the first attempt may be inconclusive and retried.
   const names = new Set(scenarios.map(({ name }) => name));
-  expect([...names]).toEqual(['kill-apiserver-on-vip-holder', 'power-off-vip-holder']);
+  expect([...names]).toEqual(wanted);
   const { stdout: left } = await startHoldfast(state, 'status', '--json').ended;
   expect(JSON.parse(left)).toMatchObject({ labs: [] });
-});
+}
