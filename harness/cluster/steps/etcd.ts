@@ -4,8 +4,13 @@ import { waitFor } from '../../util/wait.ts';
 import { type ClusterContext, onEach } from '../context.ts';
 import { etcdEndpoints, etcdMemberName } from '../etcd.ts';
 
-/** Ten times the default CPUWeight (systemd.resource-control(5)), so that pods on the same host do not slow etcd down. */
-const CPU_WEIGHT = 1_000;
+/** Ten times the default CPUWeight (systemd.resource-control(5)), so that kubelet and containerd do not slow etcd down. */
+const ETCD_CPU_WEIGHT = 1_000;
+/**
+ * All units together, against 100 per core for all pods together. With less, pods would slow etcd down. With much more, running pods
+ * would answer too late while kubelet and containerd start others.
+ */
+const UNITS_CPU_WEIGHT = 300;
 /**
  * Outside of /var/lib/etcd, the unit's user cannot create the data directory. --no-block, because a member only becomes active once a
  * majority runs.
@@ -13,8 +18,8 @@ const CPU_WEIGHT = 1_000;
 const START = `. /etc/default/etcd
 user=$(systemctl show --property User --value etcd)
 [ -e "$ETCD_DATA_DIR" ] || { mkdir -p -m 700 "$ETCD_DATA_DIR" && chown "\${user:-root}:" "$ETCD_DATA_DIR"; }
-systemctl set-property etcd.service CPUWeight=${CPU_WEIGHT}
-systemctl set-property system.slice CPUWeight=${CPU_WEIGHT}
+systemctl set-property etcd.service CPUWeight=${ETCD_CPU_WEIGHT}
+systemctl set-property system.slice CPUWeight=${UNITS_CPU_WEIGHT}
 systemctl enable --quiet etcd
 systemctl start --no-block etcd`;
 
