@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { takeLease } from '../../harness/hosts/engine/engine-leases.ts';
-import type { EngineMachine } from '../../harness/hosts/engine/engine-daemon.ts';
+import { cgroupArguments, type EngineMachine } from '../../harness/hosts/engine/engine-daemon.ts';
 import { ensureEngine, releaseEngine } from '../../harness/hosts/engine/engine.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 
@@ -65,7 +65,7 @@ describe('an engine that holdfast starts itself', () => {
           () => undefined,
         ),
       commandPrefix: inNamespace,
-      daemonArguments: () => [
+      daemonArguments: [
         ...['--host', `unix://${socketPath}`, '--pidfile', join(folder, 'docker.pid')],
         ...['--data-root', join(folder, 'data'), '--exec-root', join(folder, 'exec')],
         ...['--storage-driver', 'vfs'],
@@ -91,6 +91,10 @@ describe('an engine that holdfast starts itself', () => {
     expect(readFileSync(join(folder, 'engine', 'dockerd.log'), 'utf8')).toContain('API listen on');
     expect(await kernel()).toContain('docker0');
     expect(await kernel()).toContain(':FORWARD DROP');
+  });
+
+  test.skipIf(cgroupArguments().length === 0)('it puts containers into top-level cgroups', () => {
+    expect(readFileSync(`/proc/${daemonPid}/cmdline`, 'utf8').split('\0')).toContain('--cgroup-parent=/');
   });
 
   test('it keeps running while another holdfast process has a lease', async () => {
@@ -134,10 +138,7 @@ describe('an engine that holdfast starts itself', () => {
   });
 
   test('a failed start is reported with the log and leaves nothing behind', async () => {
-    const broken = {
-      ...machine,
-      daemonArguments: () => [...machine.daemonArguments(), '--no-such-option'],
-    };
+    const broken = { ...machine, daemonArguments: [...machine.daemonArguments, '--no-such-option'] };
     await expect(ensureEngine({ progress: silentProgress }, broken)).rejects.toThrow(
       /dockerd could not be started/,
     );

@@ -14,7 +14,7 @@ export interface EngineMachine {
   find(signal?: AbortSignal): Promise<Docker | undefined>;
   /** Prefix of every command that changes the network: `nsenter --net=<path>`. */
   readonly commandPrefix: readonly string[];
-  daemonArguments(): readonly string[];
+  readonly daemonArguments: readonly string[];
 }
 
 interface DaemonState {
@@ -42,7 +42,8 @@ export async function startDaemon(machine: EngineMachine, signal?: AbortSignal):
   const before = await readKernelState(machine.commandPrefix);
   const logPath = join(folder, 'dockerd.log');
   const log = openSync(logPath, 'a');
-  const [program = '', ...words] = [...machine.commandPrefix, 'dockerd', ...machine.daemonArguments()];
+  const dockerd = ['dockerd', ...cgroupArguments(), ...machine.daemonArguments];
+  const [program = '', ...words] = [...machine.commandPrefix, ...dockerd];
   const daemon = spawn(program, words, { detached: true, stdio: ['ignore', log, log], cwd: '/' });
   closeSync(log);
   let ended: string | undefined;

@@ -8,14 +8,7 @@ import type { ProgressListener } from '../../util/progress.ts';
 import { waitFor } from '../../util/wait.ts';
 import { hasProgram, runLocal } from '../local.ts';
 import { stateDirectory } from '../state-directory.ts';
-import {
-  cgroupArguments,
-  engineFolder,
-  type EngineMachine,
-  hasDaemon,
-  startDaemon,
-  stopDaemon,
-} from './engine-daemon.ts';
+import { engineFolder, type EngineMachine, hasDaemon, startDaemon, stopDaemon } from './engine-daemon.ts';
 import { returnLease, takeLease, withLock } from './engine-leases.ts';
 
 interface EnsureEngineOptions {
@@ -32,12 +25,7 @@ const APT_TIMEOUT_MS = 600_000;
 const SYSTEMD_START_TIMEOUT_MS = 60_000;
 
 function thisMachine(): EngineMachine {
-  return {
-    stateDirectory: stateDirectory(),
-    find: findEngine,
-    commandPrefix: [],
-    daemonArguments: cgroupArguments,
-  };
+  return { stateDirectory: stateDirectory(), find: findEngine, commandPrefix: [], daemonArguments: [] };
 }
 
 /** The running engine, from DOCKER_HOST or at one of the usual sockets. */
