@@ -32,12 +32,13 @@ export async function steadyState(lab: Lab, timeoutMs: number, signal: AbortSign
   const cluster = await attached(lab, timeoutMs, signal);
   try {
     const limit = { timeoutMs, intervalMs: INTERVAL_MS, signal };
+    const attemptComplete = completeStateAttempts(cluster);
     // Terminating pods are still counted for a moment, so the cluster must be steady before and after the state is taken.
     return await waitFor('steady state', limit, async () => {
-      const steady = await attemptComplete(cluster);
+      const steady = await attemptComplete();
       if ('missing' in steady) return steady;
       const state = await takeState(cluster);
-      const still = await attemptComplete(cluster);
+      const still = await attemptComplete();
       if ('missing' in still) return still;
       // A pod may have been missing only while the state was taken, which would make every later comparison fail.
       const replicas = state['cluster logapi replicas'] ?? '';
@@ -60,8 +61,9 @@ export async function waitUntilRestored(
   const cluster = await attached(lab, timeoutMs, signal);
   try {
     const limit = { timeoutMs, intervalMs: INTERVAL_MS, signal };
+    const attemptComplete = completeStateAttempts(cluster);
     await waitFor('the previous state of the lab', limit, async () => {
-      const steady = await attemptComplete(cluster);
+      const steady = await attemptComplete();
       if ('missing' in steady) return steady;
       const changes = changesBetween(before, await takeState(cluster));
       return changes.length === 0 ? { done: undefined } : { missing: changes.join('; ') };
@@ -72,11 +74,19 @@ export async function waitUntilRestored(
 }
 
 /** Steady state with all control-plane processes. kubelet delays the restart of a static pod that has ended several times. */
-async function attemptComplete(cluster: Cluster): Promise<Attempt<SteadyFindings>> {
-  const steady = await steadyStateAttempts(cluster)();
-  if ('missing' in steady) return steady;
+function completeStateAttempts(cluster: Cluster): () => Promise<Attempt<SteadyFindings>> {
+  const attemptSteadyState = steadyStateAttempts(cluster);
+  return async () => {
+    const steady = await attemptSteadyState();
+    if ('missing' in steady) return steady;
+    const problems = await missingProcesses(cluster);
+    return problems.length === 0 ? steady : { missing: problems.join('; ') };
+  };
+}
+
+async function missingProcesses({ masters }: Cluster): Promise<readonly string[]> {
   const missing = await Promise.all(
-    cluster.masters.map(async (host) => {
+    masters.map(async (host) => {
       const { stdout } = await host.run(['sh', '-c', NOT_RUNNING], { timeoutMs: 10_000 });
       return stdout
         .split('\n')
@@ -84,8 +94,7 @@ async function attemptComplete(cluster: Cluster): Promise<Attempt<SteadyFindings
         .map((process) => `no ${process} runs on ${host.name}`);
     }),
   );
-  const problems = missing.flat();
-  return problems.length === 0 ? steady : { missing: problems.join('; ') };
+  return missing.flat();
 }
 
 /** Connects through any master that answers. Right after a fault there may be none. */
