@@ -18,18 +18,26 @@ const NODES = [
   },
 ];
 
-test('the fingerprint of an attached cluster contains its cordoned nodes and no workload', async () => {
+/** @param failures how often the API does not answer at first */
+function attachedCluster(failures = 0): Cluster {
   const lab = fakeLab(STACKED);
   for (const host of lab.hosts) host.when('sh -s', { stdout: '@@ boot\n1 (init) S 0\nabc\n' });
-  const cluster = {
+  let asked = 0;
+  return {
     lab,
     topology: STACKED,
     request: () => Promise.resolve({ status: 200, body: JSON.stringify({ items: NODES }), host: 'cp-1' }),
-    controlPlanePods: () => Promise.resolve({ ready: ['kube-system/kube-apiserver-cp-1'], notReady: [] }),
+    controlPlanePods: () =>
+      (asked += 1) <= failures
+        ? Promise.reject(new Error('no apiserver answered'))
+        : Promise.resolve({ ready: ['kube-system/kube-apiserver-cp-1'], notReady: [] }),
     etcdHealthy: () => Promise.resolve([]),
     dnsReplicas: () => Promise.resolve(undefined),
   } as unknown as Cluster;
-  const { parts, lives } = await takeFingerprint(cluster);
+}
+
+test('the fingerprint of an attached cluster contains its cordoned nodes and no workload', async () => {
+  const { parts, lives } = await takeFingerprint(attachedCluster());
   expect(Object.keys(lives)).toEqual(STACKED.hosts.map(({ name }) => name));
   expect(parts).toMatchObject({
     'cp-1 manifests': '',
@@ -39,4 +47,12 @@ test('the fingerprint of an attached cluster contains its cordoned nodes and no 
     'cluster nodes cordoned or tainted': 'cp-2 cordoned\ncp-2 team=db:NoSchedule',
   });
   expect(parts).not.toHaveProperty('cluster logapi replicas');
+});
+
+test('an API that fails twice gives the same fingerprint', async () => {
+  expect(await takeFingerprint(attachedCluster(2))).toEqual(await takeFingerprint(attachedCluster()));
+});
+
+test('an API that keeps failing is an error', async () => {
+  await expect(takeFingerprint(attachedCluster(3))).rejects.toThrow('no apiserver answered');
 });

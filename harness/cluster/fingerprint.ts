@@ -1,5 +1,6 @@
 // The state of a cluster before and after a scenario: what it must leave unchanged, as normalized text, and what has restarted.
 import type { V1ClusterRoleBinding, V1Node } from '@kubernetes/client-node';
+import pRetry from 'p-retry';
 import { CONTROL_PLANE_PODS } from '../design/control-plane-pods.ts';
 import { hasWorkload } from '../design/facts.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../design/fault-objects.ts';
@@ -15,7 +16,8 @@ export async function takeFingerprint(
   hosts?: HostStates,
 ): Promise<Pick<FingerprintTaken, 'parts'> & Pick<VitalsTaken, 'lives'>> {
   const [ofCluster, states] = await Promise.all([
-    fingerprintCluster(cluster),
+    // A cluster that has just recovered may answer too late once. Without a fingerprint, the whole scenario would be invalid.
+    pRetry(() => fingerprintCluster(cluster), { retries: 2, minTimeout: 500 }),
     hosts ?? inspectHosts(cluster.lab),
   ]);
   const ofHosts = [...states].flatMap(([name, { parts }]) =>
