@@ -62,14 +62,15 @@ test('an entry that stays outdated is flushed on the affected host only, and rec
       .map(({ name }) => name);
 
   await lookAt(0, [THIRD]);
-  await lookAt(10_000, [THIRD, LOSER]);
-  // LOSER is a second short of the limit. THIRD has recovered by itself, so its time starts again.
+  // THIRD is a second short of the limit.
+  await lookAt(19_000, [THIRD, LOSER]);
+  // It has recovered by itself, so its time starts again.
   await lookAt(29_000, [LOSER]);
   expect(events).toEqual([]);
   expect(flushedOn()).toEqual([]);
-  await lookAt(39_000, [THIRD, LOSER]);
+  await lookAt(40_000, [THIRD, LOSER]);
   expect(events).toEqual([
-    { type: 'vip.misled', atMs: 39_000, holder: HOLDER, hosts: [LOSER], forMs: 29_000 },
+    { type: 'vip.misled', atMs: 40_000, holder: HOLDER, hosts: [LOSER], forMs: 21_000 },
   ]);
   expect(flushedOn()).toEqual([LOSER]);
 });
