@@ -200,7 +200,9 @@ function keepPaths({ onLoad }) {
 function removeOld(cache) {
   for (const name of readdirSync(cache)) {
     const path = join(cache, name);
-    if (name !== 'node_modules' && statSync(path).mtimeMs < Date.now() - DAY_MS) {
+    // Another process may have renamed its unfinished folder since the listing.
+    const stat = statSync(path, { throwIfNoEntry: false });
+    if (name !== 'node_modules' && stat && stat.mtimeMs < Date.now() - DAY_MS) {
       rmSync(path, { recursive: true, force: true });
     }
   }

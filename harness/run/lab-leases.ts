@@ -10,8 +10,13 @@ const CHOICE_TIMEOUT_MS = 120_000;
 
 /** Marks a lab as in use until this process ends. */
 export async function claimLab(runId: string): Promise<void> {
-  await forgetUnusedLabs();
-  await takeLease(labLeases(runId));
+  const lock = { name: 'the lock on leases of labs', holder: 'another holdfast process is claiming a lab' };
+  // Without the lock, another process could find the lab unused, and then remove its folder with the new lease.
+  const claim = async (): Promise<void> => {
+    await forgetUnusedLabs();
+    await takeLease(labLeases(runId));
+  };
+  await withLock(join(stateDirectory(), 'leases'), CHOICE_TIMEOUT_MS, claim, lock);
 }
 
 /** Claims the lab that the work finds, before another process can find it too. */

@@ -12,3 +12,15 @@ export function startOwnProcess(program: 'recorder' | 'worker' | 'part', stdio: 
 export function isRunning(child: ChildProcess | undefined): child is ChildProcess {
   return child?.connected === true && child.exitCode === null && child.signalCode === null;
 }
+
+/**
+ * Ignores a process that has ended, which it can do at any moment after a check.
+ * @param pid negative for a process group
+ */
+export function signalProcess(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'ESRCH') throw thrown;
+  }
+}

@@ -5,6 +5,7 @@ import { closeSync, openSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasProgram, runLocal } from '../../harness/hosts/local.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
+import { signalProcess } from '../../harness/util/own-process.ts';
 import { withTimeout } from '../../harness/util/wait.ts';
 
 /** From Debian's package user-mode-linux. */
@@ -67,7 +68,7 @@ sleep 1000
     });
     await withTimeout('the machine', BOOT_TIMEOUT_MS, ended);
   } finally {
-    if (machine.pid !== undefined) process.kill(-machine.pid, 'SIGKILL');
+    if (machine.pid !== undefined) signalProcess(-machine.pid, 'SIGKILL');
   }
   await closed;
   const [, result = '', exitCode] = /^BEGIN\r?\n([^]*)^END (\d+)/m.exec(output) ?? [];

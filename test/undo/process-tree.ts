@@ -1,5 +1,6 @@
 // Kills a process and all its descendants immediately.
 import { readdirSync, readFileSync } from 'node:fs';
+import { signalProcess } from '../../harness/util/own-process.ts';
 
 /** Watchdogs are made to survive the harness, so they are not killed. */
 const WATCHDOG = 'holdfast-watchdog';
@@ -13,10 +14,10 @@ export function killTree(root: number): readonly number[] {
     fresh.length > 0;
     fresh = descendants(root).filter((pid) => !stopped.includes(pid))
   ) {
-    for (const pid of fresh) signal(pid, 'SIGSTOP');
+    for (const pid of fresh) signalProcess(pid, 'SIGSTOP');
     stopped.push(...fresh);
   }
-  for (const pid of stopped) signal(pid, 'SIGKILL');
+  for (const pid of stopped) signalProcess(pid, 'SIGKILL');
   return stopped;
 }
 
@@ -56,13 +57,5 @@ function read(path: string): string | undefined {
     return readFileSync(path, 'utf8');
   } catch {
     return undefined;
-  }
-}
-
-function signal(pid: number, name: NodeJS.Signals): void {
-  try {
-    process.kill(pid, name);
-  } catch {
-    // The process has already ended.
   }
 }

@@ -27,12 +27,19 @@ export async function removeLab(docker: Docker, runId?: string): Promise<readonl
   };
 
   const filters = labelFilter(runId);
-  const containers = await docker.listContainers({ all: true, filters });
-  await Promise.all(
-    containers.map(({ Id, Names }) =>
-      attempt(`container ${Names[0]?.slice(1) ?? Id}`, () => removeContainer(docker, Id)),
-    ),
-  );
+  // The engine completes the requests of a killed run, so containers can appear during the removal.
+  for (const tried = new Set<string>(); ;) {
+    const containers = (await docker.listContainers({ all: true, filters })).filter(
+      ({ Id }) => !tried.has(Id),
+    );
+    if (containers.length === 0) break;
+    for (const { Id } of containers) tried.add(Id);
+    await Promise.all(
+      containers.map(({ Id, Names }) =>
+        attempt(`container ${Names[0]?.slice(1) ?? Id}`, () => removeContainer(docker, Id)),
+      ),
+    );
+  }
   // The network is removed last, because its label describes the lab.
   await attempt('firewall rules', async () => {
     removed.push(...(await removeRules(docker, runId)));

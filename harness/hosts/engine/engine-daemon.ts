@@ -4,6 +4,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, write
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../util/errors.ts';
+import { signalProcess } from '../../util/own-process.ts';
 import { waitFor } from '../../util/wait.ts';
 import { type KernelState, readKernelState, restoreKernel } from './engine-kernel.ts';
 import { identityOf, isAlive, type ProcessIdentity } from './engine-leases.ts';
@@ -81,7 +82,7 @@ export async function stopDaemon(machine: EngineMachine): Promise<boolean> {
   const state = readState(machine);
   if (!state) return false;
   if (await isAlive(state.process)) {
-    process.kill(state.process.pid, 'SIGTERM');
+    signalProcess(state.process.pid, 'SIGTERM');
     await waitFor(`dockerd (pid ${state.process.pid}) to stop`, { timeoutMs: STOP_TIMEOUT_MS }, async () =>
       (await isAlive(state.process)) ? { missing: 'still running' } : { done: true },
     );

@@ -81,10 +81,19 @@ export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
   return withLock(machine.stateDirectory, LOCK_TIMEOUT_MS, async () => {
     const holders = await returnLease(leaseFolder(machine));
     if (holders.length > 0 || !hasDaemon(machine)) return false;
-    const docker = await machine.find();
-    if (docker && (await docker.listContainers({ all: true })).length > 0) return false;
-    return stopDaemon(machine);
+    return (await hasContainers(machine)) ? false : stopDaemon(machine);
   });
+}
+
+async function hasContainers(machine: EngineMachine): Promise<boolean> {
+  try {
+    const containers = await (await machine.find())?.listContainers({ all: true });
+    return containers !== undefined && containers.length > 0;
+  } catch (thrown) {
+    // The engine may have died since it was found.
+    if (await machine.find()) throw thrown;
+    return false;
+  }
 }
 
 async function bringUp(options: EnsureEngineOptions, machine: EngineMachine): Promise<Docker> {
