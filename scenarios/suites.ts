@@ -92,12 +92,12 @@ const NIGHTLY = [...REFERENCE, 'worst-phase', 'soak'] as const;
 export const EVERY_SCENARIO = [...new Set([...ANY_ENDPOINT, ...NIGHTLY, ...BUSY, ...MAINTENANCE, ...OTHERS])];
 
 export const SUITES: Readonly<Record<string, readonly string[]>> = {
-  // One scenario per class: a process, the network, a machine, the workload.
+  // One scenario per class: the workload, the network, a process, a machine. After the VIP has moved, the first would wait 30 s.
   quick: [
-    'kill-apiserver-on-vip-holder',
-    'isolate-vip-holder',
-    'power-off-vip-holder',
     'roll-logapi-while-master2-down',
+    'isolate-vip-holder',
+    'kill-apiserver-on-vip-holder',
+    'power-off-vip-holder',
   ],
   reference: REFERENCE,
   nightly: NIGHTLY,

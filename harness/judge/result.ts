@@ -93,6 +93,9 @@ const probeResultSchema = object({
   ...probeSubject,
   samples: count,
   failures: count,
+  pendingMs: list(durationMs)
+    .optional()
+    .describe('age of each further sample that had no result when the scenario ended; absent without any'),
   availability: share.optional().describe('share of good samples; absent without samples'),
   latencyMs: latencySummary.optional().describe('of good samples only'),
   available: object({ lower: share, upper: share })

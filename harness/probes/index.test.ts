@@ -4,8 +4,9 @@ import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import type { ClusterDescription, Topology } from '../design/topology.ts';
 import type { ProbeDefinition } from '../record/events.ts';
 import { UsageError } from '../util/errors.ts';
-import { probes } from './index.ts';
-import { selectProbes } from './selection.ts';
+import { WORKLOAD_FIRST } from '../scenario/workload-probes.ts';
+import { probes, type ProbeSelection } from './index.ts';
+import { canSwitch, selectProbes } from './selection.ts';
 
 const topology: Topology = {
   name: 'test',
@@ -197,4 +198,15 @@ describe('where the API', () => {
     expect(secret.length).toBeGreaterThan(4);
     expect(secret.every(({ authenticated }) => authenticated)).toBe(true);
   });
+});
+
+it.each<[ProbeSelection, boolean]>([
+  [WORKLOAD_FIRST, true],
+  [{ without: ['api-watch'] }, false],
+  [{ each: { 'api-write': { timeoutMs: 2_000 } } }, false],
+  [{ each: { 'service-from-<node>': { intervalMs: 1_000 } } }, false],
+])('a running measurement can change to %j: %s', (selection, expected) => {
+  const context = { topology, serviceAddress: '10.96.0.7' };
+  const [usual, other] = [selectProbes(context), selectProbes(context, selection)];
+  expect([canSwitch(usual, other), canSwitch(other, usual)]).toEqual([expected, expected]);
 });

@@ -4,6 +4,7 @@ import type {
   EtcdMember,
   LeaseSeen,
   NodeCondition,
+  PendingSample,
   PodState,
   ProbeDefinition,
   ProberNoise,
@@ -26,8 +27,23 @@ export interface ClientIdentity {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
+/** Equal for two series that differ only in their interval. */
+export function withoutInterval(definition: ProbeDefinition): string {
+  return JSON.stringify({ ...definition, intervalMs: undefined });
+}
+
+/** Separates two scenarios. */
+export interface Mark {
+  /** Id of the ledger for later writes. */
+  readonly ledger: string;
+  /** Time since the last fault was healed, if what began later is not judged: pods may then stay pending. */
+  readonly recoveryMs?: number | undefined;
+  /** The series from now on, if they change. Those with a task may only change their interval. */
+  readonly probes?: readonly ProbeDefinition[] | undefined;
+}
+
 /**
- * The first line on the prober's standard input. Further lines are "mark <id of the next ledger>", which separates two scenarios,
+ * The first line on the prober's standard input. Further lines are "mark <Mark>", which separates two scenarios,
  * "client <ClientIdentity>", which replaces credentials that expire, and "stop". The prober also stops when its input ends.
  */
 export interface ProberConfig {
@@ -102,7 +118,7 @@ export type ProberLine = (
 
 /** What the prober notices beside its samples. */
 export type SeenEvent = Unstamped<
-  WatchChanged | ClusterWatch | NodeCondition | PodState | LeaseSeen | EtcdMember
+  PendingSample | WatchChanged | ClusterWatch | NodeCondition | PodState | LeaseSeen | EtcdMember
 >;
 
 type Unstamped<Event> = Event extends object ? Omit<Event, keyof Stamp> : never;

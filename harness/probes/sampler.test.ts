@@ -248,3 +248,27 @@ function isAlive(pid: number | undefined): boolean {
     return false;
   }
 }
+
+it('a mark changes the series of a running prober', async () => {
+  const bench = await ProbeBench.make();
+  const target = await bench.server();
+  const probes = await bench.start([series('kept', target), series('removed', target)]);
+  const next = [series('kept', target, { intervalMs: 2 * INTERVAL_MS }), series('added', target)];
+  await probes.mark({ ledger: 'next', probes: next });
+  const started = bench.events.findLast((event) => event.type === 'probes.started');
+  expect(started?.probes).toMatchObject(next);
+  const since = (name: string): number[] =>
+    bench
+      .samples(name)
+      .filter(({ atMs }) => atMs > (started?.atMs ?? 0))
+      .map(({ atMs, lateMs }) => atMs - lateMs);
+  await expect.poll(() => since('kept').length, { timeout: 10_000 }).toBeGreaterThan(5);
+  await probes.stop();
+  const gapsMs = since('kept').flatMap((dueMs, index, all) =>
+    index === 0 ? [] : dueMs - (all[index - 1] ?? 0),
+  );
+  expect(Math.min(...gapsMs)).toBeCloseTo(2 * INTERVAL_MS, 0);
+  expect(bench.kinds('added')).toEqual(new Set(['good']));
+  expect(since('removed')).toEqual([]);
+  expect(bench.host.pids).toHaveLength(1);
+});

@@ -10,7 +10,7 @@ import { HoldfastError } from '../util/errors.ts';
 import { withTimeout } from '../util/wait.ts';
 import type { HostClock, HostClocks } from './clock/host-clocks.ts';
 import { withoutSecrets, withSecrets } from './own-probes.ts';
-import type { ClientIdentity, ProberConfig, ProberLine } from './protocol.ts';
+import type { ClientIdentity, Mark, ProberConfig, ProberLine } from './protocol.ts';
 
 const PROBER = new URL('./prober/main.ts', import.meta.url);
 /** Also mounted into the probe pods (fixtures/manifests/probe-pods.yaml). */
@@ -49,11 +49,8 @@ export interface ProbesOptions extends Omit<ProberConfig, 'probes'> {
 }
 
 export interface RunningProbes {
-  /**
-   * Separates two scenarios. Resolves when all samples that began before it are recorded.
-   * @param ledger id of the ledger for later writes
-   */
-  mark(ledger: string): Promise<void>;
+  /** Resolves when all samples that began before the mark are recorded. Only the observer can change its series. */
+  mark(mark: Mark): Promise<void>;
   /** Replaces the credentials of authenticated probes. */
   renew(client: ClientIdentity): void;
   /**
@@ -89,7 +86,7 @@ export async function startProbes(options: ProbesOptions): Promise<RunningProbes
   const restarts = placeOf(options) === undefined ? undefined : keepRunning();
   restarts?.catch(() => undefined);
   return {
-    mark: (ledger) => prober.mark(ledger),
+    mark: (mark) => prober.mark(mark),
     renew: (client) => prober.renew(client),
     stop: async () => {
       stopping.abort();
@@ -166,12 +163,13 @@ class Prober {
 
   /** Records the start, once. Called at the first output, so that failed attempts to restart a prober are not recorded. */
   announce(): void {
-    const { journal, clock, definitions } = this.#options;
-    if (!this.#isAnnounced) {
-      const probes = definitions.map(withoutSecrets);
-      journal.append({ type: 'probes.started', atMs: clock.now(), probes });
-    }
+    if (!this.#isAnnounced) this.#recordStart(this.#options.definitions);
     this.#isAnnounced = true;
+  }
+
+  #recordStart(definitions: readonly ProbeDefinition[]): void {
+    const { journal, clock } = this.#options;
+    journal.append({ type: 'probes.started', atMs: clock.now(), probes: definitions.map(withoutSecrets) });
   }
 
   /** Ends the prober if that fails. */
@@ -195,11 +193,16 @@ class Prober {
   }
 
   /** Also resolves when the prober has ended. */
-  async mark(ledger: string): Promise<void> {
+  async mark(mark: Mark): Promise<void> {
     const settled = Promise.race([once(this.#news, 'settled'), this.ended]);
-    this.#stream.write(`mark ${ledger}\n`);
+    const probes = mark.probes && (await Promise.all(mark.probes.map(withSecrets)));
+    this.#stream.write(`mark ${JSON.stringify({ ...mark, probes })}\n`);
     const limitMs = this.#slowestMs + STOP_ALLOWANCE_MS;
-    await withTimeout('the last samples of a scenario', limitMs, settled).catch(() => undefined);
+    const outcome = await withTimeout('the last samples of a scenario', limitMs, settled).catch(
+      () => undefined,
+    );
+    const hasEnded = typeof outcome === 'string';
+    if (mark.probes && !hasEnded) this.#recordStart(mark.probes);
   }
 
   renew(client: ClientIdentity): void {

@@ -4,6 +4,7 @@ import type { ProbeDefinition } from '../record/events.ts';
 import { UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 import { type Cadence, type ProbeContext, probes, type ProbeSelection } from './index.ts';
+import { withoutInterval } from './protocol.ts';
 
 /** Default for probes that measure what clients see. */
 const CLIENT_CADENCE: Cadence = { intervalMs: 100, timeoutMs: 1000 };
@@ -55,6 +56,21 @@ export function selectProbes(
     throw new UsageError('api-watch requires api-write, which writes the records that it waits for');
   }
   return definitions;
+}
+
+/**
+ * Whether the observer's prober can change from one list to the other while it runs. Series on nodes must stay as they are. Those that
+ * keep a state, such as the ledger, may only change their interval.
+ */
+export function canSwitch(from: readonly ProbeDefinition[], to: readonly ProbeDefinition[]): boolean {
+  const fixedIn = (definitions: readonly ProbeDefinition[]): string =>
+    definitions
+      .flatMap((one) => {
+        if (one.from !== undefined || one.kubeconfig !== undefined) return JSON.stringify(one);
+        return one.task !== undefined || one.capability === 'etcd' ? withoutInterval(one) : [];
+      })
+      .join();
+  return fixedIn(from) === fixedIn(to);
 }
 
 /** What a limit can be about: capabilities, and names of series. */

@@ -80,6 +80,13 @@ export interface Sample extends Stamp {
   readonly folded?: FoldedSamples;
 }
 
+/** A sample that began after the recovery of its series, and had no result when the scenario ended. */
+export interface PendingSample extends Stamp {
+  readonly type: 'sample.pending';
+  readonly probe: string;
+  readonly waitedMs: number;
+}
+
 /** Earlier samples of the series with the same result, without gaps, which `holdfast watch` does not record one by one. */
 export interface FoldedSamples {
   /** Start of the first one. */
@@ -389,6 +396,7 @@ export type Observation =
   | LoadMeasured
   | ProbesStarted
   | Sample
+  | PendingSample
   | LedgerRead
   | WatchChanged
   | ProberNoise

@@ -38,8 +38,11 @@ export interface Measuring {
   readonly live: LiveState;
   /** Resolves when the window is open and has a baseline. */
   open(request: WindowRequest): Promise<void>;
-  /** Resolves when the last event of the window is in the journal. Does nothing without a window. */
-  close(): Promise<void>;
+  /**
+   * Resolves when the last event of the window is in the journal. Does nothing without a window.
+   * @param healedMs when the last fault was healed, if what began later is not judged
+   */
+  close(healedMs?: number): Promise<void>;
 }
 
 export interface ClusterRecorderOptions {
@@ -99,14 +102,23 @@ export class ClusterRecorder implements Measuring {
     this.#closeWindow = startCpuWatch({ lab, journal: this.#journal, clock, processes: all });
   }
 
-  async close(): Promise<void> {
-    const [running, closeWindow] = [this.#running, this.#closeWindow];
-    if (!running || !closeWindow) return;
+  /** @param next the probes of the next scenario, to which the measurement changes if it can */
+  async close(healedMs?: number, next?: ProbeSelection): Promise<void> {
+    const { clock } = this.#options;
+    const [starting, closeWindow] = [this.#running, this.#closeWindow];
+    if (!starting || !closeWindow) return;
     this.#closeWindow = undefined;
-    const { windows, measurement } = await running;
+    const running = await starting;
     closeWindow();
-    await measurement.mark(this.#journal);
-    windows.close(this.#options.clock.now());
+    const selection = JSON.stringify(next);
+    const switchedMs = await running.measurement.mark({
+      journal: this.#journal,
+      recoveryMs: healedMs === undefined ? undefined : clock.now() - healedMs,
+      next: selection === running.selection ? undefined : next,
+    });
+    running.windows.close(clock.now());
+    if (switchedMs !== undefined)
+      this.#running = Promise.resolve({ ...running, selection, startedMs: switchedMs });
     this.#cleaning = this.#clean();
     this.#cleaning.catch(() => undefined);
   }

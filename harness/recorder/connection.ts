@@ -33,27 +33,25 @@ export interface RecorderOrder {
 
 /** One line to the process; the answer is one line too. */
 export type RecorderRequest =
+  | { readonly prepare: ProbeSelection }
   | { readonly open: WindowRequest }
   /** With the probes of the next scenario, if there is one. */
-  | { readonly close: { readonly next?: ProbeSelection | undefined } };
+  | {
+      readonly close: { readonly next?: ProbeSelection | undefined; readonly healedMs?: number | undefined };
+    };
 export interface RecorderAnswer {
   readonly error?: { readonly message: string; readonly isEnvironment: boolean };
 }
 
-/** A recorder that is started when it is needed, also after its death. It ends with this process, whatever happens to it. */
+/** A recorder that is started again after its death. It ends with this process, whatever happens to it. */
 export class RecorderProcess {
-  readonly #order: RecorderOrder;
-  #child: ChildProcess | undefined;
+  #child = startProcess();
   #socket: Promise<string> | undefined;
 
-  constructor(order: RecorderOrder) {
-    this.#order = order;
-  }
-
-  /** Where a scenario connects. */
-  socket(): Promise<string> {
-    if (!this.#socket || !isRunning(this.#child)) this.#socket = this.#start();
-    return this.#socket;
+  /** Where a scenario connects. @param order the same in every call */
+  socket(order: RecorderOrder): Promise<string> {
+    if (!isRunning(this.#child)) [this.#child, this.#socket] = [startProcess(), undefined];
+    return (this.#socket ??= send(this.#child, order));
   }
 
   /** Resolves when no window is open, for example after the death of a scenario. */
@@ -74,21 +72,26 @@ export class RecorderProcess {
     child.disconnect();
     await withTimeout('the end of the recorder', STOP_TIMEOUT_MS, ended).catch(() => child.kill('SIGKILL'));
   }
+}
 
-  async #start(): Promise<string> {
-    const child = startOwnProcess('recorder', ['ignore', 'ignore', 'inherit', 'ipc']);
-    this.#child = child;
-    child.send(this.#order);
-    const ready = once(child, 'message').then(([socket]) => String(socket));
-    const early = once(child, 'exit').then(() => {
-      throw new HoldfastError('the recorder ended before it was ready');
-    });
-    early.catch(() => undefined);
-    return withTimeout('the start of the recorder', START_TIMEOUT_MS, Promise.race([ready, early]));
-  }
+function startProcess(): ChildProcess {
+  return startOwnProcess('recorder', ['ignore', 'ignore', 'inherit', 'ipc']);
+}
+
+/** @returns the socket of the process */
+async function send(child: ChildProcess, order: RecorderOrder): Promise<string> {
+  child.send(order);
+  const ready = once(child, 'message').then(([socket]) => String(socket));
+  const early = once(child, 'exit').then(() => {
+    throw new HoldfastError('the recorder ended before it was ready');
+  });
+  early.catch(() => undefined);
+  return withTimeout('the start of the recorder', START_TIMEOUT_MS, Promise.race([ready, early]));
 }
 
 export interface RecorderConnection extends Measuring {
+  /** Starts these probes before the window opens, unless they run already. */
+  prepare(probes: ProbeSelection): Promise<void>;
   end(): void;
 }
 
@@ -122,8 +125,9 @@ export async function connectRecorder(
   };
   return {
     live,
+    prepare: (probes) => ask({ prepare: probes }),
     open: (window) => ask({ open: window }),
-    close: () => ask({ close: { next } }),
+    close: (healedMs) => ask({ close: { next, healedMs } }),
     end: () => {
       clearInterval(timer);
       connection.end();

@@ -20,10 +20,12 @@ const LAST_SCENARIO_MS = 2 * 60_000;
 async function main(): Promise<void> {
   // The run decides when this process ends, also after Ctrl-C.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => undefined);
+  if (!process.connected) return;
   const ended = once(process, 'disconnect');
-  const [order] = (await once(process, 'message')) as [RecorderOrder];
+  // A run that gets no cluster sends no order.
+  const [order] = (await Promise.race([once(process, 'message'), ended])) as [RecorderOrder?];
+  if (!order) return;
   const recorder = await recorderFor(order);
-  recorder.prepare();
 
   // One after the other: a scenario may be gone before its window is open.
   let work: Promise<unknown> = Promise.resolve();
@@ -61,8 +63,10 @@ async function answerTo(recorder: ClusterRecorder, request: RecorderRequest): Pr
   try {
     if ('open' in request) {
       await recorder.open(request.open);
+    } else if ('prepare' in request) {
+      recorder.prepare(request.prepare);
     } else {
-      await recorder.close();
+      await recorder.close(request.close.healedMs, request.close.next);
       if (request.close.next) recorder.prepare(request.close.next);
     }
     return {};

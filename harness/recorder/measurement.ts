@@ -6,19 +6,14 @@ import { type HostClocks, MeasuredClocks } from '../probes/clock/host-clocks.ts'
 import type { Watch } from '../probes/stream-watch.ts';
 import { startVipWatch } from '../probes/vip-watch.ts';
 import { startWireWatch } from '../probes/wire-watch.ts';
-import type { JournalWriter } from '../record/events.ts';
 import { asError } from '../util/errors.ts';
 import { Scope } from '../util/scope.ts';
-import { type Keep, type MeasuredCluster, startAllProbes } from './probing.ts';
+import { type Keep, type MarkProbes, type MeasuredCluster, startAllProbes } from './probing.ts';
 
 const STOP_TIMEOUT_MS = 30_000;
 
 export interface Measurement {
-  /**
-   * Separates two scenarios.
-   * @param journal for what belongs to the first one, but is only known afterwards
-   */
-  mark(journal: JournalWriter): Promise<void>;
+  readonly mark: MarkProbes;
   /** Stops everything, even if a part fails; returns all errors. */
   stop(): Promise<readonly Error[]>;
 }
@@ -32,13 +27,18 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
   const clocks = new MeasuredClocks({ journal: windows, clock });
   keep('the clock measurement', clocks);
   try {
-    const capture = hasVipHolder(cluster.topology)
-      ? await startVipWatches(measured, clocks, keep)
-      : undefined;
-    const markProbes = await startAllProbes(measured, clocks, keep);
+    const watching = hasVipHolder(cluster.topology) ? startVipWatches(measured, clocks, keep) : undefined;
+    const probing = startAllProbes(measured, clocks, keep);
+    // If one fails, the other must have kept its watches before they are stopped.
+    await Promise.allSettled([watching, probing]);
+    const [capture, markProbes] = [await watching, await probing];
     return {
-      mark: async (journal) => {
-        await Promise.all([markProbes(journal), capture?.restart().catch(() => undefined)]);
+      mark: async (ending) => {
+        const [switchedMs] = await Promise.all([
+          markProbes(ending),
+          capture?.restart().catch(() => undefined),
+        ]);
+        return switchedMs;
       },
       stop: () => scope.closeTogether(),
     };

@@ -12,9 +12,9 @@ import type { Lab } from '../hosts/provider.ts';
 import type { HostClocks } from '../probes/clock/host-clocks.ts';
 import type { ProbeContext, ProbeSelection } from '../probes/index.ts';
 import { startNodeProbes } from '../probes/node-probes.ts';
-import { type ProbesOptions, startProbes } from '../probes/sampler.ts';
+import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
 import type { NewPods } from '../probes/protocol.ts';
-import { selectProbes } from '../probes/selection.ts';
+import { canSwitch, selectProbes } from '../probes/selection.ts';
 import type { Watch } from '../probes/stream-watch.ts';
 import {
   LEDGER_KEYS,
@@ -49,69 +49,138 @@ export interface MeasuredCluster {
 /** Stops the watch at the end of the measurement. */
 export type Keep = (name: string, watch: Watch) => void;
 
+/** The end of a scenario. */
+export interface Ending {
+  /** For what belongs to the scenario, but is only known afterwards. */
+  readonly journal: JournalWriter;
+  /** Time since the last fault was healed, if what began later is not judged. */
+  readonly recoveryMs?: number | undefined;
+  /** The probes of the next scenario, if they differ. */
+  readonly next?: ProbeSelection | undefined;
+}
+
 /**
- * Resolves when every probe has delivered its first sample.
- * @returns a function that separates two scenarios: it waits for the samples that have begun, reads the scenario's ledger back into
- * the journal, and starts another one
+ * Separates two scenarios: waits for the samples that have begun, reads the scenario's ledger back, and starts another one.
+ * @returns when the probes of the next scenario were running; undefined if they need a new measurement
  */
+export type MarkProbes = (ending: Ending) => Promise<number | undefined>;
+
+/** Resolves when every probe has delivered its first sample. */
 export async function startAllProbes(
   measured: MeasuredCluster,
   clocks: HostClocks,
   keep: Keep,
-): Promise<(journal: JournalWriter) => Promise<void>> {
+): Promise<MarkProbes> {
   const { lab, cluster, windows, clock, maxDurationMs } = measured;
   const ask = cluster.request.bind(cluster);
-  const [etcd, newPods] = await Promise.all([
+  const [etcd, newPods, observed] = await Promise.all([
     readEtcdCredentials(lab),
     prepareLedger(ask).then(() => newPodsFor(measured)),
+    observerOptions(measured),
   ]);
-  const definitions = await definitionsFor(measured, etcd, newPods !== undefined);
+  const select = await selectorFor(measured, etcd, newPods !== undefined);
+  let definitions = select(measured.selection);
   let ledger = randomUUID();
   const groupOn = (host: Host, from?: string) => ({
     host,
-    definitions: definitions.filter((one) => one.from === from && one.kubeconfig === undefined),
+    definitions: ofProber(definitions, from),
     journal: windows,
     clock,
     clocks,
     maxDurationMs,
   });
   const groups: readonly ProbesOptions[] = [
-    { ...groupOn(lab.observer), ...(await observerOptions(measured, ledger)), etcd, newPods },
+    { ...groupOn(lab.observer), ...observed, ledger: { id: ledger, keys: LEDGER_KEYS }, etcd, newPods },
     ...hostsWithRole(cluster.topology, 'node').map(({ name }) => ({
       ...groupOn(lab.host(name), name),
       command: inProbePod,
     })),
   ];
   keep('the probes on workers', await startOnNodes(measured, definitions, clocks));
+  const running = await startGroups(groups, keep);
+  return async ({ journal, recoveryMs, next }) => {
+    const ended = ledger;
+    ledger = randomUUID();
+    const switched =
+      next && running.has(lab.observer) && wantsNewPods(next) === wantsNewPods(measured.selection)
+        ? switchable(definitions, next, select)
+        : undefined;
+    definitions = switched ?? definitions;
+    const marked = [...running].map(([host, probes]) =>
+      probes.mark({
+        ledger,
+        recoveryMs,
+        probes: switched && host === lab.observer ? ofProber(switched) : undefined,
+      }),
+    );
+    const comparing = compareEtcdMembers(lab);
+    await Promise.all(marked);
+    const markedMs = clock.now();
+    await recordLedger(measured, ended, journal);
+    const compared = await comparing;
+    if (compared) journal.append({ type: 'etcd.hashes', atMs: clock.now(), ...compared });
+    // What remains after an error is removed by the next measurement.
+    void removeLedger(ask, ended, REMOVAL_PAUSE_MS).catch(() => undefined);
+    return switched && markedMs;
+  };
+}
+
+/** The probes of the next scenario, if the running ones can change to them. */
+function switchable(
+  running: readonly ProbeDefinition[],
+  next: ProbeSelection,
+  select: Selector,
+): readonly ProbeDefinition[] | undefined {
+  try {
+    const wanted = select(next);
+    return canSwitch(running, wanted) ? wanted : undefined;
+  } catch {
+    // An invalid selection is an error of the next scenario, whose measurement reports it.
+    return undefined;
+  }
+}
+
+/** @param from the node with the pod of the prober; undefined: the observer */
+function ofProber(definitions: readonly ProbeDefinition[], from?: string): readonly ProbeDefinition[] {
+  return definitions.filter((one) => one.from === from && one.kubeconfig === undefined);
+}
+
+async function startGroups(
+  groups: readonly ProbesOptions[],
+  keep: Keep,
+): Promise<ReadonlyMap<Host, RunningProbes>> {
   const started = await Promise.allSettled(
     groups
       .filter((group) => group.definitions.length > 0)
       .map(async (group) => {
         const probes = await startProbes(group);
         keep(`the probes on ${group.host.name}`, probes);
-        return probes;
+        return [group.host, probes] as const;
       }),
   );
-  const running = started.map((one) => {
-    if (one.status === 'rejected') throw one.reason;
-    return one.value;
-  });
-  return async (journal) => {
-    const ended = ledger;
-    ledger = randomUUID();
-    await Promise.all(running.map((probes) => probes.mark(ledger)));
-    const comparing = compareEtcdMembers(lab);
-    try {
-      journal.append({ type: 'ledger.read', atMs: clock.now(), ...(await readLedger(ask, ended)) });
-    } catch (thrown) {
-      const text = `cannot read back the write ledger: ${asError(thrown).message}`;
-      journal.append({ type: 'note', atMs: clock.now(), text });
-    }
-    const compared = await comparing;
-    if (compared) journal.append({ type: 'etcd.hashes', atMs: clock.now(), ...compared });
-    // What remains after an error is removed by the next measurement.
-    void removeLedger(ask, ended, REMOVAL_PAUSE_MS).catch(() => undefined);
-  };
+  return new Map(
+    started.map((one) => {
+      if (one.status === 'rejected') throw one.reason;
+      return one.value;
+    }),
+  );
+}
+
+async function recordLedger(
+  { cluster, clock }: MeasuredCluster,
+  id: string,
+  journal: JournalWriter,
+): Promise<void> {
+  try {
+    journal.append({
+      type: 'ledger.read',
+      atMs: clock.now(),
+      ...(await readLedger(cluster.request.bind(cluster), id)),
+    });
+  } catch (thrown) {
+    const text = `cannot read back the write ledger: ${asError(thrown).message}`;
+    journal.append({ type: 'note', atMs: clock.now(), text });
+  }
 }
 
 function startOnNodes(
@@ -123,12 +192,14 @@ function startOnNodes(
   return startNodeProbes(lab, own, { journal, clock, clocks, maxDurationMs });
 }
 
-/** The probes that are selected and that this cluster supports. */
-async function definitionsFor(
+/** The probes of a selection that this cluster supports. */
+type Selector = (selection: ProbeSelection) => readonly ProbeDefinition[];
+
+async function selectorFor(
   measured: MeasuredCluster,
   etcd: KubeCredentials | undefined,
   runsNewPods: boolean,
-): Promise<readonly ProbeDefinition[]> {
+): Promise<Selector> {
   const { topology } = measured.cluster;
   const hasNodeProbes = topology.hosts.some(({ kubeletAccess }) => kubeletAccess);
   const [{ nodesWithoutPod, ...addresses }, membersWithoutProbe, apiServiceAddress] = await Promise.all([
@@ -136,24 +207,23 @@ async function definitionsFor(
     etcdWithoutProbe(measured, etcd),
     hasNodeProbes ? measured.cluster.serviceAddress('default', 'kubernetes') : undefined,
   ]);
-  const selected = selectProbes(
-    { topology, runsNewPods, apiServiceAddress, ...addresses },
-    measured.selection,
-  ).filter(
-    ({ from = '', capability, host = '', kubeconfig }) =>
-      (kubeconfig !== undefined || !nodesWithoutPod.includes(from)) &&
-      !(capability === 'etcd' && membersWithoutProbe.includes(host)),
-  );
-  return [...selected, ...measured.ownProbes];
+  const context = { topology, runsNewPods, apiServiceAddress, ...addresses };
+  const isPossible = ({ from = '', capability, host = '', kubeconfig }: ProbeDefinition): boolean =>
+    (kubeconfig !== undefined || !nodesWithoutPod.includes(from)) &&
+    !(capability === 'etcd' && membersWithoutProbe.includes(host));
+  return (selection) => [...selectProbes(context, selection).filter(isPossible), ...measured.ownProbes];
+}
+
+function wantsNewPods({ only = [NEW_POD], without = [] }: ProbeSelection): boolean {
+  return only.includes(NEW_POD) && !without.includes(NEW_POD);
 }
 
 /** undefined if the scenario does not measure them, or the cluster does not run them. */
 async function newPodsFor(measured: MeasuredCluster): Promise<NewPods | undefined> {
   const { cluster, selection, podImage, windows, clock } = measured;
-  const { only = [NEW_POD], without = [] } = selection;
   // With older releases, it was not tried.
   const isOld = !releaseOf(cluster.topology).hasOwnSteps;
-  if (isOld || !only.includes(NEW_POD) || without.includes(NEW_POD)) return undefined;
+  if (isOld || !wantsNewPods(selection)) return undefined;
   try {
     return await prepareNewPods(cluster, podImage);
   } catch (thrown) {
@@ -202,7 +272,7 @@ async function insidePods({ lab, windows, clock, cluster }: MeasuredCluster): Pr
 }
 
 /** The observer's prober also writes the ledger and watches the cluster. */
-async function observerOptions({ lab, cluster, windows }: MeasuredCluster, ledgerId: string) {
+async function observerOptions({ lab, cluster, windows }: MeasuredCluster) {
   const { caPem, certPem, keyPem } = cluster.credentials;
   return {
     onMark: (atMs: number) => windows.end(atMs),
@@ -210,7 +280,6 @@ async function observerOptions({ lab, cluster, windows }: MeasuredCluster, ledge
     caPem,
     client: { certPem, keyPem },
     servers: await cluster.apiserverFingerprints(),
-    ledger: { id: ledgerId, keys: LEDGER_KEYS },
     clusterWatch: {
       servers: cluster.masters.map(({ name, address }) => ({
         host: name,

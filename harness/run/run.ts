@@ -81,23 +81,36 @@ export async function perform(request: CompleteRequest, watch: Required<Watching
   let provider: Provider | undefined;
   let lab: Lab | undefined;
   let failure: Error | undefined;
+  let processes: OwnProcesses | undefined;
   try {
     provider = await request.build.openProvider(phase, signal);
+    // They take seconds to load, which they do while the cluster is created or surveyed.
+    processes = {
+      worker: new ScenarioWorker(join(folder.path, 'scenarios.log'), signal),
+      recorder: new RecorderProcess(),
+    };
     lab = await clusterFor(context, provider);
     lab = await surveyed(context, lab, provider);
     await noteRun(lab, folder);
     requireConsent(lab.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
-    await performScenarios(context, lab, origin);
+    await performScenarios(context, lab, origin, processes);
   } catch (thrown) {
     failure = asError(thrown);
     journal.append({ type: 'run.interrupted', atMs: clock.now(), reason: explainError(failure) });
   }
+  await processes?.recorder.stop();
+  processes?.worker.close();
   if (lab && provider) await cleanUp(context, lab, provider);
   lab?.close?.();
   finishRun({ journal, clock });
   const report = await reports.write();
   await served?.close();
   return { result: report.result, folder: folder.path, failure, report };
+}
+
+interface OwnProcesses {
+  readonly worker: ScenarioWorker;
+  readonly recorder: RecorderProcess;
 }
 
 interface RunContext {
@@ -197,13 +210,16 @@ async function healDeadRuns({ phase, watch, signal, journal, clock }: RunContext
   );
 }
 
-async function performScenarios(context: RunContext, lab: Lab, clock: ClockOrigin): Promise<void> {
-  const { folder, request, signal } = context;
+async function performScenarios(
+  context: RunContext,
+  lab: Lab,
+  clock: ClockOrigin,
+  { worker, recorder }: OwnProcesses,
+): Promise<void> {
+  const { folder, request } = context;
   const { journal } = folder;
   const { durationMs, seed, safety, limits, ownProbes, probeImage: podImage } = request;
-  const worker = new ScenarioWorker(join(folder.path, 'scenarios.log'), signal);
   const measured = { lab: lab.descriptor, journal, clock, durationMs, ownProbes, podImage };
-  const recorder = new RecorderProcess(measured);
   const plan = planOf(request);
   let endLoad: (() => Promise<void>) | undefined;
   try {
@@ -224,7 +240,7 @@ async function performScenarios(context: RunContext, lab: Lab, clock: ClockOrigi
           safety,
           limits,
           journal,
-          recorder: await recorder.socket(),
+          recorder: await recorder.socket(measured),
           clock,
           lab: lab.descriptor,
         };
@@ -238,8 +254,8 @@ async function performScenarios(context: RunContext, lab: Lab, clock: ClockOrigi
       }
     }
   } finally {
+    // Before the load, whose end is no part of the measurement.
     await recorder.stop();
-    worker.close();
     await endLoad?.();
   }
 }

@@ -1,5 +1,6 @@
 // The ledger of a long watch, with a store that can lose records.
 import { expect, test } from 'vitest';
+import type { Mark } from '../probes/protocol.ts';
 import type { ApiAnswer } from '../cluster/kube-client.ts';
 import type { JournalEvent, LedgerRead } from '../record/events.ts';
 import { clockOriginNow, runClock } from '../util/clock.ts';
@@ -44,7 +45,7 @@ function makeStore(): Store {
   let last = 0;
   const nextRecord = (): number => (last += 1);
   const probes = {
-    mark: (id: string) => {
+    mark: ({ ledger: id }: Mark) => {
       write(id);
       return Promise.resolve();
     },

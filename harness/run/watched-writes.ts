@@ -74,7 +74,7 @@ export class WatchedWrites {
   async #turnOver(measured: Measured): Promise<void> {
     const ended = { id: this.#current, atMs: measured.clock.now() };
     this.#current = randomUUID();
-    await measured.probes.mark(this.#current);
+    await measured.probes.mark({ ledger: this.#current });
     this.#unread.push(ended);
     await this.#read(measured);
   }

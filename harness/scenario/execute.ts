@@ -23,7 +23,7 @@ import { type Attempt, untilAborted, waitFor, withTimeout } from '../util/wait.t
 import { AbortWatch } from './abort-watch.ts';
 import { declaredInjection } from './declared-faults.ts';
 import type { ExecuteOptions } from './context.ts';
-import type { Stage } from './definition.ts';
+import type { ScenarioDefinition, Stage } from './definition.ts';
 import { attemptWorkloadAsDeployed, createDemand } from './demands.ts';
 import { Injections, UnavailableFaultError } from './injections.ts';
 import { abortConditions } from './safety/policy.ts';
@@ -79,7 +79,7 @@ export async function executeScenario(
     hypothesis: definition.hypothesis,
     checks: checksOf(named).map((check) => check.name),
     ...(limits.length > 0 && { limits }),
-    ...((definition.faultless ?? Object.keys(definition.faults).length === 0) && { faultless: true }),
+    ...(isFaultless(definition) && { faultless: true }),
   });
   const { topology } = lab.descriptor;
   const missing = missingRequirement(topology, definition.needs);
@@ -168,16 +168,26 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
     note(thrown);
   }
   errors.push(...(await injections.healAll()));
+  const healedMs = judgesWholeRecord(options) ? undefined : clock.now();
   // After an abort, the recovery is still recorded.
   const ending = guard.signal.aborted ? options : guarded;
   const hostsAfter = signal.aborted ? undefined : await seeTheEnd(ending, cluster, injections).catch(note);
   guard.close();
   await Promise.all([
-    measuring.close().catch(note),
+    measuring.close(healedMs).catch(note),
     signal.aborted ? undefined : recordHosts(options, cluster, 'after', hostsAfter).catch(note),
   ]);
   if (errors.length === 1) throw errors[0] as Error;
   if (errors.length > 1) throw new AggregateError(errors, `${errors.length} errors`);
+}
+
+function isFaultless({ faultless, faults }: ScenarioDefinition): boolean {
+  return faultless ?? Object.keys(faults).length === 0;
+}
+
+/** Otherwise, checks judge only the outages that began before the last fault was healed. */
+function judgesWholeRecord({ definition, limits = [] }: ExecuteOptions): boolean {
+  return isFaultless(definition) || [...(definition.limits ?? []), ...limits].length > 0;
 }
 
 /** Ends at once on abort, even if the work ignores the signal. */

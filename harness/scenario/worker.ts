@@ -39,6 +39,8 @@ async function perform(context: ScenarioContext): Promise<void> {
     next: isLast ? undefined : ((await loadScenario(next)).probes ?? {}),
   });
   try {
+    // The baseline begins while the steady state is checked.
+    await measuring.prepare(definition.probes ?? {});
     const provider = await providerKind(lab.provider).open();
     const options = {
       ...settings,

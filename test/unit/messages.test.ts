@@ -57,7 +57,7 @@ test('a preview begins with what matters, and names the settings file', LIMIT, (
   expect(status, stderr).toBe(0);
   const [head = '', list = ''] = stdout.split('\n\n');
   expect(head.split('\n').length).toBeLessThanOrEqual(11);
-  expect(head).toMatch(/^ {2}scenarios +kill-apiserver-on-vip-holder, isolate-vip-holder, /m);
+  expect(head).toMatch(/^ {2}scenarios +roll-logapi-while-master2-down, isolate-vip-holder, /m);
   expect(head).toMatch(/^ {2}at worst +the API fails for up to 7\.88 s \(kill-apiserver-on-vip-holder\)$/m);
   expect(head).toMatch(/^ {2}limits +what the design promises; api outage 9s$/m);
   expect(head).toMatch(/^ {2}settings +holdfast\.yml$/m);

@@ -3,7 +3,7 @@ import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/event
 import { weightOf } from '../../record/folding.ts';
 import type { LatencySummary } from '../load-schema.ts';
 import type { Moment, ProbeResult, ProbeWindow } from '../result.ts';
-import { injectedFaults, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
+import { eventsOfType, injectedFaults, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
 import { perSecond } from '../timelines/per-second.ts';
 import { availabilityBounds, MERGE_GAP_MS } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';
@@ -15,6 +15,7 @@ export function probeResults(record: ScenarioRecord): ProbeResult[] {
   return seriesOf(record).map(({ definition, samples }) => ({
     ...subjectOf(definition),
     ...summarizeSamples(samples),
+    ...pendingOf(record, definition.name),
     available: availabilityBounds(samples, options),
     windows: windowsOf(samples, faultTime),
     answeredBy: answeredBy(samples),
@@ -106,4 +107,9 @@ export function latencyOf(
     return max;
   };
   return { p50: percentile(0.5), p95: percentile(0.95), p99: percentile(0.99), max };
+}
+
+function pendingOf({ events }: ScenarioRecord, name: string): Pick<ProbeResult, 'pendingMs'> {
+  const pending = eventsOfType(events, 'sample.pending').filter(({ probe }) => probe === name);
+  return pending.length === 0 ? {} : { pendingMs: pending.map(({ waitedMs }) => waitedMs) };
 }

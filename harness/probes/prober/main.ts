@@ -5,7 +5,7 @@ import { constants, setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProbesStopped } from '../../record/events.ts';
-import type { ClientIdentity, ProberConfig } from '../protocol.ts';
+import type { ClientIdentity, Mark, ProberConfig } from '../protocol.ts';
 import { LineWriter } from './line-writer.ts';
 import { startProbing } from './probe.ts';
 import { watchCluster, WATCH_ONLY } from './watch-process.ts';
@@ -31,7 +31,7 @@ async function main(): Promise<void> {
       if (order === 'client') probing.renew(JSON.parse(argument) as ClientIdentity);
       else if (order === 'mark') {
         limit.refresh();
-        void probing.mark(argument);
+        void probing.mark(JSON.parse(argument) as Mark);
       } else stop('stopped by the harness', true);
     }
     stop('standard input closed');

@@ -1,21 +1,20 @@
 // Runs all series.
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 import type { ProbeDefinition } from '../../record/events.ts';
-import type { ClientIdentity, ProberConfig, ProberLine } from '../protocol.ts';
+import type { ClientIdentity, Mark, ProberConfig, ProberLine } from '../protocol.ts';
 import { startCadence, type Tick } from './cadence.ts';
+import { msSince } from './exchange.ts';
 import type { LineWriter } from './line-writer.ts';
 import { NoiseMeter, round } from './noise.ts';
-import { programsFor } from './programs.ts';
+import { type Prepared, Programs } from './programs.ts';
 import type { Say, SeriesProgram } from './series.ts';
 import { tlsMaterial } from './tls-material.ts';
+import { UnderWay } from './under-way.ts';
 import { startClusterWatch } from './watch-process.ts';
 
 const NOISE_WINDOW_MS = 5000;
 
 export interface Probing {
-  /** Separates two scenarios. Later writes go to the ledger with this id. */
-  mark(ledger: string): Promise<void>;
+  mark(mark: Mark): Promise<void>;
   /** Replaces the credentials of authenticated probes. */
   renew(client: ClientIdentity): void;
   /** Lets running samples finish. */
@@ -23,37 +22,46 @@ export interface Probing {
 }
 
 export async function startProbing(config: ProberConfig, output: LineWriter): Promise<Probing> {
-  const probes = await withControlServer(config.probes);
   const tls = tlsMaterial(config);
   const now = (): string => String(process.hrtime.bigint());
   const say: Say = (seen, atNs) => output.write({ t: atNs === undefined ? now() : String(atNs), ...seen });
-  const programs = programsFor(probes.map((definition) => ({ definition, config, tls, say })));
-  // Node loads and compiles its network code on first use, which must not delay a sample.
-  await Promise.all(programs.map(warmUp));
+  const programs = new Programs({ config, tls, say });
+  const first = await programs.prepare(config.probes);
   const { clusterWatch, ledger } = config;
   const watching = clusterWatch && startClusterWatch(config, output);
   const noise = new NoiseMeter();
-  const underWay = new Set<Promise<void>>();
-  const startNs = process.hrtime.bigint();
-
-  const cadences = probes.map(({ name, intervalMs }, index) =>
-    startCadence(startNs + phaseNs(probes, index), intervalMs, (tick) => {
-      noise.observe(tick.lateMs, tick.lost);
-      const taken = takeSample(name, programs[index] as SeriesProgram, tick).then((line) => {
-        if (line) output.write(line);
-      });
-      underWay.add(taken);
-      void taken.then(() => underWay.delete(taken));
-    }),
-  );
+  const underWay = new UnderWay();
+  const startCadences = (series: readonly Prepared[]): readonly (() => void)[] => {
+    const startNs = process.hrtime.bigint();
+    return series.map(({ definition, program }, index) =>
+      startCadence(startNs + phaseNs(series, index), definition.intervalMs, (tick) => {
+        noise.observe(tick.lateMs, tick.lost);
+        const taking = takeSample(definition.name, program, tick);
+        underWay.add({ definition, startNs: tick.startNs }, taking, (line) => output.write(line));
+      }),
+    );
+  };
+  let cadences = startCadences(first);
+  let switching = Promise.resolve();
+  const switchTo = async (probes: readonly ProbeDefinition[]): Promise<void> => {
+    const series = await programs.prepare(probes);
+    for (const end of cadences) end();
+    cadences = startCadences(series);
+  };
   const window = setInterval(() => output.write(noise.take()), NOISE_WINDOW_MS);
 
   return {
-    mark: async (id) => {
+    mark: async ({ ledger: id, recoveryMs, probes }) => {
       if (ledger) ledger.id = id;
       output.write(noise.take());
       output.write({ t: now(), type: 'marked' });
-      await Promise.all(underWay);
+      if (probes) switching = switchTo(probes);
+      const healedNs =
+        recoveryMs === undefined ? undefined : process.hrtime.bigint() - BigInt(Math.round(recoveryMs * 1e6));
+      for (const { definition, startNs: atNs } of await underWay.settle(healedNs)) {
+        say({ type: 'sample.pending', probe: definition.name, waitedMs: round(msSince(atNs)) }, atNs);
+      }
+      await switching;
       output.write({ t: now(), type: 'settled' });
     },
     renew: (client) => {
@@ -61,42 +69,24 @@ export async function startProbing(config: ProberConfig, output: LineWriter): Pr
       watching?.renew(client);
     },
     stop: async () => {
+      await switching;
       for (const end of cadences) end();
       clearInterval(window);
-      for (const program of programs) program.finish?.();
-      await Promise.all(underWay);
-      await Promise.all(programs.map(async (program) => program.stop?.()));
+      for (const program of programs.all) program.finish?.();
+      await underWay.settle();
+      await Promise.all(programs.all.map(async (program) => program.stop?.()));
       await watching?.stop();
       output.write(noise.take());
     },
   };
 }
 
-/** The control server does not parse requests, to save CPU time of the prober. */
-const CONTROL_ANSWER = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok';
-
-/** Starts a server for the `control` probe, which measures holdfast's own measurement error, and inserts its port into the URL. */
-async function withControlServer(probes: readonly ProbeDefinition[]): Promise<readonly ProbeDefinition[]> {
-  const isControl = (probe: ProbeDefinition): boolean => probe.capability === 'control';
-  if (!probes.some(isControl)) return probes;
-  const server = createServer((socket) => {
-    socket.on('error', () => undefined).on('data', () => void socket.write(CONTROL_ANSWER));
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const { port } = server.address() as AddressInfo;
-  return probes.map((probe) => (isControl(probe) ? { ...probe, url: `http://127.0.0.1:${port}/` } : probe));
-}
-
-function warmUp(program: SeriesProgram): Promise<unknown> {
-  return program.warmUp?.() ?? program.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });
-}
-
 /** Starts are spread over the interval, but in small groups, because waking up is half the cost of a sample. */
 const SERIES_PER_SLOT = 4;
 
-function phaseNs(probes: readonly ProbeDefinition[], index: number): bigint {
-  const slots = Math.ceil(probes.length / SERIES_PER_SLOT);
-  const intervalNs = (probes[index]?.intervalMs ?? 0) * 1e6;
+function phaseNs(series: readonly Prepared[], index: number): bigint {
+  const slots = Math.ceil(series.length / SERIES_PER_SLOT);
+  const intervalNs = (series[index]?.definition.intervalMs ?? 0) * 1e6;
   return BigInt(Math.round((intervalNs * (index % slots)) / slots));
 }
 
@@ -106,7 +96,7 @@ async function takeSample(
   probe: string,
   program: SeriesProgram,
   tick: Tick,
-): Promise<ProberLine | undefined> {
+): Promise<Extract<ProberLine, { type: 'sample' }> | undefined> {
   const reading = await program.take(tick);
   if (!reading) return undefined;
   return {

@@ -28,11 +28,14 @@ function loadFacts({ load }: ScenarioResult): (string | undefined)[] {
 function newPodFacts({ probes }: ScenarioResult): (string | undefined)[] {
   const series = probes.find(({ capability }) => capability === 'scheduling');
   if (!series) return [];
-  const { samples, failures, latencyMs } = series;
+  const { samples, failures, latencyMs, pendingMs } = series;
+  const pending =
+    pendingMs &&
+    `${pendingMs.length} more still pending at the end, for up to ${readableTime(Math.max(...pendingMs))}`;
   const times =
     latencyMs &&
     `time until they ran, p50 / p99 / max: ${latencies(latencyMs.p50, latencyMs.p99, latencyMs.max)}`;
-  return [`${samples - failures} of ${samples} started`, times];
+  return [`${samples - failures} of ${samples} started`, times, pending];
 }
 
 /** Nothing if all answers came in time. */

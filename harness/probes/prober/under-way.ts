@@ -1,0 +1,52 @@
+// The samples that have begun and not ended, and which of them the end of a scenario waits for.
+import type { ProbeDefinition } from '../../record/events.ts';
+
+export interface Begun {
+  readonly definition: Pick<ProbeDefinition, 'name' | 'task'>;
+  readonly startNs: bigint;
+}
+
+export class UnderWay {
+  readonly #samples = new Map<Begun, Promise<void>>();
+  readonly #abandoned = new WeakSet<Begun>();
+  /** Of the pods with a result, the one that was created last. */
+  #lastPod: { readonly startNs: bigint; readonly ok: boolean } | undefined;
+
+  /** @param record called with the result, unless the sample was abandoned */
+  add<Result extends { readonly ok: boolean }>(
+    sample: Begun,
+    taking: Promise<Result | undefined>,
+    record: (result: Result) => void,
+  ): void {
+    const { startNs } = sample;
+    const ended = taking.then((result) => {
+      this.#samples.delete(sample);
+      if (!result || this.#abandoned.has(sample)) return;
+      if (isPod(sample) && startNs > (this.#lastPod?.startNs ?? 0n))
+        this.#lastPod = { startNs, ok: result.ok };
+      record(result);
+    });
+    this.#samples.set(sample, ended);
+  }
+
+  /**
+   * Waits for the samples that have begun. After the VIP has returned, a pod can stay pending for many seconds. No check depends on it
+   * if the pod before it was created after the healing and ran, so it is abandoned then.
+   * @param healedNs when the last fault was healed; undefined: every sample counts
+   * @returns the abandoned samples
+   */
+  async settle(healedNs?: bigint): Promise<readonly Begun[]> {
+    const last = this.#lastPod;
+    const isRecovered = healedNs !== undefined && last !== undefined && last.ok && last.startNs >= healedNs;
+    const begun = [...this.#samples];
+    const isSpare = (sample: Begun): boolean => isRecovered && isPod(sample) && sample.startNs > last.startNs;
+    await Promise.all(begun.flatMap(([sample, ended]) => (isSpare(sample) ? [] : [ended])));
+    const left = begun.map(([sample]) => sample).filter((one) => this.#samples.has(one));
+    for (const sample of left) this.#abandoned.add(sample);
+    return left;
+  }
+}
+
+function isPod({ definition }: Begun): boolean {
+  return definition.task === 'new-pod';
+}
