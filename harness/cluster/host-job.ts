@@ -52,7 +52,7 @@ export async function untilStage(
   const argv = [
     'sh',
     '-c',
-    `cd ${folder}\nsystemctl show -p SubState ${jobUnit(name)} | cut -d = -f 2\nls\n${look}`,
+    `systemctl show -p SubState ${jobUnit(name)} | cut -d = -f 2\ncd ${folder} || exit 0\nls\n${look}`,
   ];
   const limit = { timeoutMs: STAGE_TIMEOUT_MS, intervalMs: 100 };
   const hasFailed = await waitFor(`the ${name} of ${host.name}`, limit, async () => {

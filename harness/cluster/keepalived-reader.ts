@@ -16,7 +16,7 @@ keepalived_conf() (
   if ! grep -qE '^[[:space:]]*(include|@)' "$1"; then cat "$1"; exit; fi
   id=\${id:-$(keepalived_id)}; depth="$depth."
   cd "$(dirname "$1")" && [ "\${#depth}" -lt 10 ] || exit
-  sed -e "s/^[[:space:]]*@$id[[:space:]]//" -e "s/^[[:space:]]*@^$id[[:space:]].*//" \\
+  sed -e "s/^[[:space:]]*@\${id}[[:space:]]//" -e "s/^[[:space:]]*@^\${id}[[:space:]].*//" \\
     -e 's/^[[:space:]]*@^[^[:space:]]*[[:space:]]//' -e 's/^[[:space:]]*@.*//' "$(basename "$1")" |
     while IFS= read -r line || [ -n "$line" ]; do
       case $line in *include*)

@@ -1,4 +1,5 @@
 # Runs inside the box's root file system while it is made.
+# shellcheck shell=sh
 set -eu
 useradd --create-home --shell /bin/bash vagrant
 install -d -m 0700 -o vagrant -g vagrant /home/vagrant/.ssh

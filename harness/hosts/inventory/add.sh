@@ -1,6 +1,7 @@
 # Adds programs and container images that this host lacks. Standard input is a tar archive of what fixtures/images/portable collects.
 # Every new path is noted before it is written, so that restore.sh removes it.
 # Variables: programs images
+# shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 set -e
 before=/var/lib/holdfast/before
 folder=/opt/holdfast

@@ -1,5 +1,6 @@
 # Backs up the state of this host before a cluster is created on it. Idempotent: an existing backup is kept.
 # Variables: written units settings vip pod_network service_network etcd_data
+# shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 set -e
 [ ! -e /var/lib/holdfast/before ] || exit 0
 new=/var/lib/holdfast/before.new

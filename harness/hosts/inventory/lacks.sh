@@ -1,5 +1,6 @@
 # Prints the programs that this host lacks, one per line, and "images" if its containerd lacks images. Nothing if it has all that it needs.
 # Variables: needed useful images
+# shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 missing() { for program in "$@"; do command -v "$program" > /dev/null || echo "$program"; done; }
 programs=$(missing $needed)
 known=$(ctr --namespace k8s.io images ls -q 2> /dev/null)

@@ -1,5 +1,6 @@
 # Prints one line for each problem that prevents creating a cluster on this host. Changes nothing.
 # Variables: name address etcd_data programs lacks version cgroup_v1 vip. An empty version means that holdfast installs Kubernetes.
+# shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 
 if [ "$(id -u)" != 0 ]; then
   echo "commands run as $(id -un), not as root: set ssh: { sudo: true }"
@@ -7,7 +8,7 @@ if [ "$(id -u)" != 0 ]; then
 fi
 [ "$(hostname)" = "$name" ] || echo "it calls itself $(hostname): hostnamectl set-hostname $name"
 device=$(ip -4 -oneline address show to "$address/32" | awk '{ print $2; exit }')
-[ -n "$device" ] || echo "it has no address $address, but $(echo $(ip -4 -oneline address show scope global | awk '{ print $4 }'))"
+[ -n "$device" ] || echo "it has no address $address, but $(ip -4 -oneline address show scope global | awk '{ printf "%s%s", space, $4; space = " " }')"
 [ -d /run/systemd/system ] || echo 'it does not run systemd'
 [ -z "$cgroup_v1" ] || [ ! -e /sys/fs/cgroup/cgroup.controllers ] ||
   echo "it uses cgroup v2, and kubelet ${version:-v1.4} needs v1: boot it with systemd.unified_cgroup_hierarchy=0"

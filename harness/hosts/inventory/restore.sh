@@ -1,6 +1,7 @@
 #!/bin/sh
 # Removes the cluster from this host and restores the backup. Run by `holdfast down`, or by hand as root. Removes only what belongs
 # to the cluster. Idempotent: after an error, which is printed, it can be run again.
+# shellcheck disable=SC2154 # the plan sets the variables
 here=/var/lib/holdfast/before
 [ -e $here ] || { rm -rf $here.new && rmdir /var/lib/holdfast 2> /dev/null; exit 0; }
 . $here/plan
@@ -65,6 +66,7 @@ while read -r unit enabled _; do
 done < $here/units
 if [ -e $here/images ] && quietly systemctl is-active containerd; then
   added_images() { ctr --namespace k8s.io images ls -q | grep -vxFf $here/images; }
+  # shellcheck disable=SC2046 # a word for each image
   quietly ctr --namespace k8s.io images rm --sync $(added_images)
   [ -z "$(added_images)" ] || problem 'cannot remove all images that holdfast added'
 fi

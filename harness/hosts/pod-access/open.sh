@@ -1,5 +1,6 @@
 # Starts an SSH server on this host that accepts only the key of holdfast, and prints its host key. systemd runs it, so it needs
 # neither kubelet nor the container runtime. The host removes it after five minutes, unless holdfast has logged in by then.
+# shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 folder=/var/lib/holdfast/access

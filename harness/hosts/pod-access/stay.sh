@@ -1,6 +1,7 @@
 # The program of a pod that stays on a host without shell, OpenSSH and systemd. holdfast logs in to the pod, which has the host's
 # processes, network and files, and carries the timers that undo faults. It prints its host key. Logins end after five minutes, unless
 # holdfast has logged in by then.
+# shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 set -eu
 export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 for program in sshd ssh-keygen setsid flock pgrep ip iptables ping curl; do

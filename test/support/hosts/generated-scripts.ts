@@ -1,0 +1,100 @@
+// Collects the shell scripts that holdfast generates, by running its functions on hosts that answer nothing.
+import { STACKED } from '../../../fixtures/runs/found-topology.ts';
+import type { Cluster } from '../../../harness/cluster/cluster.ts';
+import { compareEtcdMembers } from '../../../harness/cluster/etcd-hashes.ts';
+import { inspectHosts } from '../../../harness/cluster/host-state.ts';
+import { certificatesOn } from '../../../harness/cluster/inspection/certificates.ts';
+import { readEtcdState } from '../../../harness/cluster/inspection/etcd-state.ts';
+import { readLinkAddresses } from '../../../harness/cluster/link-addresses.ts';
+import { reproducePreflightErrors } from '../../../harness/cluster/preflight.ts';
+import { readProgramLogs } from '../../../harness/cluster/program-logs.ts';
+import { renewCertificates } from '../../../harness/cluster/renew-certificates.ts';
+import { replaceNode } from '../../../harness/cluster/replace-node.ts';
+import { restoreEtcd, saveEtcd } from '../../../harness/cluster/restore-etcd.ts';
+import { surveyHost } from '../../../harness/cluster/survey/host-survey.ts';
+import { upgradeKubelet, upgradePods } from '../../../harness/cluster/upgrade.ts';
+import { loadTopology } from '../../../harness/design/read-topology.ts';
+import { hostsWithRole } from '../../../harness/design/topology.ts';
+import { faultNamed } from '../../../harness/faults/index.ts';
+import { undoAllOn } from '../../../harness/faults/on-host.ts';
+import { UNDO_REHEARSAL } from '../../../harness/faults/own-undo.ts';
+import { completeParams } from '../../../harness/faults/parameters.ts';
+import { VAR_ON_VOLUME } from '../../../harness/hosts/containers/var-disk.ts';
+import { SUBJECTS } from '../../undo/subjects.ts';
+import type { FakeCommand } from './fake-host.ts';
+import { fakeLab, type FakeLab } from './fake-lab.ts';
+
+/** Each with the first line that names its shell. */
+export async function generatedScripts(): Promise<readonly string[]> {
+  const scripts = new Set([UNDO_REHEARSAL, VAR_ON_VOLUME].map((script) => `#!/bin/sh\n${script}`));
+  for (const topology of [loadTopology('reference').topology, STACKED]) {
+    const lab = fakeLab(topology);
+    const hosts = [...lab.hosts, lab.observer];
+    for (const host of hosts) host.when('', {});
+    // Most of these fail for lack of an answer, or wait for one, after they have sent their script.
+    const work = Promise.allSettled([...ofFaults(lab), ...ofCluster(lab)].map(async (send) => send()));
+    await Promise.race([work, new Promise((resolve) => setImmediate(resolve))]);
+    for (const { commands, files } of hosts) {
+      for (const script of commands.flatMap(scriptOf)) scripts.add(script);
+      for (const { content } of files.values())
+        if (/^#!\S*sh\b/.test(String(content))) scripts.add(String(content));
+    }
+  }
+  return [...scripts];
+}
+
+function ofFaults(lab: FakeLab): readonly (() => unknown)[] {
+  const { topology } = lab.descriptor;
+  return SUBJECTS.flatMap(({ fault: name, target, params: given }, index) => {
+    const fault = faultNamed(name);
+    const hosts = hostsWithRole(topology, /^(etcd|node)/.test(target) ? 'etcd' : 'master').map(
+      (one) => one.name,
+    );
+    const targets = target === 'masters' ? hosts : hosts.slice(0, 1);
+    const call = {
+      lab,
+      topology,
+      id: `${name}-${index}`,
+      targets,
+      params: completeParams(fault, given),
+      limitMs: 1,
+    };
+    return [
+      () => fault.unavailable?.(call),
+      () => fault.inject(call),
+      () => fault.evidence(call),
+      () => fault.heal(call),
+    ];
+  });
+}
+
+function ofCluster(lab: FakeLab): readonly (() => unknown)[] {
+  const { topology } = lab.descriptor;
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
+  const [host = lab.observer] = masters;
+  const request = (): Promise<object> => Promise.resolve({ status: 200, body: '{}' });
+  const cluster = { lab, topology, masters, request } as unknown as Cluster;
+  const steps = [renewCertificates, replaceNode, upgradePods, upgradeKubelet];
+  return [
+    () => inspectHosts(lab),
+    () => surveyHost(host),
+    () => certificatesOn(host),
+    () => readEtcdState(lab),
+    () => compareEtcdMembers(lab),
+    () => readLinkAddresses([host]),
+    () => readProgramLogs(host, topology, { from: 60, to: 0 }),
+    () => reproducePreflightErrors(host),
+    () => undoAllOn(host),
+    () => saveEtcd(cluster),
+    () => restoreEtcd(cluster, { revision: 2, members: [] }).begin(),
+    ...steps.map((step) => () => step(cluster, host.name).begin()),
+  ];
+}
+
+/** Of `sh -euc <script>`, or `sh -s` with the script as its input. */
+function scriptOf({ argv: [shell = '', ...words], stdin }: FakeCommand): readonly string[] {
+  if (shell !== 'sh' && shell !== 'bash') return [];
+  const script = words[words.findIndex((word) => /^-\w*c$/.test(word)) + 1] ?? '';
+  const endsAtErrors = words.some((word) => /^-\w*e/.test(word));
+  return [`#!/bin/${shell}${endsAtErrors ? ' -e' : ''}\n${words.includes('-s') ? stdin : script}`];
+}
