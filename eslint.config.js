@@ -6,7 +6,7 @@ export default tseslint.config(
   {
     languageOptions: {
       parserOptions: {
-        projectService: { allowDefaultProject: ['eslint.config.js'] },
+        project: ['tsconfig.source.json', 'harness/report/page/tsconfig.json'],
         tsconfigRootDir: import.meta.dirname,
       },
     },
@@ -35,6 +35,17 @@ export default tseslint.config(
   {
     files: ['**/*.test.ts', 'test/clusters/*-tests.ts'],
     rules: { 'max-lines-per-function': 'off' },
+  },
+  {
+    // Only the source is checked with types, as in tsconfig.source.json.
+    files: [
+      '**/*.test.ts',
+      '*.ts',
+      '{bench,test}/**/*.ts',
+      'fixtures/*.ts',
+      'fixtures/!(images|init)/**/*.ts',
+    ],
+    extends: [tseslint.configs.disableTypeChecked],
   },
   {
     files: ['**/*.mjs', '**/*.js'],

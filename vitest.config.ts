@@ -1,10 +1,15 @@
-// Kinds of tests: hermetic ones, ones of the pages in a browser, ones on hosts in containers, ones of what a release publishes, ones on
-// clusters, long ones over SSH, of profile v1.4.5 with stand-ins, on machines whose power is cut and on virtual machines.
+// The kinds of tests. test/main.ts and test/night/parts.ts say which run when. No test is retried: one that fails now and then has
+// found a defect, in holdfast or in itself.
 import { availableParallelism } from 'node:os';
-import { defineConfig, type Plugin } from 'vitest/config';
+import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
 
 // Always the same release, so that tests are repeatable.
 process.env.HOLDFAST_KUBERNETES = 'v1.34.3';
+
+if (process.env.HOLDFAST_TEST_SEED === 'new') {
+  process.env.HOLDFAST_TEST_SEED = String(Date.now());
+  console.log(`HOLDFAST_TEST_SEED=${process.env.HOLDFAST_TEST_SEED}`);
+}
 
 /** The compiled import of scenarios lists their files, and would be outdated when one is added. */
 const uncachedScenarios: Plugin = {
@@ -14,12 +19,50 @@ const uncachedScenarios: Plugin = {
   },
 };
 
-/** For tests on real hosts: a machine that stalls would otherwise fail a run of half an hour. A defect fails both times. */
-const repeated = { retry: 1, setupFiles: ['test/failed-attempts.ts'] };
-
-const tags = [
-  { name: 'long', description: 'Not in npm test, which has 90 minutes in CI, also on a slow machine.' },
+/** These compare with real time, and can fail beside tests that keep the cores busy. */
+const TIMED = [
+  'fixtures/guard/*.test.ts',
+  'harness/cluster/kube-client.test.ts',
+  'harness/faults/children.test.ts',
+  'harness/hosts/{local-host,pod-access/units,watchdog/*}.test.ts',
+  'harness/load/*.test.ts',
+  'harness/probes/{*,clock/*,prober/*}.test.ts',
+  'harness/recorder/cpu.test.ts',
+  'harness/run/{by-hand,pod-log,waking-clock}.test.ts',
+  'harness/scenario/observing.test.ts',
+  'harness/util/{steps,wait}.test.ts',
+  'test/support/probes/*.test.ts',
+  'test/unit/{unreachable-hosts,watch,watch-inside}.test.ts',
 ];
+/** It needs the engine too, so it runs with the day, one file at a time. */
+const TIMED_ON_HOSTS = 'test/hosts/clocks.test.ts';
+
+const WITHOUT_HOSTS = {
+  globalSetup: ['test/compiled.mjs'],
+  setupFiles: ['test/properties.ts'],
+  // Loading the modules again for every file would take a third of the time.
+  isolate: false,
+};
+
+const ON_HOSTS = {
+  globalSetup: ['test/hosts/global-setup.ts'],
+  testTimeout: 600_000,
+  hookTimeout: 1_800_000,
+};
+/** Several clusters at once would only fight for the same cores. */
+const ON_CLUSTERS = { ...ON_HOSTS, fileParallelism: false, testTimeout: 1_800_000 };
+const WITH_PACKAGE = { ...ON_CLUSTERS, globalSetup: [...ON_HOSTS.globalSetup, 'test/packed.ts'] };
+
+/** With the tests of a folder of the same name, unless the settings name others. */
+function project(
+  name: string,
+  settings: TestProjectInlineConfiguration['test'],
+): TestProjectInlineConfiguration {
+  return {
+    plugins: [uncachedScenarios],
+    test: { name, include: [`test/${name}/**/*.test.ts`], ...settings },
+  };
+}
 
 export default defineConfig({
   test: {
@@ -27,104 +70,44 @@ export default defineConfig({
     maxWorkers: availableParallelism() + 1,
     experimental: { fsModuleCache: true },
     projects: [
-      {
-        plugins: [uncachedScenarios],
-        test: {
-          name: 'unit',
-          include: [
-            'harness/**/*.test.ts',
-            'fixtures/**/*.test.ts',
-            'test/{unit,undo,support,compatibility,distributions}/**/*.test.ts',
-          ],
-          globalSetup: ['test/compiled.mjs'],
-          setupFiles: ['test/properties.ts'],
-          // Loading the modules again for every file would take a third of the time.
-          isolate: false,
-          testTimeout: 20_000,
-          // Some tests measure milliseconds, and fail when the machine stalls. A defect fails every time.
-          retry: 2,
-        },
-      },
-      {
-        test: {
-          name: 'hosts',
-          ...repeated,
-          include: ['test/hosts/**/*.test.ts'],
-          globalSetup: ['test/hosts/global-setup.ts'],
-          testTimeout: 600_000,
-          hookTimeout: 1_800_000,
-        },
-      },
-      {
-        test: {
-          name: 'clusters',
-          ...repeated,
-          include: ['test/clusters/**/*.test.ts'],
-          tags,
-          globalSetup: ['test/hosts/global-setup.ts'],
-          // Several clusters at once would only fight for the same two cores.
-          fileParallelism: false,
-          testTimeout: 600_000,
-          hookTimeout: 1_800_000,
-        },
-      },
-      {
-        test: {
-          name: 'ssh',
-          include: ['test/ssh/**/*.test.ts'],
-          globalSetup: ['test/hosts/global-setup.ts'],
-          fileParallelism: false,
-          testTimeout: 1_800_000,
-          hookTimeout: 1_800_000,
-        },
-      },
-      {
-        test: {
-          name: 'release',
-          ...repeated,
-          include: ['test/release/**/*.test.ts'],
-          globalSetup: ['test/hosts/global-setup.ts', 'test/packed.ts'],
-          testTimeout: 900_000,
-          hookTimeout: 1_800_000,
-        },
-      },
-      {
-        test: {
-          name: 'legacy',
-          ...repeated,
-          include: ['test/legacy/**/*.test.ts'],
-          tags,
-          globalSetup: ['test/legacy/global-setup.ts'],
-          fileParallelism: false,
-          testTimeout: 600_000,
-          hookTimeout: 1_800_000,
-        },
-      },
-      {
-        test: {
-          name: 'browser',
-          include: ['test/browser/**/*.test.ts'],
-          globalSetup: ['test/browser/global-setup.ts'],
-          testTimeout: 60_000,
-          hookTimeout: 600_000,
-        },
-      },
-      {
-        test: {
-          name: 'power',
-          include: ['test/power/**/*.test.ts'],
-          testTimeout: 600_000,
-        },
-      },
-      {
-        test: {
-          name: 'vagrant',
-          include: ['test/vagrant/**/*.test.ts'],
-          // Machines that are emulated on a busy machine boot for minutes.
-          testTimeout: 900_000,
-          hookTimeout: 1_800_000,
-        },
-      },
+      project('unit', {
+        ...WITHOUT_HOSTS,
+        include: [
+          '{harness,fixtures}/**/*.test.ts',
+          'test/{unit,journals,undo,support,runner,compatibility,distributions}/**/*.test.ts',
+          'test/night/parts.test.ts',
+        ],
+        exclude: TIMED,
+        // Only against tests that hang: none of these is about speed.
+        testTimeout: 120_000,
+        hookTimeout: 120_000,
+      }),
+      project('timed', {
+        ...WITHOUT_HOSTS,
+        include: TIMED,
+        // A core for each.
+        maxWorkers: availableParallelism(),
+        sequence: { groupOrder: 1 },
+        testTimeout: 20_000,
+      }),
+      project('browser', {
+        globalSetup: ['test/browser/global-setup.ts'],
+        testTimeout: 60_000,
+        hookTimeout: 600_000,
+      }),
+      project('hosts', { ...ON_HOSTS, exclude: [TIMED_ON_HOSTS] }),
+      project('day', { ...WITH_PACKAGE, include: ['test/day/*.test.ts', TIMED_ON_HOSTS] }),
+      project('clusters', { ...ON_CLUSTERS, include: ['test/{clusters,ssh}/*.test.ts'] }),
+      project('release', WITH_PACKAGE),
+      project('legacy', { ...ON_CLUSTERS, globalSetup: ['test/legacy/global-setup.ts'] }),
+      project('diagrams', {
+        include: ['test/night/diagrams.test.ts'],
+        testTimeout: 600_000,
+        hookTimeout: 900_000,
+      }),
+      project('power', { testTimeout: 600_000 }),
+      // Machines that are emulated on a busy machine boot for minutes.
+      project('vagrant', { testTimeout: 900_000, hookTimeout: 1_800_000 }),
     ],
   },
 });

@@ -1,5 +1,5 @@
-// Installs missing npm packages, which the rest of holdfast needs, and runs the scripts of package.json that need them:
-// `npm.mjs <script> [args]`. Has no dependencies.
+// Installs missing npm packages, which the rest of holdfast needs, and runs a program that needs them:
+// `npm.mjs <program> [args]`. Has no dependencies.
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -26,15 +26,18 @@ export function isCheckout() {
   return existsSync(LOCKFILE);
 }
 
-/**
- * Runs `npm <args>` in its own process group and forwards signals to the whole group. npm starts scripts through a shell, which
- * would end on SIGTERM without its children.
- */
 export function runNpm(args, options) {
   // `npm start` sets the path of the running npm; otherwise the one in the PATH is used.
   const npmScript = process.env.npm_execpath;
-  const [command, first] = npmScript ? [process.execPath, [npmScript]] : ['npm', []];
-  const child = spawn(command, [...first, ...args], {
+  return runInGroup([...(npmScript ? [process.execPath, npmScript] : ['npm']), ...args], options);
+}
+
+/**
+ * Runs a program in its own process group and forwards signals to the whole group. npm starts scripts through a shell, which would end on
+ * SIGTERM without its children.
+ */
+function runInGroup([command, ...args], options) {
+  const child = spawn(command, args, {
     cwd: ROOT,
     stdio: 'inherit',
     detached: true,
@@ -179,6 +182,5 @@ function quit(text, exitCode = EXIT_ENVIRONMENT) {
 const [, started = ''] = process.argv;
 if (existsSync(started) && realpathSync(started) === fileURLToPath(import.meta.url)) {
   await prepare();
-  const [script, ...args] = process.argv.slice(2);
-  process.exitCode = await runNpm(['run', script, '--', ...args]);
+  process.exitCode = await runInGroup(process.argv.slice(2));
 }

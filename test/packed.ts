@@ -1,4 +1,4 @@
-// Packs holdfast before tests that need the package, because packing writes to the checkout, and they run in parallel.
+// Packs holdfast before tests that need the package, because packing would take CPU time from their clusters.
 import { preparedPackage } from './support/npm-package.ts';
 
 export async function setup(): Promise<void> {

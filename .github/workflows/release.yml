@@ -4,7 +4,12 @@ on: workflow_dispatch
 permissions: { contents: write, id-token: write, packages: write }
 
 jobs:
+  night:
+    uses: ./.github/workflows/night.yml
+    permissions: { contents: read }
+
   release:
+    needs: night
     runs-on: ubuntu-24.04
     env: { GH_TOKEN: '${{ github.token }}' }
     steps:
@@ -19,7 +24,7 @@ jobs:
           grep --quiet . "$RUNNER_TEMP/notes.md" || { echo "CHANGELOG.md has no section $version"; exit 1; }
           echo "VERSION=$version" >> "$GITHUB_ENV"
           echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
-      - run: npm ci && npm run check
+      - run: npm ci
       # First, because the package contains their digests: docs/images.md. v1.34.3 is used where dl.k8s.io cannot be reached.
       - name: Publish the host images
         run: |

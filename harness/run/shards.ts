@@ -19,15 +19,23 @@ export function scenariosOfShard(scenarios: readonly string[], { current, total 
       },
     );
   }
-  // The longest scenarios first, each to the shard that is shortest so far.
-  const seconds = Array.from({ length: total }, () => 0);
-  const own = new Set<string>();
-  for (const scenario of scenarios.toSorted((one, other) => secondsOf(other) - secondsOf(one))) {
-    const shortest = seconds.indexOf(Math.min(...seconds));
-    seconds[shortest] = (seconds[shortest] ?? 0) + secondsOf(scenario);
-    if (shortest === current - 1) own.add(scenario);
+  return shareOfShard(scenarios, secondsOf, { current, total });
+}
+
+/** The longest tasks first, each to the shard that is shortest so far. @returns those of one shard, in their order */
+export function shareOfShard<Task>(
+  tasks: readonly Task[],
+  lengthOf: (task: Task) => number,
+  { current, total }: Shard,
+): readonly Task[] {
+  const lengths = Array.from({ length: total }, () => 0);
+  const own = new Set<Task>();
+  for (const task of tasks.toSorted((one, other) => lengthOf(other) - lengthOf(one))) {
+    const shortest = lengths.indexOf(Math.min(...lengths));
+    lengths[shortest] = (lengths[shortest] ?? 0) + lengthOf(task);
+    if (shortest === current - 1) own.add(task);
   }
-  return scenarios.filter((scenario) => own.has(scenario));
+  return tasks.filter((task) => own.has(task));
 }
 
 /** About how long a scenario takes, with the time until the next one starts. */

@@ -1,12 +1,8 @@
 // Starts Chromium for tests of the pages. Installs Debian's package if there is none.
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { type Browser, chromium } from 'playwright-core';
 import { CHROMIUMS, findOnPath } from '../../harness/run/diagrams.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
-
-const run = promisify(execFile);
-const INSTALL_TIMEOUT_MS = 600_000;
+import { ensurePackages } from '../support/debian-packages.ts';
 
 export async function launchChromium(): Promise<Browser> {
   const executablePath = findOnPath(CHROMIUMS) ?? (await installed());
@@ -20,20 +16,7 @@ export async function ensureChromium(): Promise<void> {
 }
 
 async function installed(): Promise<string> {
-  const options = { timeout: INSTALL_TIMEOUT_MS, env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } };
-  try {
-    await run('apt-get', ['update', '-q'], options);
-    await run(
-      'apt-get',
-      ['install', '-qy', '--no-install-recommends', 'chromium', 'fonts-dejavu-core'],
-      options,
-    );
-  } catch (thrown) {
-    throw new EnvironmentError('Chromium is missing, and apt-get could not install it', {
-      cause: thrown,
-      hint: 'install Chromium, or run the tests as root on Debian',
-    });
-  }
+  await ensurePackages(['chromium', 'fonts-dejavu-core']);
   const path = findOnPath(CHROMIUMS);
   if (path === undefined) throw new EnvironmentError('apt-get installed Chromium, but it is not on the PATH');
   return path;

@@ -107,17 +107,18 @@ describe('report.html from disk', () => {
     await page.close();
   });
 
-  test.for(['the API never came back', 'the sampler stood still', 'the record ends in the middle'])(
-    'shows a run in which %s',
-    async (wrong, { open }) => {
-      const { page, problems } = await open(reportOf(badRun(wrong)));
-      await scrollToChart(page);
-      await saveScreenshot(page, wrong.replaceAll(' ', '-'));
-      expect(await page.locator('header h1 strong').textContent()).not.toBe('PASS');
-      expect(problems).toEqual([]);
-      await page.close();
-    },
-  );
+  test.for([
+    ['the API never came back', 'FAIL'],
+    ['the sampler stood still', 'INCONCLUSIVE'],
+    ['the record ends in the middle', 'INVALID'],
+  ] as const)('shows a run in which %s', async ([wrong, verdict], { open }) => {
+    const { page, problems } = await open(reportOf(badRun(wrong)));
+    await scrollToChart(page);
+    await saveScreenshot(page, wrong.replaceAll(' ', '-'));
+    expect(await page.locator('header h1 strong').textContent()).toBe(verdict);
+    expect(problems).toEqual([]);
+    await page.close();
+  });
 
   test('shows the values of result.json', async ({ open }) => {
     const { page } = await open(good);

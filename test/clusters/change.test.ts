@@ -1,11 +1,11 @@
 // Tries a change for real: one scenario on a lab as it is, then on one with the change. Both labs are removed.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
-import { runResultSchema } from '../../harness/judge/result.ts';
+import { expect, test } from 'vitest';
 import { readRun } from '../../harness/record/journal.ts';
-import { MEASURED, startHoldfast } from './holdfast-command.ts';
+import { startHoldfast } from './holdfast-command.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+import { expectPassed, NO_RETRIES } from './expect-passed.ts';
 
 /** Two control-plane nodes are enough for a failover, and are created in half the time. */
 const TOPOLOGY = `name: two-masters
@@ -14,23 +14,29 @@ hosts:
   - { name: 10-10-102-92.master, address: 10.10.102.92, roles: [master, etcd], priority: 95 }
 `;
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-change-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = keptFolder('change');
 
-test('a shorter advert interval halves the outage of the API, as predicted', MEASURED, async () => {
+test('a shorter advert interval halves the outage of the API, as predicted', async () => {
   const change = 'keepalived.advertInterval=500ms';
   const reports = join(folder, 'reports');
   const topology = join(folder, 'topology.yaml');
   writeFileSync(topology, TOPOLOGY);
-  const { exitCode, stdout, stderr } = await startHoldfast(
+  const ended = await startHoldfast(
     folder,
     ...['run', 'power-off-vip-holder', '--topology', topology, '--change', change],
-    ...['--reports', reports, '--json'],
+    ...['--reports', reports, ...NO_RETRIES],
   ).ended;
-  expect(exitCode, stderr).toBe(0);
-  const result = runResultSchema.parse(JSON.parse(stdout));
+  const result = expectPassed(ended, reports, ['power-off-vip-holder']);
   const api = result.change?.outages.find(({ capability }) => capability === 'api');
-  expect(api?.after?.upperMs, JSON.stringify(result.change)).toBeLessThan(api?.before?.lowerMs ?? 0);
+  // The last advert was up to one interval before the power cut. Both ends of that range are halved, except for the allowance of 250 ms.
+  const ranges = [
+    [api?.before, 2_630, 3_880],
+    [api?.after, 1_315, 2_065],
+  ] as const;
+  for (const [outage, leastMs, mostMs] of ranges) {
+    expect(outage?.upperMs, JSON.stringify(api)).toBeGreaterThanOrEqual(leastMs);
+    expect(outage?.lowerMs, JSON.stringify(api)).toBeLessThanOrEqual(mostMs);
+  }
   expect(api?.predicted).toEqual({ before: '3.88 s', after: '2.06 s' });
   const intervalsIn = (run: string): readonly number[] => {
     const { events } = readRun(join(reports, run, 'journal.jsonl'));

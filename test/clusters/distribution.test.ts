@@ -1,6 +1,5 @@
-// Uses holdfast on the stand-in for MicroK8s, whose workers have a load balancer of their own. `npm run distributions` does so on all.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+// Uses holdfast on the stand-in for MicroK8s, whose workers have a load balancer of their own. test/distributions does so on all.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Provider } from '../../harness/hosts/provider.ts';
@@ -10,9 +9,11 @@ import { silentProgress } from '../../harness/util/progress.ts';
 import { User } from '../distributions/as-a-user.ts';
 import { testImages } from '../hosts/test-images.ts';
 import { makeForeignCluster } from './foreign-cluster.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+import { problemsIn } from '../support/verdicts.ts';
 
 describe('the stand-in for MicroK8s', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-distribution-'));
+  const folder = keptFolder('workers');
   const runId = newRunId(new Date());
   let provider: Provider;
   let user: User;
@@ -25,7 +26,6 @@ describe('the stand-in for MicroK8s', () => {
 
   afterAll(async () => {
     await provider.destroy(runId);
-    rmSync(folder, { recursive: true, force: true });
   });
 
   test('the distribution is recognised', async () => {
@@ -34,8 +34,8 @@ describe('the stand-in for MicroK8s', () => {
 
   test('a run also measures the API as kubelets and pods see it', async () => {
     const [result] = await user.run('kill-apiserver');
-    const { probes = [], faults, cleanliness } = result ?? {};
-    expect(cleanliness).toBe('clean');
+    expect(problemsIn(user.journals.at(-1) ?? '', ['kill-apiserver'])).toEqual([]);
+    const { probes = [], faults } = result ?? {};
     expect(faults).toMatchObject([{ kind: 'kill-process' }]);
     const inside = probes.filter(({ from, samples, failures }) => from !== undefined && samples > failures);
     expect(inside.map(({ capability, from }) => `${capability} ${from ?? ''}`).toSorted()).toEqual([
@@ -57,6 +57,5 @@ describe('the stand-in for MicroK8s', () => {
     expect(await user.preview()).toMatch(/kill-apiserver\b[^-].*isolate-master.*power-off-master/s);
   });
 
-  // A second "holdfast down" would remove the lab, which has the same name.
-  test('the cluster is unchanged afterwards', { retry: 0 }, () => user.detach());
+  test('the cluster is unchanged afterwards', () => user.detach());
 });

@@ -5,9 +5,6 @@ import { fileURLToPath } from 'node:url';
 
 const HOLDFAST = fileURLToPath(new URL('../../bin/holdfast.mjs', import.meta.url));
 
-/** For tests in which a scenario must pass: on a busy machine, clients can see outages that no fault explains. */
-export const MEASURED = { retry: 2 };
-
 export interface Ended {
   readonly exitCode: number | null;
   readonly stdout: string;

@@ -1,8 +1,8 @@
 // Load and maintenance on the cluster of attach.test.ts.
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Lab } from '../../harness/hosts/provider.ts';
-import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
-import { type Ended, MEASURED } from './holdfast-command.ts';
+import { type Ended } from './holdfast-command.ts';
+import { expectPassed, NO_RETRIES } from './expect-passed.ts';
 
 const ADMIN = '/etc/kubernetes/admin.conf';
 const RESTRICTED = '/etc/kubernetes/holdfast.conf';
@@ -28,14 +28,12 @@ export function maintenanceTests({ holdfast, folder, lab, inventory }: Attached)
         'foreign',
         '--reports',
         folder,
-        '--json',
+        ...NO_RETRIES,
       );
-    const scenariosOf = ({ stdout }: Ended): readonly ScenarioResult[] =>
-      runResultSchema.parse(JSON.parse(stdout)).scenarios;
 
     beforeAll(() => holdfast('attach', inventory()));
 
-    test('gets no more load than was allowed, and keeps nothing of it', MEASURED, async () => {
+    test('gets no more load than was allowed, and keeps nothing of it', async () => {
       // The restricted rights of an earlier test take precedence, and do not allow a load.
       const rename = (from: string, to: string): Promise<unknown> =>
         Promise.all(
@@ -46,9 +44,9 @@ export function maintenanceTests({ holdfast, folder, lab, inventory }: Attached)
         await rename(`${RESTRICTED}.away`, RESTRICTED);
       });
       const ended = await run('kill-kubelet-on-standby', '--load', 'heavy', '--allow-load', '10');
-      expect(ended.exitCode, ended.stderr).toBe(0);
+      const { scenarios } = expectPassed(ended, folder, ['kill-kubelet-on-standby']);
       expect(ended.stderr).toContain('--load heavy is limited to 10 requests/s; add --allow-load 200');
-      const { load } = scenariosOf(ended).at(-1) ?? {};
+      const { load } = scenarios[0] ?? {};
       expect(load).toMatchObject({ level: '10/s', wantedPerS: 10 });
       expect(load?.requests).toBeGreaterThan(0);
       const argv = ['kubectl', '--kubeconfig', ADMIN, 'get', 'namespaces', '--no-headers'];
@@ -64,17 +62,8 @@ export function maintenanceTests({ holdfast, folder, lab, inventory }: Attached)
     test.each([
       ['replace-control-plane-node', []],
       ['etcd-snapshot-restore', ['--allow-hosts', '3', '--allow-quorum-loss']],
-    ])('passes %s', { ...MEASURED, tags: ['long'] }, async (name, flags) => {
-      const ended = await run(name, '--allow-lasting-changes', ...flags);
-      const last = scenariosOf(ended).at(-1);
-      expect(
-        last?.checks.filter(({ verdict }) => verdict !== 'pass'),
-        ended.stderr,
-      ).toEqual([]);
-      expect(last).toMatchObject({
-        verdict: 'pass',
-        cleanliness: 'clean',
-      });
+    ])('passes %s', async (name, flags) => {
+      expectPassed(await run(name, '--allow-lasting-changes', ...flags), folder, [name]);
     });
   });
 }

@@ -5,7 +5,6 @@ import type { Lab } from '../../harness/hosts/provider.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import type { Verdict } from '../../harness/judge/verdict.ts';
 import powerOffVipHolder from '../../scenarios/power-off-vip-holder.scenario.ts';
-import { MEASURED } from './holdfast-command.ts';
 import { type Manipulation, perform } from './manipulated-scenario.ts';
 import * as manipulations from './manipulations.ts';
 
@@ -20,7 +19,7 @@ export function testManipulations(lab: () => Lab): void {
   const resultWith = async (manipulation: Manipulation): Promise<ScenarioResult> =>
     (await perform(lab(), 'power-off-vip-holder', powerOffVipHolder, manipulation)).result;
 
-  describe('the verdict on a manipulated scenario', MEASURED, () => {
+  describe('the verdict on a manipulated scenario', () => {
     test('is invalid if the power switch does nothing', async () => {
       const result = await resultWith(manipulations.deadPowerSwitch);
       expect(verdicts(result, 'fault-took-effect')).toEqual({ 'fault-took-effect': 'invalid' });
@@ -53,7 +52,9 @@ export function testManipulations(lab: () => Lab): void {
         'vip-held-once': 'fail',
       });
       // On a busy machine, the wrong series can show an outage of its own.
-      expect(verdicts(result, 'outcome-as-expected')).not.toEqual({ 'outcome-as-expected': 'pass' });
+      expect(['fail', 'inconclusive']).toContain(
+        verdicts(result, 'outcome-as-expected')['outcome-as-expected'],
+      );
       expect(result.writes).toMatchObject({ lost: { length: 1 }, duplicated: { length: 1 } });
       expect(result).toMatchObject({ verdict: 'fail', cleanliness: 'dirty' });
     });

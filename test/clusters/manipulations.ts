@@ -74,7 +74,6 @@ export const severalAtOnce: Manipulation = {
     await freezeProber(cluster.lab.observer);
     await runOutOfMemory(node);
     await carryVipTwice(third, cluster.topology.vip.address, observe);
-    // A new name each time: a retry must not find what the first attempt left.
     await third.run(['iptables', '-w', '-N', `holdfast-left-${Date.now()}`]);
     await original(stage);
   },

@@ -1,20 +1,20 @@
 // Creates clusters on existing bare hosts over SSH with the command line: unmet requirements, interruptions, and complete
 // restoration of the hosts.
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
-import { runResultSchema } from '../../harness/judge/result.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { type BareFingerprint, takeBareFingerprint } from './bare-fingerprint.ts';
 import { type BareHosts, makeBareHosts } from './bare-hosts.ts';
-import { type Ended, MEASURED, type Started, startHoldfast } from './holdfast-command.ts';
+import { type Ended, type Started, startHoldfast } from './holdfast-command.ts';
 import { makePlain } from './plain-debian.ts';
 import { testImages } from '../hosts/test-images.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+import { expectPassed, NO_RETRIES } from './expect-passed.ts';
 
 const MASTER1 = '10-10-102-91.master';
 const MASTER2 = '10-10-102-92.master';
@@ -27,7 +27,7 @@ interface File {
 }
 
 describe('bare hosts over SSH', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-provision-'));
+  const folder = keptFolder('bare-hosts');
   const runId = newRunId(new Date());
   let provider: Provider;
   let bare: BareHosts;
@@ -49,7 +49,6 @@ describe('bare hosts over SSH', () => {
   });
   afterAll(async () => {
     await provider.destroy(runId);
-    rmSync(folder, { recursive: true, force: true });
   });
 
   test('are rejected with all problems of all hosts, and not changed', async () => {
@@ -136,20 +135,12 @@ ip address add ${vip.address}/32 dev eth0`,
     expect((await start('down', '--cluster', left).ended).stdout).toBe(`no cluster named ${left}\n`);
   });
 
-  test('have a cluster during a run and are restored afterwards', MEASURED, async () => {
+  test('have a cluster during a run and are restored afterwards', async () => {
     const { ended } = start(
       ...['run', 'kill-kubelet-on-standby', '--provider', 'inventory', '--topology', bare.topology],
-      ...['--yes-break', 'bare', '--reports', join(folder, 'reports'), '--json'],
+      ...['--yes-break', 'bare', '--reports', join(folder, 'reports'), ...NO_RETRIES],
     );
-    const { exitCode, stdout } = await ended;
-    const { scenarios } = runResultSchema.parse(JSON.parse(stdout));
-    // On a busy machine, the first attempt may be inconclusive and retried.
-    expect(scenarios.at(-1)).toMatchObject({
-      name: 'kill-kubelet-on-standby',
-      verdict: 'pass',
-      cleanliness: 'clean',
-    });
-    expect(exitCode).toBe(0);
+    expectPassed(await ended, join(folder, 'reports'), ['kill-kubelet-on-standby']);
     expect(noted()).toEqual([]);
     expect(await fingerprint()).toEqual(before);
   });

@@ -9,7 +9,7 @@ import { filePath } from '../../harness/images/release/layout.ts';
 import { runResultSchema } from '../../harness/judge/result.ts';
 import { documentedProgram } from '../support/documented-program.ts';
 import { installPackage } from '../support/npm-package.ts';
-import { type Ended, MEASURED } from './holdfast-command.ts';
+import { type Ended } from './holdfast-command.ts';
 
 const VERSION = DEFAULT_PROFILE.kubernetesVersion;
 export const RELEASE = ['--profile', 'release', '--kubernetes', VERSION] as const;
@@ -32,11 +32,11 @@ export function testRelease({ holdfast, state, reports, mirror }: ReleaseCluster
     expect(kubelet.stdout).toBe(`${published}  /usr/bin/kubelet\n`);
   });
 
-  test('passes a run by a program, with all reports and an unchanged cluster', MEASURED, async () => {
+  test('passes a run by a program, with all reports and an unchanged cluster', async () => {
     const project = await installPackage();
     onTestFinished(() => rmSync(project, { recursive: true, force: true }));
     symlinkSync(reports, join(project, 'reports'));
-    const profile = `profile: 'release', kubernetes: '${VERSION}'`;
+    const profile = `profile: 'release', kubernetes: '${VERSION}', retries: 0`;
     writeFileSync(join(project, 'program.js'), documentedProgram().replace('run({ ', `run({ ${profile}, `));
     const env = { ...process.env, HOLDFAST_STATE_DIR: state };
     // Rejects if the exit code is not 0.
@@ -46,8 +46,7 @@ export function testRelease({ holdfast, state, reports, mirror }: ReleaseCluster
     const folder = join(reports, 'latest');
     const result = runResultSchema.parse(JSON.parse(readFileSync(join(folder, 'result.json'), 'utf8')));
     expect(result).toMatchObject({ cleanliness: 'clean', run: { profile: `release-${VERSION}` } });
-    // On a busy machine, the first attempt may be inconclusive and retried.
-    expect(result.scenarios.at(-1)?.vip.moves.map(({ from, to }) => [from, to])).toEqual([
+    expect(result.scenarios[0]?.vip.moves.map(({ from, to }) => [from, to])).toEqual([
       ['10-10-102-91.master', '10-10-102-92.master'],
       ['10-10-102-92.master', '10-10-102-91.master'],
     ]);

@@ -1,5 +1,4 @@
-// Runs holdfast from the command line on a real cluster of an official release, including interruptions and kills. Other tests use the same
-// cluster.
+// Runs holdfast on a lab of an official release, beyond what test/day does: logs, secrets, more kills, safety rules and manipulations.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,19 +7,20 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildMirror } from '../../fixtures/release-mirror/build-mirror.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { steadyStateAttempts } from '../../harness/cluster/steady.ts';
-import { readInotifyLimits } from '../../harness/hosts/engine/inotify.ts';
-import { runLocal } from '../../harness/hosts/local.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
 import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
 import { runResultSchema } from '../../harness/judge/result.ts';
-import type { JournalEvent } from '../../harness/record/events.ts';
-import { followJournal, readRun } from '../../harness/record/journal.ts';
+import { readRun } from '../../harness/record/journal.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { type Ended, type Started, startHoldfast } from './holdfast-command.ts';
 import { testManipulations } from './manipulated-tests.ts';
 import { RELEASE, testRelease } from './release-tests.ts';
 import { testSafety } from './safety-tests.ts';
+import { eventIn, untilFault } from './during-fault.ts';
+import { NO_RETRIES } from './expect-passed.ts';
+import { remains, requireNoLab, watchesOn } from './machine-remains.ts';
+import { keptFolder } from '../support/kept-folder.ts';
 
 const SCENARIO = 'power-off-vip-holder';
 const docker = new Docker();
@@ -34,66 +34,31 @@ async function holdfast(...words: readonly string[]): Promise<Ended> {
   return start(...words).ended;
 }
 
-/** Everything that holdfast could leave or change on this machine. */
-async function remains(): Promise<readonly string[]> {
-  const filters = { label: ['holdfast=lab'] };
-  const [containers, networks, volumes, firewall, inotify] = await Promise.all([
-    docker.listContainers({ all: true, filters }),
-    docker.listNetworks({ filters }),
-    docker.listVolumes({ filters: { dangling: ['true'] } }),
-    runLocal(['iptables-save']),
-    readInotifyLimits(),
-  ]);
-  return [
-    ...containers.flatMap(({ Names }) => Names),
-    ...networks.map(({ Name }) => Name),
-    ...volumes.Volumes.map(({ Name }) => Name),
-    ...firewall.stdout.split('\n').filter((line) => /holdfast/i.test(line)),
-    `inotify limits ${JSON.stringify(inotify)}`,
-  ];
-}
-
 /** What holdfast has added to this machine since then. Other labs may have disappeared in the meantime. */
 async function left(before: readonly string[]): Promise<readonly string[]> {
   return (await remains()).filter((what) => !before.includes(what));
 }
 
 describe('a cluster that is up', () => {
-  const reports = mkdtempSync(join(tmpdir(), 'holdfast-reports-'));
+  const reports = keptFolder('lab');
   const mirror = mkdtempSync(join(tmpdir(), 'holdfast-mirror-'));
-  const run = ['run', SCENARIO, ...RELEASE, '--reports', reports, '--json', '--seed', '7'] as const;
+  const run = [
+    'run',
+    SCENARIO,
+    ...RELEASE,
+    '--reports',
+    reports,
+    '--json',
+    '--seed',
+    '7',
+    ...NO_RETRIES,
+  ] as const;
   let before: readonly string[];
   let lab: Lab;
 
-  const newestJournal = (): string => {
-    const newest = readdirSync(reports)
-      .filter((name) => /^\d/.test(name))
-      .sort()
-      .at(-1);
-    if (newest === undefined) throw new Error(`${reports} holds no run`);
-    return join(reports, newest, 'journal.jsonl');
-  };
-
-  /** Starts `run`, or another command, and resolves once its fault is active. */
-  const startAndBreak = async (
-    ...words: readonly string[]
-  ): Promise<ReturnType<typeof start> & { readonly journal: string }> => {
-    const known = readdirSync(reports).length;
-    const running = words.length > 0 ? start(...words, '--reports', reports) : start(...run);
-    await waitFor('a new run folder', { timeoutMs: 30_000 }, () =>
-      Promise.resolve(readdirSync(reports).length > known ? { done: undefined } : { missing: 'none yet' }),
-    );
-    const journal = newestJournal();
-    await eventIn(journal, (event) => event.type === 'fault.evidence');
-    return { ...running, journal };
-  };
-
-  const eventIn = async (journal: string, wanted: (event: JournalEvent) => boolean): Promise<void> => {
-    for await (const event of followJournal(journal, { signal: AbortSignal.timeout(120_000) })) {
-      if (wanted(event)) return;
-    }
-    throw new Error(`${journal} never said what was waited for`);
-  };
+  /** Starts `run`, or another command. */
+  const startAndBreak = (...words: readonly string[]): ReturnType<typeof untilFault> =>
+    untilFault(reports, () => (words.length > 0 ? start(...words, '--reports', reports) : start(...run)));
 
   const powerStates = async (): Promise<readonly string[]> => {
     const { stdout } = await holdfast('status', '--json');
@@ -101,24 +66,10 @@ describe('a cluster that is up', () => {
     return labs.flatMap((lab) => lab.hosts.map((host) => host.power));
   };
 
-  /** Processes that holdfast starts on hosts and must stop at the end. */
-  const watchesEnd = async (): Promise<void> => {
-    const filters = { label: ['holdfast=lab'] };
-    const watches = ['pgrep', '-af', '^(ip .* monitor|tcpdump|node .*prober)'];
-    await waitFor('no watch left on any host', { timeoutMs: 20_000 }, async () => {
-      const containers = await docker.listContainers({ filters });
-      const left = await Promise.all(
-        containers.map(async ({ Id }) => {
-          const { stdout } = await runLocal(['docker', 'exec', Id, ...watches], { acceptExitCodes: [0, 1] });
-          return stdout.trim();
-        }),
-      );
-      const missing = left.filter(Boolean).join('; ');
-      return missing === '' ? { done: undefined } : { missing };
-    });
-  };
+  const watchesEnd = (): Promise<void> => expect.poll(() => watchesOn(lab), { timeout: 20_000 }).toEqual([]);
 
   beforeAll(async () => {
+    await requireNoLab();
     before = await remains();
     await buildMirror(docker, DEFAULT_PROFILE, mirror);
     const up = await holdfast('up', ...RELEASE, '--mirror', mirror);
@@ -130,8 +81,8 @@ describe('a cluster that is up', () => {
   });
 
   afterAll(async () => {
-    await holdfast('down');
-    for (const folder of [reports, mirror]) rmSync(folder, { recursive: true });
+    if (before) await holdfast('down');
+    rmSync(mirror, { recursive: true });
   });
 
   testRelease({ holdfast, state, reports, mirror });
@@ -139,7 +90,7 @@ describe('a cluster that is up', () => {
   test('shows what its programs logged when a run fails', async () => {
     const { exitCode, stderr } = await holdfast(...run, '--limit', 'api outage 1s');
     expect(exitCode, stderr).toBe(1);
-    const journal = newestJournal();
+    const journal = join(reports, 'latest', 'journal.jsonl');
     const [scenario] = readRun(journal).scenarios;
     const fault = scenario?.events.find((event) => event.type === 'fault.injected');
     const { lines = [], missing } = scenario?.logs ?? {};
@@ -219,12 +170,15 @@ describe('a cluster that is up', () => {
     const { child, ended, journal } = await startAndBreak();
     child.kill('SIGKILL');
     await ended;
-    await eventIn(journal, (event) => event.type === 'fault.healed');
-    await eventIn(journal, (event) => event.type === 'scenario.finished');
+    await eventIn(journal, 'fault.healed');
+    await eventIn(journal, 'scenario.finished');
     expect(await powerStates()).not.toContain('off');
     await watchesEnd();
     const { stdout } = await holdfast('report', join(journal, '..'), '--json');
-    expect(runResultSchema.parse(JSON.parse(stdout)).verdict).not.toBe('pass');
+    expect(runResultSchema.parse(JSON.parse(stdout))).toMatchObject({
+      verdict: 'invalid',
+      cleanliness: 'unknown',
+    });
   });
 
   test('is healed by "holdfast heal" after "holdfast inject" was killed', async () => {
@@ -284,6 +238,7 @@ describe('a cluster that is up', () => {
 });
 
 test('"holdfast down" removes an incomplete cluster after "holdfast up" was killed', async () => {
+  await requireNoLab();
   const before = await remains();
   const { child, ended } = start('up');
   await waitFor('hosts of a half-made cluster', { timeoutMs: 120_000 }, async () => {

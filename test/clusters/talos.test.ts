@@ -1,6 +1,5 @@
 // Pods that stay: on the stand-in for Talos they are the only access, and carry the timers. In one more, holdfast itself runs.
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
@@ -12,6 +11,8 @@ import { testImages } from '../hosts/test-images.ts';
 import { makeForeignCluster } from './foreign-cluster.ts';
 import { type Started, startHoldfast } from './holdfast-command.ts';
 import { type PodAccess, talosAccess } from './pod-access.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+import { problemsIn } from '../support/verdicts.ts';
 
 const CONSENT = ['--cluster', 'foreign', '--yes-break', 'foreign'];
 const KUBECTL = ['/opt/stand-in/bin/kubectl', '--kubeconfig', '/etc/stand-in/admin.conf'];
@@ -22,7 +23,7 @@ faults:
 `;
 
 describe('the stand-in for Talos', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-talos-'));
+  const folder = keptFolder('pods');
   const reports = join(folder, 'reports');
   const runId = newRunId(new Date());
   let provider: Provider;
@@ -56,10 +57,9 @@ describe('the stand-in for Talos', () => {
   afterAll(async () => {
     access?.close();
     await provider.destroy(runId);
-    rmSync(folder, { recursive: true, force: true });
   });
 
-  test('it is attached through pods', { retry: 0 }, async () => {
+  test('it is attached through pods', async () => {
     const said = await user.attach([inventory, ...(access?.flags ?? [])]);
     expect(said).toContain('(Talos) on containerd, 3 control-plane nodes, 2 workers');
   });
@@ -74,7 +74,7 @@ describe('the stand-in for Talos', () => {
     const timers = await lab.host('worker-2').run(['systemctl', 'list-timers', '--no-legend', 'holdfast*']);
     expect(timers.stdout).toBe('');
     await expect.poll(() => undosOn('worker-2'), LIMIT).toBe('');
-    expect(await state()).not.toBe('T');
+    expect(await state()).toMatch(/^[SRD]$/);
   });
 
   test('a pod that is deleted undoes its fault at once, and the next one lets holdfast in', async () => {
@@ -89,10 +89,10 @@ describe('the stand-in for Talos', () => {
     await expect.poll(heal, LIMIT).toBe(0);
   });
 
-  test('it is unchanged after it was detached', { retry: 0 }, () => user.detach());
+  test('it is unchanged after it was detached', () => user.detach());
 
   describe('with holdfast in a pod', () => {
-    test('it is attached without any connection to the nodes', { retry: 0 }, async () => {
+    test('it is attached without any connection to the nodes', async () => {
       const said = await user.attach([
         '--name',
         'foreign',
@@ -111,8 +111,8 @@ describe('the stand-in for Talos', () => {
     test("a run takes the user's scenario there, and brings the report back", async () => {
       const scenario = join(folder, 'own.scenario.yaml');
       writeFileSync(scenario, SCENARIO);
-      // On a busy machine, it can take a second attempt.
-      expect((await user.run(scenario)).at(-1)).toMatchObject({ name: 'own', cleanliness: 'clean' });
+      await user.run(scenario);
+      expect(problemsIn(user.journals.at(-1) ?? '', ['own'])).toEqual([]);
       expect(existsSync(join(reports, 'latest', 'report.html'))).toBe(true);
     });
 
@@ -127,6 +127,6 @@ describe('the stand-in for Talos', () => {
       expect(readdirSync(reports)).toHaveLength(before + 1);
     });
 
-    test('it is unchanged after it was detached', { retry: 0 }, () => user.detach());
+    test('it is unchanged after it was detached', () => user.detach());
   });
 });

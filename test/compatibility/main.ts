@@ -1,39 +1,39 @@
-// npm run compatibility: runs two scenarios on every minor release that can be had without the download site, and writes the table of
-// docs/compatibility.md. The exit code is the highest one of these runs.
+// The part releases of the night; by itself: npx tsx test/compatibility/main.ts [--write]. Runs two scenarios on every minor release that
+// can be had without the download site. --write makes the table of docs/compatibility.md. Exit code 1 if one fails without a cause.
 import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
 import { PACKAGED_VERSIONS } from '../../harness/images/profiles/packaged.ts';
-import { exitCodeOf } from '../../harness/judge/result.ts';
 import { run } from '../../harness/run/run.ts';
-import { explainError, HoldfastError } from '../../harness/util/errors.ts';
-import { interruptible } from '../../harness/util/interruptible.ts';
-import { Progress } from '../../harness/util/terminal-progress.ts';
+import { EXIT_CODES } from '../../harness/util/errors.ts';
 import { newestOfEachMinor, type Tried, withTable } from './table.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+import { runProgram } from '../support/program.ts';
+import { problemsIn, WITH_ANY_CAUSE } from '../support/verdicts.ts';
 
 const PAGE = fileURLToPath(new URL('../../docs/compatibility.md', import.meta.url));
 /** The loss of a program and of a host. */
 const SCENARIOS = ['kill-apiserver-on-vip-holder', 'power-off-vip-holder'];
-const progress = new Progress({ plain: true });
-const note = (text: string): void => progress.note(text);
 
-async function writeTable(signal: AbortSignal): Promise<number> {
+await runProgram(async ({ note, signal }) => {
+  const { values } = parseArgs({ options: { write: { type: 'boolean' } } });
+  const reports = keptFolder('releases');
   const tried: Tried[] = [];
-  const exitCodes: number[] = [];
+  const problems: string[] = [];
   for (const version of newestOfEachMinor(PACKAGED_VERSIONS)) {
-    const { result } = await run({ scenarios: SCENARIOS, kubernetes: version }, { note, signal });
+    const request = { scenarios: SCENARIOS, kubernetes: version, retries: 0, reports };
+    const { result, folder } = await run(request, { note, signal });
     signal.throwIfAborted();
-    note(`${version}: ${result.verdict}`);
     tried.push({ version, result });
-    exitCodes.push(exitCodeOf(result));
+    problems.push(...problemsIn(join(folder, 'journal.jsonl'), SCENARIOS, WITH_ANY_CAUSE));
   }
-  const page = withTable(readFileSync(PAGE, 'utf8'), SCENARIOS, tried);
-  writeFileSync(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
-  return Math.max(...exitCodes);
-}
-
-process.exitCode = await interruptible(progress, writeTable).catch((thrown: unknown) => {
-  if (!(thrown instanceof HoldfastError)) throw thrown;
-  note(explainError(thrown));
-  return thrown.exitCode;
+  if (values.write) {
+    const page = withTable(readFileSync(PAGE, 'utf8'), SCENARIOS, tried);
+    writeFileSync(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
+  }
+  const verdicts = tried.map(({ version, result }) => `${version} ${result.verdict}`);
+  console.log([...problems, verdicts.join(', ')].join('\n'));
+  return problems.length === 0 ? EXIT_CODES.pass : EXIT_CODES.fail;
 });

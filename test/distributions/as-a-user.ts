@@ -16,6 +16,8 @@ const SUITE = SUITES['any-endpoint'] ?? [];
 const SETTLED_WITHIN_MS = 90_000;
 
 export class User {
+  /** Of each run. */
+  readonly journals: string[] = [];
   readonly #cluster: ForeignCluster;
   readonly #folder: string;
   readonly #signal: AbortSignal | undefined;
@@ -41,10 +43,19 @@ export class User {
 
   /** @throws HoldfastError if the run is refused */
   async run(...names: readonly string[]): Promise<readonly ScenarioResult[]> {
-    const { stdout, stderr } = await this.#start('run', ...names, ...CONSENT, ...this.#reports(), '--json')
-      .ended;
+    const { stdout, stderr } = await this.#start(
+      'run',
+      ...names,
+      ...CONSENT,
+      ...this.#reports(),
+      '--retries',
+      '0',
+      '--json',
+    ).ended;
     if (stdout === '') throw new HoldfastError(`holdfast run: ${stderr}`);
-    return runResultSchema.parse(JSON.parse(stdout)).scenarios;
+    const { run, scenarios } = runResultSchema.parse(JSON.parse(stdout));
+    this.journals.push(join(this.#folder, 'reports', run.id, 'journal.jsonl'));
+    return scenarios;
   }
 
   /** A run without names, and then the rest of the suite any-endpoint. @returns the results of that suite */

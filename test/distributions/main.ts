@@ -1,24 +1,30 @@
-// npm run distributions [-- --only name[,name]] [--kube-vip file] [--k0s file]
-// Builds a cluster of each distribution, or its stand-in, uses holdfast on it, and writes its row in docs/compatibility.md. Reports and the
-// output of all commands stay in reports/distributions. Exit code 1 if a command fails, or a cluster is not left as it was.
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+// The parts distributions/… of the night; by itself: npx tsx test/distributions/main.ts [--only name[,name]] [--kube-vip file] [--k0s file]
+// [--write]. Builds a cluster of each distribution, or its stand-in, and uses holdfast on it. --write puts its row into
+// docs/compatibility.md. Exit code 1 if a command fails, a scenario fails without a cause, or a cluster is not left as it was.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
 import { runLabProgram } from '../../fixtures/lab-program.ts';
-import { EXIT_CODES } from '../../harness/util/errors.ts';
+import { EXIT_CODES, HoldfastError } from '../../harness/util/errors.ts';
 import { oneOf } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { talosAccess } from '../clusters/pod-access.ts';
 import { User } from './as-a-user.ts';
 import { type Subject, SUBJECTS } from './clusters.ts';
 import { type Tried, withRow } from './table.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+import { problemsIn, WITH_ANY_CAUSE } from '../support/verdicts.ts';
 
 const PAGE = fileURLToPath(new URL('../../docs/compatibility.md', import.meta.url));
 
 const { values } = parseArgs({
-  options: { only: { type: 'string' }, 'kube-vip': { type: 'string' }, k0s: { type: 'string' } },
+  options: {
+    only: { type: 'string' },
+    'kube-vip': { type: 'string' },
+    k0s: { type: 'string' },
+    write: { type: 'boolean' },
+  },
 });
 
 async function writeRow(tried: Tried): Promise<void> {
@@ -31,12 +37,11 @@ function tryOn(subject: Subject): Promise<number> {
   const [k0s, kubeVip] = (['k0s', 'kube-vip'] as const).map((one) =>
     one === program ? values[one] : undefined,
   );
-  const folder = resolve(join('reports', 'distributions', name));
   return runLabProgram(() => ({
     title: name,
     keep: false,
     make: async (where) => {
-      rmSync(folder, { recursive: true, force: true });
+      const folder = keptFolder(`distributions/${name}`);
       const cluster = await makeForeignCluster({
         ...where,
         variant,
@@ -49,12 +54,15 @@ function tryOn(subject: Subject): Promise<number> {
       const access = variant === 'Talos' ? await talosAccess(cluster.lab, folder) : undefined;
       try {
         await user.attach([cluster.inventory, ...(access?.flags ?? [])]);
-        await writeRow({ subject, hasKubeVip: kubeVip !== undefined, scenarios: await user.runAll() });
+        const scenarios = await user.runAll();
+        if (values.write) await writeRow({ subject, hasKubeVip: kubeVip !== undefined, scenarios });
         await user.healAfterKill();
         await user.detach();
       } finally {
         access?.close();
       }
+      const problems = user.journals.flatMap((journal) => problemsIn(journal, undefined, WITH_ANY_CAUSE));
+      if (problems.length > 0) throw new HoldfastError(problems.join('\n'));
       return `${name}: attached, tested, healed after a kill, and detached without a change`;
     },
   }));

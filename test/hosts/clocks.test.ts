@@ -116,8 +116,7 @@ test('a container on this machine is recognized by its shared clock', async () =
 /** The methods that the image supports. */
 const installed: readonly ClockWay[] = ['perl', 'node', 'timer_list', 'uptime'];
 
-// On a busy machine, an answer can be late.
-describe.each(installed)('a host that is a day ahead, measured with %s', { retry: 2 }, (way) => {
+describe.each(installed)('a host that is a day ahead, measured with %s', (way) => {
   test('has the correct offset, within the reported uncertainty', async () => {
     const { clocks, events } = recording([way]);
     await clocks.of(under.ahead);

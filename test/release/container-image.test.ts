@@ -1,7 +1,14 @@
 // The container image of holdfast.
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { capabilitiesWithout, missingCapabilities } from '../../harness/hosts/engine/capabilities.ts';
 import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
+import { runLocal } from '../../harness/hosts/local.ts';
+import { expectPassed, NO_RETRIES } from '../clusters/expect-passed.ts';
+import { remains } from '../clusters/machine-remains.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+
+const SCENARIO = 'kill-kubelet-on-standby';
 
 beforeAll(buildImage);
 afterAll(removeImage);
@@ -10,16 +17,35 @@ test('it contains the command', async () => {
   expect(await run('docker', 'run', '--rm', IMAGE, '--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
 });
 
-test("it can create labs with this machine's engine", async () => {
+test("it creates a lab with this machine's engine, runs a scenario, and removes the lab", async () => {
   // Like --privileged, which fails on machines that lack a capability.
   const { CapAdd, CapDrop } = capabilitiesWithout(await missingCapabilities());
   const privileges = [
     ...CapAdd.map((name) => `--cap-add=${name}`),
     ...CapDrop.map((name) => `--cap-drop=${name}`),
   ];
-  const socket = '/var/run/docker.sock:/var/run/docker.sock';
-  const options = ['--rm', '--network=host', '--pid=host', '--env=HOLDFAST_KUBERNETES', '--volume', socket];
-  // Its exit code is 0 only if no requirement is missing.
-  const findings = await run('docker', 'run', ...options, ...privileges, IMAGE, 'doctor');
-  expect(findings).toContain('This machine can run holdfast.');
+  const work = keptFolder('container-image');
+  // As in docs/container.md.
+  const volumes = [
+    '/var/run/docker.sock:/var/run/docker.sock',
+    `${work}/state:/var/lib/holdfast`,
+    `${work}:/work`,
+  ];
+  const options = ['--rm', '--network=host', '--pid=host', '--env=HOLDFAST_KUBERNETES', ...privileges];
+  const before = await remains();
+  const { exitCode, stderr } = await runLocal(
+    [
+      'docker',
+      'run',
+      ...options,
+      ...volumes.map((one) => `--volume=${one}`),
+      IMAGE,
+      'run',
+      SCENARIO,
+      ...NO_RETRIES,
+    ],
+    { acceptExitCodes: [0, 1, 2], timeoutMs: 900_000 },
+  );
+  expectPassed({ exitCode, stderr }, join(work, 'reports'), [SCENARIO]);
+  expect(await remains()).toEqual(before);
 });

@@ -37,6 +37,6 @@ test('npm install git+file://… gives a working command', async () => {
   expect(run('npx', '--no-install', 'holdfast', '--version').said).toMatch(/^\d+\.\d+\.\d+\n$/);
   const linted = run('npx', '--no-install', 'holdfast', 'lint');
   expect(linted.said).toMatch(/^reference: /);
-  // 1 if the reference design has a mistake.
-  expect([0, 1]).toContain(linted.code);
+  // The reference design has weaknesses.
+  expect(linted.code).toBe(1);
 });

@@ -1,12 +1,10 @@
 // The suite quick over SSH, on a cluster that was set up over SSH on bare hosts: the whole of docs/attach.md, "Bare hosts over
-// SSH". It costs some minutes, so it is no part of npm test: npm run test:ssh.
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+// SSH".
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
-import { runResultSchema } from '../../harness/judge/result.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { SUITES } from '../../scenarios/suites.ts';
@@ -15,9 +13,11 @@ import { type BareHosts, makeBareHosts } from '../clusters/bare-hosts.ts';
 import { type Ended, startHoldfast } from '../clusters/holdfast-command.ts';
 import { makePlain } from '../clusters/plain-debian.ts';
 import { testImages } from '../hosts/test-images.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+import { expectPassed, NO_RETRIES } from '../clusters/expect-passed.ts';
 
 describe('over SSH', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-ssh-'));
+  const folder = keptFolder('quick-over-ssh');
   const runId = newRunId(new Date());
   let provider: Provider;
   let bare: BareHosts;
@@ -31,7 +31,6 @@ describe('over SSH', () => {
   });
   afterAll(async () => {
     await provider.destroy(runId);
-    rmSync(folder, { recursive: true, force: true });
   });
 
   test('bare hosts become a cluster that passes the suite quick, and are bare again', async () => {
@@ -48,13 +47,9 @@ describe('over SSH', () => {
     expect(up.exitCode).toBe(0);
     const [note = ''] = readdirSync(join(folder, 'state/inventory')).filter((name) => name.endsWith('.json'));
 
-    const reports = ['--reports', join(folder, 'reports'), '--json'];
+    const reports = ['--reports', join(folder, 'reports'), ...NO_RETRIES];
     const run = await holdfast('run', 'quick', ...words, '--yes-break', 'bare', ...reports);
-    const { scenarios } = runResultSchema.parse(JSON.parse(run.stdout));
-    expect(scenarios.map(({ name, verdict, cleanliness }) => ({ name, verdict, cleanliness }))).toEqual(
-      SUITES['quick']?.map((name) => ({ name, verdict: 'pass', cleanliness: 'clean' })),
-    );
-    expect(run.exitCode).toBe(0);
+    expectPassed(run, join(folder, 'reports'), SUITES['quick'] ?? []);
 
     const down = await holdfast('down', '--cluster', note.replace(/\.json$/, ''));
     expect(down).toMatchObject({ exitCode: 0, stdout: 'removed the cluster on the hosts of bare\n' });

@@ -1,4 +1,5 @@
-// npm run test:undo [-- --only fault[,fault]] [--column name[,name]] [--run id | --labs n] [--over docker|ssh|pods] [--json]
+// The parts undo/… of the night; by itself:
+// npx tsx test/undo/main.ts [--only fault[,fault]] [--column name[,name]] [--run id | --labs n] [--over docker|ssh|pods] [--json]
 // Tests that every fault is undone however the harness ends: faults × {normal, exception in the body, SIGINT, SIGTERM, SIGKILL,
 // SIGKILL + reboot of the host}, on a real lab. With --over ssh and --over pods it uses a cluster that holdfast did not build, and also
 // tests a lost network; --way management reaches the hosts over a separate network instead of the cluster's own. Prints a Markdown table;
@@ -7,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { FAULTS } from '../../harness/faults/index.ts';
 import { healLeftovers } from '../../harness/run/leftovers.ts';
 import { asError, EXIT_CODES, explainError, HoldfastError, UsageError } from '../../harness/util/errors.ts';
+import { groupedBy } from '../../harness/util/grouped.ts';
 import { interruptible } from '../../harness/util/interruptible.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { oneOf, unknownName } from '../../harness/util/suggest.ts';
@@ -194,6 +196,9 @@ async function main(): Promise<number> {
     } finally {
       print(result, request.json);
     }
+    const states = rows.flatMap(({ cells }) => Object.values(cells).map(({ state }) => state));
+    const totals = [...groupedBy(states, (state) => state)].map(([state, all]) => `${all.length} ${state}`);
+    if (!request.json) console.log(totals.join(', '));
     return isClean(result) ? EXIT_CODES.pass : EXIT_CODES.fail;
   } catch (thrown) {
     progress.note(explainError(thrown));

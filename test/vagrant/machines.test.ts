@@ -1,4 +1,4 @@
-// The provider "vagrant" with real virtual machines, from birth to the last trace. Run by `npm run test:vagrant`, which gives
+// The provider "vagrant" with real virtual machines, from birth to the last trace. Run by main.ts, which gives
 // them a network without a way out.
 import { readdir } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -1,19 +1,22 @@
-// npm run test:vagrant [-- --five]
+// The part vagrant of the night; by itself: npx tsx test/vagrant/main.ts [--five]
 // The provider vagrant on real virtual machines: two masters and an observer, or with --five the seed's five hosts and an
 // observer. Installs what it needs (as root on Debian), and runs all of it in a network without a way out. Exit code 1 when a
 // test fails or anything is left behind; 4 when machines cannot be had here: no test was made then, and none has passed.
 import { parseArgs } from 'node:util';
 import { libvirtDriver } from '../../harness/hosts/vagrant/available.ts';
-import { EXIT_CODES, explainError, HoldfastError } from '../../harness/util/errors.ts';
+import { EnvironmentError, EXIT_CODES, explainError, HoldfastError } from '../../harness/util/errors.ts';
+import { ensurePackages } from '../support/debian-packages.ts';
 import { ensureBox } from './box.ts';
 import { isolate, remove, runIsolated } from './isolation.ts';
-import { ensureTools } from './tools.ts';
+import { VAGRANT_PACKAGES, whyNoBox } from './packages.ts';
 
 const say = (text: string): void => void process.stdout.write(`vagrant: ${text}\n`);
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options: { five: { type: 'boolean', default: false } } });
-  await ensureTools(say);
+  const reason = whyNoBox();
+  if (reason !== undefined) throw new EnvironmentError(reason);
+  await ensurePackages(VAGRANT_PACKAGES);
   const box = process.env['HOLDFAST_VAGRANT_BOX'] ?? (await ensureBox(say));
   const driver = await libvirtDriver();
   say(

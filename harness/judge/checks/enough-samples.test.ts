@@ -30,7 +30,7 @@ describe('a prober on a node', () => {
     const watched = late.map((event): JournalEvent =>
       event.type === 'scenario.started' ? { ...event, watched: true } : event,
     );
-    expect(enoughSamples.judge(recordOf(late)).verdict).not.toBe('pass');
+    expect(enoughSamples.judge(recordOf(late)).verdict).toBe('inconclusive');
     expect(enoughSamples.judge(recordOf(watched)).verdict).toBe('pass');
   });
 

@@ -5,28 +5,28 @@ import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../fixtures/runs/good
 import { runOf } from '../../../fixtures/runs/record-of.ts';
 import type { JournalEvent, RunRecord } from '../../record/events.ts';
 import { type RunResultFile, runResultSchema } from '../result.ts';
-import { worstVerdict } from '../verdict.ts';
+import { type Verdict, worstVerdict } from '../verdict.ts';
 import { CHECKS, checksOf } from '../checks/index.ts';
 import { judgeRun, scenarioResult } from './judge.ts';
 
-/** A run without any event of one of these types must not pass. */
-const DECISIVE = new Set<JournalEvent['type']>([
-  'run.finished',
-  'scenario.started',
-  'scenario.finished',
-  'vrrp.configured',
-  'steady',
-  'probes.started',
-  'probes.stopped',
-  'sample',
-  'noise',
-  'vip.address',
-  'fault.prepared',
-  'fault.injected',
-  'fault.evidence',
-  'fault.healed',
-  'nodes',
-]);
+/** The verdict on a run without any event of this type. */
+const DECISIVE: Partial<Record<JournalEvent['type'], Verdict>> = {
+  'run.finished': 'inconclusive',
+  'scenario.started': 'invalid',
+  'scenario.finished': 'inconclusive',
+  'vrrp.configured': 'invalid',
+  steady: 'invalid',
+  'probes.started': 'invalid',
+  'probes.stopped': 'inconclusive',
+  sample: 'invalid',
+  noise: 'inconclusive',
+  'vip.address': 'invalid',
+  'fault.prepared': 'invalid',
+  'fault.injected': 'invalid',
+  'fault.evidence': 'invalid',
+  'fault.healed': 'fail',
+  nodes: 'inconclusive',
+};
 
 /** The events of the only scenario, from its start to its end. */
 function scenarioEvents(events: readonly JournalEvent[]): JournalEvent[] {
@@ -86,9 +86,9 @@ describe.each([...BAD_RUNS])('a run in which $wrong', ({ check, verdict, events 
     expect(judged?.explanation).toMatch(/^[^\n]+[.!]$|stopped with an error/);
   });
 
-  test('does not pass, and has the worst verdict of its checks', () => {
+  test('has the worst verdict of its checks', () => {
     expect(first(result).verdict).toBe(worstVerdict(first(result).checks.map((one) => one.verdict)));
-    expect(result.verdict).not.toBe('pass');
+    expect(result.verdict).toBe(worstVerdict([verdict, first(result).verdict]));
     expect(() => runResultSchema.parse(JSON.parse(JSON.stringify(result)))).not.toThrow();
   });
 });
@@ -111,8 +111,8 @@ describe('an incomplete journal', () => {
     },
   );
 
-  test.each([...DECISIVE])('does not pass without any %s event', (type) => {
-    expect(judge(events.filter((event) => event.type !== type)).verdict).not.toBe('pass');
+  test.each(Object.entries(DECISIVE))('without any %s event is %s', (type, verdict) => {
+    expect(judge(events.filter((event) => event.type !== type)).verdict).toBe(verdict);
   });
 });
 

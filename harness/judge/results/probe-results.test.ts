@@ -3,8 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
 import { sampleAt } from '../../../fixtures/runs/sample-at.ts';
+import { storedRecord } from '../../../test/journals/stored.ts';
+import { moreFacts } from '../../report/reporters/sections/more-facts.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { ProbeResult } from '../result.ts';
+import { scenarioResult } from './judge.ts';
 import { latencyOf, probeResults, summarizeSamples, windowsOf } from './probe-results.ts';
 
 describe('the result of a series', () => {
@@ -209,3 +212,19 @@ function resultOf(probe: string, events: readonly JournalEvent[]): ProbeResult {
 function timesOf(probe: string, events: readonly JournalEvent[]): number[] {
   return events.flatMap((event) => (event.type === 'sample' && event.probe === probe ? [event.atMs] : []));
 }
+
+test('a pod that was pending at the end is no sample, and the report gives its age', () => {
+  const record = storedRecord('power-off-vip-holder');
+  const others = record.events.filter(({ type }) => type !== 'sample.pending');
+  const pending = {
+    type: 'sample.pending',
+    atMs: record.started.atMs,
+    probe: 'new-pod',
+    waitedMs: 4_200,
+  } as const;
+  const podsIn = (events: readonly JournalEvent[]): ProbeResult | undefined =>
+    probeResults({ ...record, events }).find(({ name }) => name === 'new-pod');
+  expect(podsIn([...others, pending])).toEqual({ ...podsIn(others), pendingMs: [4_200] });
+  const result = scenarioResult({ ...record, events: [...others, pending] });
+  expect(JSON.stringify(moreFacts(result))).toContain('1 more still pending at the end, for up to 4.2 s');
+});

@@ -1,5 +1,4 @@
-// The npm package, installed into an empty folder, and a link to this checkout. test/clusters/attach.test.ts runs a scenario with the
-// package.
+// The npm package, installed into an empty folder, and a link to this checkout. Tests on clusters use the package too.
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';

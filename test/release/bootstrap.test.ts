@@ -10,6 +10,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 const BIN = fileURLToPath(new URL('../../bin', import.meta.url));
 const LIMIT = { timeout: 120_000 };
 const INSTALLING = 'holdfast: installing npm packages (npm ci)';
+const exit = (code: number): readonly string[] => ['sh', '-c', `exit ${code}`];
 
 /** A checkout whose only package is a folder of its own, so that npm ci needs no network. */
 function freshClone(node = '>=20.19'): string {
@@ -21,9 +22,8 @@ function freshClone(node = '>=20.19'): string {
     writeFileSync(join(root, file), JSON.stringify(content));
   const dependencies = { local: 'file:local' };
   const manifest = { name: 'clone', version: '1.0.0', dependencies };
-  const scripts = { answer: 'node -e "process.exit(Number(process.argv[1]))"', wait: 'node wait.mjs' };
   write('local/package.json', { name: 'local', version: '1.0.0' });
-  write('package.json', { ...manifest, scripts, engines: { node } });
+  write('package.json', { ...manifest, engines: { node } });
   write('package-lock.json', {
     ...manifest,
     lockfileVersion: 3,
@@ -67,20 +67,20 @@ function start(
 }
 
 describe('a fresh clone', () => {
-  it('installs its packages once, then runs the script and exits as it does', LIMIT, async () => {
+  it('installs its packages once, then runs the program and exits as it does', LIMIT, async () => {
     const root = freshClone();
-    const first = await start(root, ['answer', '7'], { NODE_ENV: 'production' }).ended;
+    const first = await start(root, exit(7), { NODE_ENV: 'production' }).ended;
     expect(first.code).toBe(7);
     expect(first.err).toContain(INSTALLING);
     expect(existsSync(join(root, 'node_modules', 'local'))).toBe(true);
-    const second = await start(root, ['answer', '0']).ended;
+    const second = await start(root, exit(0)).ended;
     expect(second.code).toBe(0);
     expect(second.err).not.toContain(INSTALLING);
   });
 
   it('installs once for two that start together, and leaves no lock', LIMIT, async () => {
     const root = freshClone();
-    const both = await Promise.all([start(root, ['answer', '1']).ended, start(root, ['answer', '2']).ended]);
+    const both = await Promise.all([start(root, exit(1)).ended, start(root, exit(2)).ended]);
     expect(both.map(({ code }) => code)).toEqual([1, 2]);
     expect(both.filter(({ err }) => err.includes(INSTALLING))).toHaveLength(1);
     expect(existsSync(join(root, '.npm-ci.lock'))).toBe(false);
@@ -91,20 +91,20 @@ describe('a fresh clone', () => {
     const dead = spawn('true');
     await new Promise((resolve) => dead.once('close', resolve));
     writeFileSync(join(root, '.npm-ci.lock'), String(dead.pid));
-    expect((await start(root, ['answer', '0']).ended).code).toBe(0);
+    expect((await start(root, exit(0)).ended).code).toBe(0);
   });
 
   it('installs anew when half of an installation is missing', LIMIT, async () => {
     const root = freshClone();
-    await start(root, ['answer', '0']).ended;
+    await start(root, exit(0)).ended;
     rmSync(join(root, 'node_modules', '.package-lock.json'));
-    expect((await start(root, ['answer', '0']).ended).err).toContain(INSTALLING);
+    expect((await start(root, exit(0)).ended).err).toContain(INSTALLING);
   });
 
   it('says with exit code 4 why packages could not be installed', LIMIT, async () => {
     const root = freshClone();
     writeFileSync(join(root, 'package-lock.json'), '{"lockfileVersion":3,"packages":{"node_modules/a":{}}}');
-    const { code, err } = await start(root, ['answer', '0']).ended;
+    const { code, err } = await start(root, exit(0)).ended;
     expect(code).toBe(4);
     expect(err).toMatch(/npm ci failed \(1\) in .*\n→ run npm ci there/);
     expect(existsSync(join(root, '.npm-ci.lock'))).toBe(false);
@@ -112,10 +112,10 @@ describe('a fresh clone', () => {
 
   it('can be interrupted while it installs packages, and leaves no lock', LIMIT, async () => {
     const root = freshClone();
-    const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: object };
-    const scripts = { ...manifest.scripts, postinstall: 'node wait.mjs' };
+    const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as object;
+    const scripts = { postinstall: 'node wait.mjs' };
     writeFileSync(join(root, 'package.json'), JSON.stringify({ ...manifest, scripts }));
-    const { child, ended } = start(root, ['answer', '0']);
+    const { child, ended } = start(root, exit(0));
     await vi.waitFor(() => expect(existsSync(join(root, 'waiting'))).toBe(true), { timeout: 60_000 });
     child.kill('SIGTERM');
     const { code, err } = await ended;
@@ -125,17 +125,17 @@ describe('a fresh clone', () => {
   });
 
   it('refuses a Node that is too old, with exit code 4', LIMIT, async () => {
-    const { code, err } = await start(freshClone('>=99.1'), ['answer', '0']).ended;
+    const { code, err } = await start(freshClone('>=99.1'), exit(0)).ended;
     expect(code).toBe(4);
     expect(err).toBe(
       `holdfast needs Node >=99.1; this is ${process.version}.\n→ install a newer Node, then try again\n`,
     );
   });
 
-  it('passes SIGTERM on to the script, through npm and its shell', LIMIT, async () => {
+  it('passes SIGTERM on to the program, through a shell', LIMIT, async () => {
     const root = freshClone();
-    await start(root, ['answer', '0']).ended;
-    const { child, ended } = start(root, ['wait']);
+    await start(root, exit(0)).ended;
+    const { child, ended } = start(root, ['sh', '-c', 'node wait.mjs; true']);
     await vi.waitFor(() => expect(existsSync(join(root, 'waiting'))).toBe(true), { timeout: 30_000 });
     child.kill('SIGTERM');
     expect((await ended).code).toBe(143);

@@ -1,0 +1,58 @@
+// Edits that take the API from its clients in a recorded scenario. None of them should pass.
+import { eventsOfType, recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';
+import { THROUGH_VIP } from '../../harness/record/capabilities.ts';
+import type { JournalEvent, Sample, ScenarioRecord } from '../../harness/record/events.ts';
+
+interface Moments {
+  /** The first fault; without one, a third of the record. */
+  readonly faultMs: number;
+  /** The last healing; without a fault, two thirds of the record. */
+  readonly healedMs: number;
+}
+
+/** @param index of the sample in its series */
+type Edit = (sample: Sample, index: number, moments: Moments) => boolean;
+
+/** Whether a sample fails. */
+export const EDITS = {
+  'the API is down during the fault': ({ atMs }, _, { faultMs, healedMs }) =>
+    atMs >= faultMs && atMs < healedMs,
+  'the API is down after the healing': ({ atMs }, _, { healedMs }) => atMs >= healedMs,
+  'every fourth request fails': ({ atMs }, index, { faultMs }) => atMs >= faultMs && index % 4 === 0,
+} satisfies Record<string, Edit>;
+
+export type EditName = keyof typeof EDITS;
+
+export function edited(record: ScenarioRecord, name: EditName): ScenarioRecord {
+  const moments = momentsOf(record);
+  const clients = seriesOf(record).filter(({ definition }) => THROUGH_VIP.has(definition.capability));
+  const fails: Edit = EDITS[name];
+  const failing = new Set<JournalEvent>(
+    clients.flatMap(({ samples }) =>
+      samples.filter((sample, index) => sample.ok && fails(sample, index, moments)),
+    ),
+  );
+  return {
+    ...record,
+    events: record.events.map((event) =>
+      event.type === 'sample' && failing.has(event) ? reset(event) : event,
+    ),
+  };
+}
+
+function momentsOf(record: ScenarioRecord): Moments {
+  const { events, started } = record;
+  const thirdMs = (recordEndMs(record) - started.atMs) / 3;
+  return {
+    faultMs: eventsOfType(events, 'fault.injected')[0]?.toMs ?? started.atMs + thirdMs,
+    healedMs: eventsOfType(events, 'fault.healed').at(-1)?.atMs ?? started.atMs + 2 * thirdMs,
+  };
+}
+
+/** A write whose answer was lost may be stored, so the ledger stays right. */
+function reset({ type, atMs, probe, lateMs, durationMs, append }: Sample): Sample {
+  const write = append && {
+    append: { key: append.key, record: append.record, outcome: 'indeterminate' as const },
+  };
+  return { type, atMs, probe, lateMs, durationMs, ok: false, failure: 'reset', ...write };
+}

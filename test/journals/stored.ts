@@ -1,0 +1,31 @@
+// The journal of each scenario, from a real run: fixtures/runs/scenarios/<scenario>.jsonl.gz.
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { parseRun } from '../../fixtures/runs/record-of.ts';
+import type { JournalEvent, ScenarioRecord } from '../../harness/record/events.ts';
+
+const FOLDER = join(import.meta.dirname, '../../fixtures/runs/scenarios');
+const SUFFIX = '.jsonl.gz';
+
+export function storedScenarios(): readonly string[] {
+  return readdirSync(FOLDER).flatMap((file) => (file.endsWith(SUFFIX) ? file.slice(0, -SUFFIX.length) : []));
+}
+
+export function storedText(scenario: string): string {
+  return gunzipSync(readFileSync(join(FOLDER, `${scenario}${SUFFIX}`))).toString();
+}
+
+export function storedRecord(scenario: string): ScenarioRecord {
+  const [record] = parseRun(storedText(scenario)).scenarios;
+  if (record?.started.scenario !== scenario)
+    throw new Error(`the journal of ${scenario} has another scenario`);
+  return record;
+}
+
+/** @returns the size of the file in bytes */
+export function store(scenario: string, events: readonly JournalEvent[]): number {
+  const bytes = gzipSync(events.map((event) => `${JSON.stringify(event)}\n`).join(''), { level: 9 });
+  writeFileSync(join(FOLDER, `${scenario}${SUFFIX}`), bytes);
+  return bytes.length;
+}

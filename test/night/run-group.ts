@@ -1,0 +1,29 @@
+// Runs scenarios of a group on a new lab, without retries.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
+import type { RunOutcome } from '../../harness/run/outcome.ts';
+import { run } from '../../harness/run/run.ts';
+import type { Watching } from '../../harness/run/watching.ts';
+import { EnvironmentError } from '../../harness/util/errors.ts';
+import { keptFolder } from '../support/kept-folder.ts';
+import type { Group } from './groups.ts';
+import { programPath, whyNotWith } from './programs.ts';
+
+/** @throws EnvironmentError if the group needs a program that is missing */
+export async function runGroup(group: Group, watching: Watching): Promise<RunOutcome> {
+  const { name, scenarios, repeat, kubernetes = DEFAULT_PROFILE.kubernetesVersion } = group;
+  const reports = keptFolder(name);
+  const topology = group.hasKubeVip && topologyWithKubeVip(reports);
+  const outcome = await run({ scenarios, repeat, retries: 0, kubernetes, topology, reports }, watching);
+  watching.signal?.throwIfAborted();
+  return outcome;
+}
+
+function topologyWithKubeVip(folder: string): string {
+  const reason = whyNotWith('kube-vip');
+  if (reason !== undefined) throw new EnvironmentError(`the group kube-vip ${reason}`);
+  const path = join(folder, 'kube-vip.yaml');
+  writeFileSync(path, JSON.stringify({ vip: { by: 'kube-vip', program: programPath('kube-vip') } }));
+  return path;
+}

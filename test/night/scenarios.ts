@@ -1,0 +1,50 @@
+// A part of the night: `scenarios.ts <group>` runs a group on a real cluster and counts the verdicts. Exit code 1 if one is wrong.
+import { join } from 'node:path';
+import { readRun } from '../../harness/record/journal.ts';
+import { EXIT_CODES, explainError } from '../../harness/util/errors.ts';
+import { unknownName } from '../../harness/util/suggest.ts';
+import { count } from '../../harness/util/text.ts';
+import { runProgram } from '../support/program.ts';
+import { examine, type Examined } from '../support/verdicts.ts';
+import { GROUPS, isKnownFailure, QUICK_TEN_TIMES } from './groups.ts';
+import { runGroup } from './run-group.ts';
+
+function summaryOf(examined: readonly Examined[]): string {
+  const judged = examined.filter(({ result }) => result.unavailable === undefined);
+  const inconclusive = judged.filter(({ result }) => result.verdict === 'inconclusive');
+  const wrong = judged.filter((one) => one.problems.length > 0 && !inconclusive.includes(one));
+  const busy = inconclusive.filter(({ problems }) => problems.length === 0);
+  const unavailable = examined.length - judged.length;
+  return (
+    `${count(judged.length, 'verdict')}: ${wrong.length} wrong, ${inconclusive.length} inconclusive` +
+    (busy.length > 0 ? ` (${busy.length} on a busy machine)` : '') +
+    (unavailable > 0 ? `; ${unavailable} unavailable here` : '')
+  );
+}
+
+await runProgram(async (watching) => {
+  const [groups, name = ''] = [[...GROUPS, QUICK_TEN_TIMES], process.argv[2]];
+  const group = groups.find((one) => one.name === name);
+  if (!group)
+    throw unknownName(
+      'group',
+      name,
+      groups.map((one) => one.name),
+    );
+  const { folder, failure, result } = await runGroup(group, watching);
+  const journal = join(folder, 'journal.jsonl');
+  const examined = readRun(journal).scenarios.map((record) => examine(record, isKnownFailure));
+  const planned = group.scenarios.length * (group.repeat ?? 1);
+  const problems = [
+    ...examined.flatMap((one) => one.problems),
+    ...(failure ? [explainError(failure)] : []),
+    ...(examined.length === planned ? [] : [`${examined.length} of ${planned} scenarios ran`]),
+    ...(examined.some((one) => one.result.unavailable === undefined) ? [] : ['no scenario could run']),
+    ...(result.cleanupFailures ?? []).map(({ reason }) => reason),
+  ];
+  for (const { name: scenario, unavailable } of result.scenarios) {
+    if (unavailable !== undefined) console.log(`${scenario} is unavailable: ${unavailable}`);
+  }
+  console.log([...problems, `journal: ${journal}`, summaryOf(examined)].join('\n'));
+  return problems.length === 0 ? EXIT_CODES.pass : EXIT_CODES.fail;
+});

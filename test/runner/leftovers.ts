@@ -1,0 +1,19 @@
+// Removes the labs that a part of the tests has left, for example because Vitest ends on SIGTERM without its cleanup.
+import { labelFilter, RUN_LABEL } from '../../harness/hosts/containers/labels.ts';
+import { findEngine, releaseEngine } from '../../harness/hosts/engine/engine.ts';
+import { providerKind } from '../../harness/hosts/providers.ts';
+import { isLabBusy } from '../../harness/run/lab-leases.ts';
+
+/** Keeps older labs, and those that a process is using. @returns the run IDs of the removed ones */
+export async function removeLabsSince(start: Date): Promise<readonly string[]> {
+  const networks = (await (await findEngine())?.listNetworks({ filters: labelFilter() })) ?? [];
+  const removed: string[] = [];
+  for (const { Created: created, Labels: labels } of networks) {
+    const runId = labels?.[RUN_LABEL];
+    if (runId === undefined || new Date(created) < start || (await isLabBusy(runId))) continue;
+    await (await providerKind('containers').open()).destroy(runId);
+    removed.push(runId);
+  }
+  await releaseEngine();
+  return removed;
+}
