@@ -1,12 +1,12 @@
 // Edits that take the API from its clients in a recorded scenario. None of them should pass.
-import { eventsOfType, recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';
+import { beginningMs, eventsOfType, recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';
 import { THROUGH_VIP } from '../../harness/record/capabilities.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../harness/record/events.ts';
 
 interface Moments {
-  /** The first fault; without one, a third of the record. */
+  /** The first fault; without one, the end of the baseline. */
   readonly faultMs: number;
-  /** The last healing; without a fault, two thirds of the record. */
+  /** The last healing; without a fault, halfway from there to the end. */
   readonly healedMs: number;
 }
 
@@ -42,11 +42,9 @@ export function edited(record: ScenarioRecord, name: EditName): ScenarioRecord {
 
 function momentsOf(record: ScenarioRecord): Moments {
   const { events, started } = record;
-  const thirdMs = (recordEndMs(record) - started.atMs) / 3;
-  return {
-    faultMs: eventsOfType(events, 'fault.injected')[0]?.toMs ?? started.atMs + thirdMs,
-    healedMs: eventsOfType(events, 'fault.healed').at(-1)?.atMs ?? started.atMs + 2 * thirdMs,
-  };
+  const faultMs = eventsOfType(events, 'fault.injected')[0]?.toMs ?? beginningMs(record) ?? started.atMs;
+  const healedMs = eventsOfType(events, 'fault.healed').at(-1)?.atMs ?? (faultMs + recordEndMs(record)) / 2;
+  return { faultMs, healedMs };
 }
 
 /** A write whose answer was lost may be stored, so the ledger stays right. */

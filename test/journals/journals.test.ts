@@ -10,6 +10,7 @@ import { edited, type EditName, EDITS } from './edits.ts';
 import { NOT_RECORDED } from './not-recorded.ts';
 import { STILL_INCONCLUSIVE, STILL_PASSING } from './still-passing.ts';
 import { storedRecord, storedScenarios, storedText } from './stored.ts';
+import { WRONGLY_JUDGED } from './wrongly-judged.ts';
 
 test('every scenario has a journal, or a reason why it has none', () => {
   const known = [...storedScenarios(), ...Object.keys(NOT_RECORDED)];
@@ -32,10 +33,12 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
   test('has its verdict, with evidence and a clean cluster, and no secrets', async () => {
     const record = storedRecord(scenario);
     const { result, problems } = examine(record, isKnownFailure);
-    expect(problems).toEqual([]);
-    expect(result.verdict).toBe(
-      result.causes?.some(({ name }) => isKnownFailure(scenario, name)) ? 'fail' : 'pass',
+    const wrong = WRONGLY_JUDGED[scenario];
+    expect(problems).toEqual(
+      (wrong?.checks ?? []).map((check) => expect.stringContaining(`: ${check} is `) as string),
     );
+    const isKnown = result.causes?.some(({ name }) => isKnownFailure(scenario, name)) === true;
+    expect(result.verdict).toBe(wrong?.verdict ?? (isKnown ? 'fail' : 'pass'));
     const { checks = [] } = await loadScenario(scenario);
     expect(record.started.checks, 'the scenario has new checks: record it again').toEqual(
       expect.arrayContaining([...checkNames(checks)]),

@@ -1,5 +1,5 @@
 // npm run journals [-- scenario… --from <folder of a run>]: runs scenarios on real clusters, and stores the journal of each. With --from,
-// it takes them from a run that is over, such as one of the night. Exit code 1 if a scenario has no verdict that is worth keeping.
+// it takes them from a run that is over, such as one of the night. Exit code 1 if a scenario has a wrong verdict, or none.
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { readRun } from '../../harness/record/journal.ts';
@@ -12,9 +12,9 @@ import { runGroup } from '../night/run-group.ts';
 import { runProgram } from '../support/program.ts';
 import { examine } from '../support/verdicts.ts';
 import { journalOf } from './shrink.ts';
-import { store } from './stored.ts';
+import { store, storedScenarios } from './stored.ts';
 
-/** @returns whether all that could run were stored */
+/** @returns whether all that could run have the right verdict */
 function storeFrom(folder: string, wanted: readonly string[]): boolean {
   const journal = join(folder, 'journal.jsonl');
   const run = readRun(journal);
@@ -23,10 +23,10 @@ function storeFrom(folder: string, wanted: readonly string[]): boolean {
     const { result, problems } = examine(record, isKnownFailure);
     const { name, verdict, unavailable } = result;
     const isWrong = problems.length > 0 || verdict === 'inconclusive';
-    if (unavailable !== undefined) console.log(`${name} is unavailable: ${unavailable}`);
-    else if (isWrong)
-      console.log([`${name} is not stored: ${verdict} (${journal})`, ...problems].join('\n  '));
-    else console.log(`${name}: ${verdict}, ${Math.round(store(name, journalOf(run, record)) / 1024)} KiB`);
+    // A wrong verdict replaces no journal, but is better than none: the judge has to learn from it.
+    const isStored = unavailable === undefined && !(isWrong && storedScenarios().includes(name));
+    const stored = isStored ? `${Math.round(store(name, journalOf(run, record)) / 1024)} KiB` : 'not stored';
+    console.log([`${name}: ${unavailable ?? verdict}; ${stored}`, ...problems].join('\n  '));
     return !isWrong;
   });
   return (

@@ -9,7 +9,7 @@ import { parse } from 'yaml';
 import { imageSpecs } from '../../harness/images/catalogue.ts';
 import { planImages, plannedImage } from '../../harness/images/plan.ts';
 import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { ensurePackages } from '../support/debian-packages.ts';
+import { ensureProgram } from '../support/debian-packages.ts';
 import { installPackage } from '../support/npm-package.ts';
 import {
   bash,
@@ -39,7 +39,7 @@ const action = parse(readFileSync(join(CHECKOUT, 'action.yml'), 'utf8')) as {
 const installed = await installPackage();
 
 beforeAll(async () => {
-  await ensurePackages(['sudo']);
+  await ensureProgram('sudo');
   execFileSync('useradd', ['--home-dir', join(folder, 'home'), '--create-home', USER]);
   writeFileSync(SUDOERS, `${USER} ALL=(ALL) NOPASSWD:SETENV: ALL\n`, { mode: 0o440 });
   chmodSync(folder, 0o755);

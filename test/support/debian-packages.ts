@@ -1,5 +1,5 @@
 // Installs the packages of Debian that tests need.
-import { runLocal } from '../../harness/hosts/local.ts';
+import { hasProgram, runLocal } from '../../harness/hosts/local.ts';
 import { canInstallEngine } from '../../harness/hosts/engine/engine.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
 
@@ -25,6 +25,11 @@ export async function ensurePackages(names: readonly string[]): Promise<void> {
   } catch (cause) {
     throw new EnvironmentError(`${missing.join(', ')} could not be installed`, { cause, hint });
   }
+}
+
+/** For a program with the name of its package, which may also be installed in another way. */
+export async function ensureProgram(name: string): Promise<void> {
+  if (!(await hasProgram(name))) await ensurePackages([name]);
 }
 
 async function isInstalled(name: string): Promise<boolean> {

@@ -4,16 +4,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { hasProgram } from '../../harness/hosts/local.ts';
-import { ensurePackages } from '../support/debian-packages.ts';
+import { ensureProgram } from '../support/debian-packages.ts';
 import { generatedScripts } from '../support/hosts/generated-scripts.ts';
 import { ROOT } from '../support/manual.ts';
 
 const LIMIT = { timeout: 120_000 };
 
-beforeAll(async () => {
-  if (!(await hasProgram('shellcheck'))) await ensurePackages(['shellcheck']);
-}, 600_000);
+beforeAll(() => ensureProgram('shellcheck'), 600_000);
 
 /** One line for each warning or error. */
 function findings(cwd: string, files: readonly string[]): readonly string[] {
