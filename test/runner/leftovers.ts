@@ -4,15 +4,24 @@ import { findEngine, releaseEngine } from '../../harness/hosts/engine/engine.ts'
 import { providerKind } from '../../harness/hosts/providers.ts';
 import { isLabBusy } from '../../harness/run/lab-leases.ts';
 
-/** Keeps older labs, and those that a process is using. @returns the run IDs of the removed ones */
+/** Keeps older labs, and those that a process is using. @returns the names of what was removed */
 export async function removeLabsSince(start: Date): Promise<readonly string[]> {
-  const networks = (await (await findEngine())?.listNetworks({ filters: labelFilter() })) ?? [];
+  const docker = await findEngine();
+  const networks = (await docker?.listNetworks({ filters: labelFilter() })) ?? [];
   const removed: string[] = [];
   for (const { Created: created, Labels: labels } of networks) {
     const runId = labels?.[RUN_LABEL];
     if (runId === undefined || new Date(created) < start || (await isLabBusy(runId))) continue;
     await (await providerKind('containers').open()).destroy(runId);
     removed.push(runId);
+  }
+  // Single hosts of tests belong to no lab.
+  const singles =
+    (await docker?.listContainers({ all: true, filters: { name: ['^/?holdfast-test-'] } })) ?? [];
+  for (const { Id: id, Names: names, Created: createdS } of singles) {
+    if ((createdS + 1) * 1000 < start.getTime()) continue;
+    await docker?.getContainer(id).remove({ force: true, v: true });
+    removed.push(names[0]?.slice(1) ?? id);
   }
   await releaseEngine();
   return removed;
