@@ -51,10 +51,8 @@ export function testManipulations(lab: () => Lab): void {
         'only-declared-faults': 'invalid',
         'vip-held-once': 'fail',
       });
-      // On a busy machine, the wrong series can show an outage of its own.
-      expect(['fail', 'inconclusive']).toContain(
-        verdicts(result, 'outcome-as-expected')['outcome-as-expected'],
-      );
+      // The wrong series is invalid, because it misses the failover. The second holder can break a promise, too.
+      expect(['invalid', 'fail']).toContain(verdicts(result, 'outcome-as-expected')['outcome-as-expected']);
       expect(result.writes).toMatchObject({ lost: { length: 1 }, duplicated: { length: 1 } });
       expect(result).toMatchObject({ verdict: 'fail', cleanliness: 'dirty' });
     });

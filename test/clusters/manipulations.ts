@@ -74,7 +74,7 @@ export const severalAtOnce: Manipulation = {
     await freezeProber(cluster.lab.observer);
     await runOutOfMemory(node);
     await carryVipTwice(third, cluster.topology.vip.address, observe);
-    await third.run(['iptables', '-w', '-N', `holdfast-left-${Date.now()}`]);
+    await third.run(['iptables', '-w', '-N', 'holdfast-left']);
     await original(stage);
   },
 };
