@@ -3,8 +3,11 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'While the etcd leader is defragmented, requests may be slow, but no acknowledged write is lost.',
+    'While the etcd leader is defragmented, requests may be slow, but the API is away for no longer than etcd waits for a request, and no ' +
+    'acknowledged write is lost.',
   faults: { defragmentation: { fault: 'etcd-defragment', target: 'etcd-leader' } },
+  // The design promises nothing if the quorum needs this member.
+  limits: ['api outage 7s'],
   losesQuorum: true,
   async body({ inject, observe }) {
     await inject('defragmentation');

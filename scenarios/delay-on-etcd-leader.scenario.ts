@@ -3,7 +3,8 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'While packets of the etcd leader are delayed, writes take longer and a new leader may be elected, but no acknowledged write is lost.',
+    'While packets of the etcd leader are delayed, clients lose no more than with the loss of that member, and no acknowledged write. If ' +
+    'etcd needs that member for its quorum, the design promises no API.',
   faults: { delay: { fault: 'delay', target: 'etcd-leader' } },
   losesQuorum: true,
   async body({ inject, observe }) {

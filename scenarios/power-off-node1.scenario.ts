@@ -3,8 +3,8 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'When node1 loses power, pods on the other workers keep serving; the API stays available only if etcd ' +
-    'has quorum without the member on node1, which a two-member cluster does not.',
+    'When node1 loses power, the API stays available and its pods leave the Service only if etcd has quorum without the member on ' +
+    'node1, which a two-member cluster does not.',
   faults: { powerCut: { fault: 'power-off', target: 'node1' } },
   losesQuorum: true,
   async body({ inject, observe }) {

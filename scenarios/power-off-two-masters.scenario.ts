@@ -4,7 +4,7 @@ import { scenario } from '../harness/index.ts';
 export default scenario({
   hypothesis:
     'When the VIP holder and the next control-plane node in line lose power at once, the third takes over ' +
-    'the VIP and serves the API alone.',
+    'the VIP, and serves the API alone if etcd keeps its quorum.',
   faults: { powerCut: { fault: 'power-off', target: ['vip-holder', 'standby'] } },
   needs: ['vip'],
   checks: ['vip-moved-within-budget'],

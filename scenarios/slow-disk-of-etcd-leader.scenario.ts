@@ -3,7 +3,8 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'While the disk of the etcd leader is slow, writes take longer and a new leader may be elected, but no acknowledged write is lost.',
+    'While the disk of the etcd leader is slow, clients lose no more than with the loss of that member, and no acknowledged write. If etcd ' +
+    'needs that member for its quorum, the design promises no API.',
   faults: { slowness: { fault: 'disk-slow', target: 'etcd-leader' } },
   losesQuorum: true,
   async body({ inject, observe }) {

@@ -1,12 +1,12 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites name="holdfast 20261224-015844-b588" tests="312" failures="12" errors="3">
-<testsuite name="kill-apiserver" tests="12" failures="0" errors="1" time="38.068" timestamp="2026-12-24T01:58:46.076Z">
+<testsuites name="holdfast 20261224-015844-b588" tests="346" failures="12" errors="3">
+<testsuite name="kill-apiserver" tests="14" failures="0" errors="1" skipped="2" time="38.068" timestamp="2026-12-24T01:58:46.076Z">
 <properties>
 <property name="hypothesis" value="When the apiserver on one control-plane node dies and is not restarted, clients reach another one through the API endpoint."/>
 <property name="verdict" value="inconclusive"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Survives the loss of kube-apiserver on the VIP holder (API back after 14.0–14.2 s)"/>
+<property name="survival" value="Unclear whether it survives the loss of kube-apiserver on the VIP holder: api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed"/>
 </properties>
 <testcase classname="kill-apiserver" name="scenario-completed" time="0.000">
 <properties>
@@ -58,13 +58,13 @@
 <testcase classname="kill-apiserver" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="inconclusive"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="22 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="48 comparisons"/>
 </properties>
 <error message="api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-read-quorum was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running." type="inconclusive">
 api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-read-quorum was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running.
-measured: 22 comparisons
-required: every capability fails or works as the design predicts
+measured: 48 comparisons
+required: every capability fails or works as the design promises
 </error>
 </testcase>
 <testcase classname="kill-apiserver" name="acknowledged-writes-kept" time="0.000">
@@ -95,8 +95,14 @@ required: every capability fails or works as the design predicts
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="kill-apiserver" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="kill-apiserver" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="hang-apiserver" tests="12" failures="0" errors="0" time="20.070" timestamp="2026-12-24T01:59:24.472Z">
+<testsuite name="hang-apiserver" tests="14" failures="0" errors="0" skipped="2" time="20.070" timestamp="2026-12-24T01:59:24.472Z">
 <properties>
 <property name="hypothesis" value="When the apiserver on one control-plane node accepts connections but does not answer, clients reach another one through the API endpoint."/>
 <property name="verdict" value="pass"/>
@@ -153,8 +159,8 @@ required: every capability fails or works as the design predicts
 <testcase classname="hang-apiserver" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="49 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="hang-apiserver" name="acknowledged-writes-kept" time="0.000">
@@ -185,8 +191,14 @@ required: every capability fails or works as the design predicts
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="hang-apiserver" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="hang-apiserver" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="isolate-master" tests="12" failures="0" errors="0" time="34.170" timestamp="2026-12-24T01:59:44.900Z">
+<testsuite name="isolate-master" tests="14" failures="0" errors="0" skipped="2" time="34.170" timestamp="2026-12-24T01:59:44.900Z">
 <properties>
 <property name="hypothesis" value="When one control-plane node is cut off from the network, clients reach another one through the API endpoint."/>
 <property name="verdict" value="pass"/>
@@ -243,8 +255,8 @@ required: every capability fails or works as the design predicts
 <testcase classname="isolate-master" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="50 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="isolate-master" name="acknowledged-writes-kept" time="0.000">
@@ -275,13 +287,19 @@ required: every capability fails or works as the design predicts
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="isolate-master" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="isolate-master" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="power-off-master" tests="12" failures="1" errors="0" time="47.744" timestamp="2026-12-24T02:00:19.381Z">
+<testsuite name="power-off-master" tests="14" failures="1" errors="0" skipped="2" time="47.744" timestamp="2026-12-24T02:00:19.381Z">
 <properties>
 <property name="hypothesis" value="When one control-plane node loses power, clients reach another one through the API endpoint, and the node becomes Ready again when the power returns."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of a control-plane node (API back after 2.3–2.5 s)"/>
+<property name="survival" value="Fails after the loss of a control-plane node: api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout)"/>
 </properties>
 <testcase classname="power-off-master" name="scenario-completed" time="0.000">
 <properties>
@@ -333,13 +351,13 @@ required: every capability fails or works as the design predicts
 <testcase classname="power-off-master" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="50 comparisons"/>
 </properties>
-<failure message="api-vip-new recovered 10.3–11.3 s after the fault (12 × timeout); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 11.3–12.4 s after the fault (22 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. No host held the VIP for 1.2 s. Expected: the VIP does not move." type="fail">
-api-vip-new recovered 10.3–11.3 s after the fault (12 × timeout); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 11.3–12.4 s after the fault (22 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. No host held the VIP for 1.2 s. Expected: the VIP does not move.
-measured: 23 comparisons
-required: every capability fails or works as the design predicts
+<failure message="api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 12.1–12.4 s after the fault (22 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 recovered 10.9–11.3 s after the fault (5 × timeout); the limit is 10.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 1 more like these." type="fail">
+api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 12.1–12.4 s after the fault (22 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 recovered 10.9–11.3 s after the fault (5 × timeout); the limit is 10.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 1 more like these.
+measured: 50 comparisons
+required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
@@ -372,13 +390,19 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="power-off-master" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="power-off-master" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="reboot-master" tests="12" failures="1" errors="0" time="32.433" timestamp="2026-12-24T02:01:07.472Z">
+<testsuite name="reboot-master" tests="13" failures="1" errors="0" skipped="1" time="32.433" timestamp="2026-12-24T02:01:07.472Z">
 <properties>
 <property name="hypothesis" value="When one control-plane node is rebooted cleanly, clients reach another one through the API endpoint, and the node becomes Ready again."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives a reboot of a control-plane node (API back after 2.1–2.3 s)"/>
+<property name="survival" value="Fails after a reboot of a control-plane node: api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout)"/>
 </properties>
 <testcase classname="reboot-master" name="scenario-completed" time="0.000">
 <properties>
@@ -430,13 +454,13 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="reboot-master" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="20 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="47 comparisons"/>
 </properties>
-<failure message="api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these." type="fail">
-api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these.
-measured: 20 comparisons
-required: every capability fails or works as the design predicts
+<failure message="api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these." type="fail">
+api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these.
+measured: 47 comparisons
+required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
@@ -469,13 +493,16 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="reboot-master" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
 </testsuite>
-<testsuite name="reboot-masters-in-turn" tests="12" failures="1" errors="0" time="112.064" timestamp="2026-12-24T02:01:40.214Z">
+<testsuite name="reboot-masters-in-turn" tests="13" failures="1" errors="0" skipped="1" time="112.064" timestamp="2026-12-24T02:01:40.214Z">
 <properties>
 <property name="hypothesis" value="When all control-plane nodes are drained and rebooted one after another, the API endpoint always leads to a working one, and each node is Ready again before the next one is drained."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives a drain and a reboot of any control-plane node (API back within 3.2 s)"/>
+<property name="survival" value="Fails after a drain and a reboot of a control-plane node: api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout)"/>
 </properties>
 <testcase classname="reboot-masters-in-turn" name="scenario-completed" time="0.000">
 <properties>
@@ -527,13 +554,13 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="reboot-masters-in-turn" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="120 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="252 comparisons"/>
 </properties>
-<failure message="api-vip-new was down for 1.8–3.2 s, starting 12.7 s after the fault (31 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for 1.8–3.4 s, starting 12.8 s after the fault (33 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 1.8–3.2 s, starting 12.8 s after the fault (15 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these." type="fail">
-api-vip-new was down for 1.8–3.2 s, starting 12.7 s after the fault (31 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for 1.8–3.4 s, starting 12.8 s after the fault (33 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 1.8–3.2 s, starting 12.8 s after the fault (15 × timeout). Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these.
-measured: 120 comparisons
-required: every capability fails or works as the design predicts
+<failure message="api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.80 s, starting 12.76 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.00 s, starting 93 ms after the healing began (11 × timeout); the limit is 1.00 s. Expected: nothing disturbs clients. And 9 more like these." type="fail">
+api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.80 s, starting 12.76 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.00 s, starting 93 ms after the healing began (11 × timeout); the limit is 1.00 s. Expected: nothing disturbs clients. And 9 more like these.
+measured: 252 comparisons
+required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
@@ -566,8 +593,11 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="reboot-masters-in-turn" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
 </testsuite>
-<testsuite name="kill-controller-manager-leader" tests="13" failures="0" errors="0" time="44.277" timestamp="2026-12-24T02:03:32.979Z">
+<testsuite name="kill-controller-manager-leader" tests="14" failures="0" errors="0" skipped="1" time="44.277" timestamp="2026-12-24T02:03:32.979Z">
 <properties>
 <property name="hypothesis" value="When the leading controller-manager dies and is not restarted, another one takes over after the 15 s lease expires, and neither the API nor the workload is affected."/>
 <property name="verdict" value="pass"/>
@@ -624,8 +654,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="kill-controller-manager-leader" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="47 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="kill-controller-manager-leader" name="acknowledged-writes-kept" time="0.000">
@@ -663,8 +693,11 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="kill-controller-manager-leader" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
 </testsuite>
-<testsuite name="kill-scheduler-leader" tests="13" failures="0" errors="0" time="35.950" timestamp="2026-12-24T02:04:17.584Z">
+<testsuite name="kill-scheduler-leader" tests="14" failures="0" errors="0" skipped="1" time="35.950" timestamp="2026-12-24T02:04:17.584Z">
 <properties>
 <property name="hypothesis" value="When the leading scheduler dies and is not restarted, another one takes over after the 15 s lease expires, and neither the API nor the workload is affected."/>
 <property name="verdict" value="pass"/>
@@ -721,8 +754,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="kill-scheduler-leader" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="47 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="kill-scheduler-leader" name="acknowledged-writes-kept" time="0.000">
@@ -760,8 +793,11 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="kill-scheduler-leader" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
 </testsuite>
-<testsuite name="etcd-member-down" tests="12" failures="0" errors="0" time="76.980" timestamp="2026-12-24T02:04:53.888Z">
+<testsuite name="etcd-member-down" tests="14" failures="0" errors="0" skipped="2" time="76.980" timestamp="2026-12-24T02:04:53.888Z">
 <properties>
 <property name="hypothesis" value="When an etcd follower is stopped, the API stays available only if the remaining members have quorum; when the member restarts with its data, it rejoins without manual intervention."/>
 <property name="verdict" value="pass"/>
@@ -818,8 +854,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="etcd-member-down" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="50 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="etcd-member-down" name="acknowledged-writes-kept" time="0.000">
@@ -850,14 +886,20 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="etcd-member-down" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="etcd-member-down" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="etcd-leader-down" tests="12" failures="1" errors="1" time="49.568" timestamp="2026-12-24T02:06:11.332Z">
+<testsuite name="etcd-leader-down" tests="14" failures="1" errors="1" skipped="2" time="49.568" timestamp="2026-12-24T02:06:11.332Z">
 <properties>
 <property name="hypothesis" value="When the etcd leader is killed, the remaining members elect a new one within the election timeout if they have quorum; otherwise the API is unavailable until the member is back."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="34800"/>
-<property name="survival" value="Unclear whether it survives the loss of an etcd member: the fault was healed after 9.8 s without API"/>
+<property name="survival" value="Fails after the loss of an etcd member: cp-a and cp-c held the VIP at the same time for 1.1 s"/>
 </properties>
 <testcase classname="etcd-leader-down" name="scenario-completed" time="0.000">
 <properties>
@@ -909,13 +951,13 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="etcd-leader-down" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="inconclusive"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="22 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="49 comparisons"/>
 </properties>
-<error message="api-vip-new was still down 12.2 s after the fault, when it was healed; the limit is 35.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused was still down 12.2 s after the fault, when it was healed; the limit is 36.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 was still down 12.2 s after the fault, when it was healed; the limit is 35.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these." type="inconclusive">
-api-vip-new was still down 12.2 s after the fault, when it was healed; the limit is 35.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused was still down 12.2 s after the fault, when it was healed; the limit is 36.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 was still down 12.2 s after the fault, when it was healed; the limit is 35.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these.
-measured: 22 comparisons
-required: every capability fails or works as the design predicts
+<error message="api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these." type="inconclusive">
+api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these.
+measured: 49 comparisons
+required: every capability fails or works as the design promises
 </error>
 </testcase>
 <testcase classname="etcd-leader-down" name="acknowledged-writes-kept" time="0.000">
@@ -952,6 +994,12 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
 <property name="value" value="5 of 5 nodes"/>
 </properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="etcd-leader-down" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
 </testcase>
 </testsuite>
 <testsuite name="kill-kubelet-on-vip-holder" tests="12" failures="0" errors="0" time="29.910" timestamp="2026-12-24T02:07:01.261Z">
@@ -1011,8 +1059,8 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="kill-kubelet-on-vip-holder" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="24 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="48 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="kill-kubelet-on-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -1101,8 +1149,8 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="kill-kubelet-on-standby" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="24 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="48 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="kill-kubelet-on-standby" name="acknowledged-writes-kept" time="0.000">
@@ -1134,7 +1182,7 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 </properties>
 </testcase>
 </testsuite>
-<testsuite name="kill-apiserver-on-vip-holder" tests="13" failures="0" errors="1" time="44.093" timestamp="2026-12-24T02:07:59.485Z">
+<testsuite name="kill-apiserver-on-vip-holder" tests="15" failures="0" errors="1" skipped="2" time="44.093" timestamp="2026-12-24T02:07:59.485Z">
 <properties>
 <property name="hypothesis" value="When the apiserver on the VIP holder dies and is not restarted, the health check moves the VIP to a control-plane node with a working apiserver within the failover limit."/>
 <property name="verdict" value="inconclusive"/>
@@ -1192,13 +1240,13 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="kill-apiserver-on-vip-holder" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="inconclusive"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="22 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="48 comparisons"/>
 </properties>
 <error message="api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-reused was still down 19.1 s after the fault, when it was healed; the limit is 26.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was still down 19.1 s after the fault, when it was healed; the limit is 25.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. And 5 more like these." type="inconclusive">
 api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-reused was still down 19.1 s after the fault, when it was healed; the limit is 26.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was still down 19.1 s after the fault, when it was healed; the limit is 25.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. And 5 more like these.
-measured: 22 comparisons
-required: every capability fails or works as the design predicts
+measured: 48 comparisons
+required: every capability fails or works as the design promises
 </error>
 </testcase>
 <testcase classname="kill-apiserver-on-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -1237,14 +1285,20 @@ required: every capability fails or works as the design predicts
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="kill-apiserver-on-vip-holder" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="kill-apiserver-on-vip-holder" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="hang-apiserver-on-vip-holder" tests="13" failures="2" errors="0" time="32.112" timestamp="2026-12-24T02:08:43.895Z">
+<testsuite name="hang-apiserver-on-vip-holder" tests="15" failures="2" errors="0" skipped="2" time="32.112" timestamp="2026-12-24T02:08:43.895Z">
 <properties>
 <property name="hypothesis" value="When the apiserver on the VIP holder hangs, the health check times out and the VIP moves to a control-plane node with a working apiserver."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Unclear whether it survives a hang of kube-apiserver on the VIP holder: the fault was healed after 19.0 s without API"/>
+<property name="survival" value="Fails after a hang of kube-apiserver on the VIP holder: Two hosts held the VIP for 1.1 s"/>
 </properties>
 <testcase classname="hang-apiserver-on-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -1296,13 +1350,13 @@ required: every capability fails or works as the design predicts
 <testcase classname="hang-apiserver-on-vip-holder" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="22 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="48 comparisons"/>
 </properties>
 <failure message="Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the VIP." type="fail">
 Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the VIP.
-measured: 22 comparisons
-required: every capability fails or works as the design predicts
+measured: 48 comparisons
+required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
 what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
 </failure>
@@ -1350,14 +1404,20 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="isolate-vip-holder" tests="13" failures="2" errors="0" time="41.758" timestamp="2026-12-24T02:09:16.277Z">
+<testsuite name="isolate-vip-holder" tests="15" failures="2" errors="0" skipped="2" time="41.758" timestamp="2026-12-24T02:09:16.277Z">
 <properties>
 <property name="hypothesis" value="When the VIP holder is cut off from all other hosts, another control-plane node takes over the VIP within the failover limit and serves API clients; once the network is back, exactly one node holds the VIP."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="34800"/>
-<property name="survival" value="Survives network isolation of a control-plane node (API back after 19.9–20.1 s)"/>
+<property name="survival" value="Fails after network isolation of a control-plane node: Two hosts held the VIP for 4.1 s"/>
 </properties>
 <testcase classname="isolate-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -1409,13 +1469,13 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="isolate-vip-holder" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="22 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="49 comparisons"/>
 </properties>
 <failure message="Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the VIP." type="fail">
 Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the VIP.
-measured: 22 comparisons
-required: every capability fails or works as the design predicts
+measured: 49 comparisons
+required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
 what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
 </failure>
@@ -1463,8 +1523,14 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="isolate-vip-holder" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="isolate-vip-holder" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="isolate-standby" tests="12" failures="0" errors="0" time="31.780" timestamp="2026-12-24T02:09:58.357Z">
+<testsuite name="isolate-standby" tests="14" failures="0" errors="0" skipped="2" time="31.780" timestamp="2026-12-24T02:09:58.357Z">
 <properties>
 <property name="hypothesis" value="When a standby control-plane node is cut off from the network, API clients are not affected, even if that node takes the VIP itself."/>
 <property name="verdict" value="pass"/>
@@ -1521,8 +1587,8 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="isolate-standby" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="50 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="isolate-standby" name="acknowledged-writes-kept" time="0.000">
@@ -1553,13 +1619,19 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="isolate-standby" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="isolate-standby" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="flap-vip-holder-link" tests="12" failures="2" errors="0" time="50.930" timestamp="2026-12-24T02:10:30.431Z">
+<testsuite name="flap-vip-holder-link" tests="13" failures="2" errors="0" skipped="1" time="50.930" timestamp="2026-12-24T02:10:30.431Z">
 <properties>
 <property name="hypothesis" value="While the VIP holder's link flaps, the VIP may move back and forth; once the link is stable, exactly one control-plane node holds it."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives a flapping network link on a control-plane node (API back after 6.9–7.1 s)"/>
+<property name="survival" value="Fails after a flapping network link on a control-plane node: apiserver-cp-a was down for 3.4–3.8 s, starting 694 ms after the fault (18 × timeout)"/>
 </properties>
 <testcase classname="flap-vip-holder-link" name="scenario-completed" time="0.000">
 <properties>
@@ -1611,13 +1683,13 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="flap-vip-holder-link" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="9 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="48 comparisons"/>
 </properties>
-<failure message="Two hosts held the VIP for 6.1 s. Expected: only the holder of the lease has the VIP. apiserver-cp-a was down for 3.6–4.0 s, starting 694 ms after the fault (18 × timeout). Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-a-livez was down for 2.0–3.0 s, starting 1.7 s after the fault (3 × timeout, 2 × status). Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. And 1 more like these." type="fail">
-Two hosts held the VIP for 6.1 s. Expected: only the holder of the lease has the VIP. apiserver-cp-a was down for 3.6–4.0 s, starting 694 ms after the fault (18 × timeout). Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-a-livez was down for 2.0–3.0 s, starting 1.7 s after the fault (3 × timeout, 2 × status). Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. And 1 more like these.
-measured: 9 comparisons
-required: every capability fails or works as the design predicts
+<failure message="apiserver-cp-a was down for 3.4–3.8 s, starting 694 ms after the fault (18 × timeout); the limit is 1.0 s. Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-c was down for 2.6–3.0 s, starting 1.4 s after the fault (11 × timeout, 3 × status); the limit is 1.0 s. Expected: the apiserver on cp-c needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-a-livez was down for 2.0–3.0 s, starting 1.7 s after the fault (3 × timeout, 2 × status); the limit is 1.0 s. Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. And 1 more like these." type="fail">
+apiserver-cp-a was down for 3.4–3.8 s, starting 694 ms after the fault (18 × timeout); the limit is 1.0 s. Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-c was down for 2.6–3.0 s, starting 1.4 s after the fault (11 × timeout, 3 × status); the limit is 1.0 s. Expected: the apiserver on cp-c needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-a-livez was down for 2.0–3.0 s, starting 1.7 s after the fault (3 × timeout, 2 × status); the limit is 1.0 s. Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. And 1 more like these.
+measured: 48 comparisons
+required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
 what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
 </failure>
@@ -1657,8 +1729,11 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="flap-vip-holder-link" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
 </testsuite>
-<testsuite name="power-off-vip-holder" tests="13" failures="0" errors="0" time="46.706" timestamp="2026-12-24T02:11:21.684Z">
+<testsuite name="power-off-vip-holder" tests="15" failures="0" errors="0" skipped="2" time="46.706" timestamp="2026-12-24T02:11:21.684Z">
 <properties>
 <property name="hypothesis" value="When the VIP holder loses power, another control-plane node takes over the VIP within the failover limit and serves API clients; when power returns, the failed node becomes Ready again."/>
 <property name="verdict" value="pass"/>
@@ -1716,8 +1791,8 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="power-off-vip-holder" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="22 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="49 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="power-off-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -1738,7 +1813,7 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 34800 ms until cp-a or cp-b holds the VIP"/>
-<property name="lowerMs" value="14621.140783718787"/>
+<property name="lowerMs" value="15363.489550718688"/>
 <property name="upperMs" value="15546.032327718684"/>
 </properties>
 </testcase>
@@ -1756,13 +1831,19 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="power-off-vip-holder" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="power-off-vip-holder" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="power-off-master2" tests="12" failures="1" errors="0" time="42.142" timestamp="2026-12-24T02:12:08.797Z">
+<testsuite name="power-off-master2" tests="14" failures="1" errors="0" skipped="2" time="42.142" timestamp="2026-12-24T02:12:08.797Z">
 <properties>
 <property name="hypothesis" value="When master2 loses power while it is a standby, neither the API through the VIP nor the workload is affected."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Unclear whether it survives the loss of a control-plane node: the fault was healed after 3.0 s without API"/>
+<property name="survival" value="Fails after the loss of a control-plane node: api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable)"/>
 </properties>
 <testcase classname="power-off-master2" name="scenario-completed" time="0.000">
 <properties>
@@ -1814,13 +1895,13 @@ what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retry
 <testcase classname="power-off-master2" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="50 comparisons"/>
 </properties>
-<failure message="api-vip-new recovered 13.0–14.7 s after the fault (36 × timeout, 1 × unreachable); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 13.0–15.4 s after the fault (44 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 recovered 13.0–14.6 s after the fault (18 × timeout); the limit is 10.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 6 more like these." type="fail">
-api-vip-new recovered 13.0–14.7 s after the fault (36 × timeout, 1 × unreachable); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 13.0–15.4 s after the fault (44 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 recovered 13.0–14.6 s after the fault (18 × timeout); the limit is 10.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 6 more like these.
-measured: 23 comparisons
-required: every capability fails or works as the design predicts
+<failure message="api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused had not recovered 13.8 s after the fault (31 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 was down for ≥ 2.8 s, starting 11.0 s after the fault (15 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 10 more like these." type="fail">
+api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused had not recovered 13.8 s after the fault (31 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 was down for ≥ 2.8 s, starting 11.0 s after the fault (15 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 10 more like these.
+measured: 50 comparisons
+required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
@@ -1853,8 +1934,14 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="power-off-master2" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="power-off-master2" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="reboot-vip-holder" tests="12" failures="0" errors="0" time="32.197" timestamp="2026-12-24T02:12:51.248Z">
+<testsuite name="reboot-vip-holder" tests="13" failures="0" errors="0" skipped="1" time="32.197" timestamp="2026-12-24T02:12:51.248Z">
 <properties>
 <property name="hypothesis" value="When the VIP holder is rebooted cleanly, its keepalived releases the VIP, another control-plane node takes it over at once, and the rebooted node becomes Ready again."/>
 <property name="verdict" value="pass"/>
@@ -1912,8 +1999,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="reboot-vip-holder" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="19 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="46 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="reboot-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -1943,6 +2030,9 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
 <property name="value" value="5 of 5 nodes"/>
 </properties>
+</testcase>
+<testcase classname="reboot-vip-holder" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
 </testcase>
 </testsuite>
 <testsuite name="power-off-node1" tests="12" failures="0" errors="0" time="37.479" timestamp="2026-12-24T02:13:23.774Z">
@@ -2002,8 +2092,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="power-off-node1" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="23 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="48 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="power-off-node1" name="acknowledged-writes-kept" time="0.000">
@@ -2035,12 +2125,12 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 </properties>
 </testcase>
 </testsuite>
-<testsuite name="scale-logapi-while-master2-down" tests="14" failures="1" errors="0" time="54.830" timestamp="2026-12-24T02:14:01.603Z">
+<testsuite name="scale-logapi-while-master2-down" tests="16" failures="1" errors="0" skipped="2" time="54.830" timestamp="2026-12-24T02:14:01.603Z">
 <properties>
 <property name="hypothesis" value="While master2 is down, logapi scales from 6 to 12, to 3 and back to 6 replicas without a failed request."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of a control-plane node (API back after 4.0–4.5 s)"/>
+<property name="survival" value="Fails after the loss of a control-plane node: api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout)"/>
 </properties>
 <testcase classname="scale-logapi-while-master2-down" name="scenario-completed" time="0.000">
 <properties>
@@ -2092,13 +2182,13 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="scale-logapi-while-master2-down" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="18 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="40 comparisons"/>
 </properties>
-<failure message="api-vip-new recovered 13.1–14.3 s after the fault (13 × timeout); the limit is 10.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 13.6–14.8 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 13.7–14.9 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these." type="fail">
-api-vip-new recovered 13.1–14.3 s after the fault (13 × timeout); the limit is 10.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 13.6–14.8 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 13.7–14.9 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these.
-measured: 18 comparisons
-required: every capability fails or works as the design predicts
+<failure message="api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 14.3–14.8 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 14.4–14.9 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these." type="fail">
+api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 14.3–14.8 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 14.4–14.9 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these.
+measured: 40 comparisons
+required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
@@ -2145,8 +2235,14 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="value" value="5 of 5 nodes"/>
 </properties>
 </testcase>
+<testcase classname="scale-logapi-while-master2-down" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
 </testsuite>
-<testsuite name="roll-logapi-while-master2-down" tests="14" failures="0" errors="0" time="40.685" timestamp="2026-12-24T02:14:56.725Z">
+<testsuite name="roll-logapi-while-master2-down" tests="16" failures="0" errors="0" skipped="2" time="40.685" timestamp="2026-12-24T02:14:56.725Z">
 <properties>
 <property name="hypothesis" value="While master2 is down, logapi is updated from v1 to v2 without a single failed request."/>
 <property name="verdict" value="pass"/>
@@ -2203,8 +2299,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="roll-logapi-while-master2-down" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="18 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="40 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="roll-logapi-while-master2-down" name="acknowledged-writes-kept" time="0.000">
@@ -2248,6 +2344,12 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
 <property name="value" value="5 of 5 nodes"/>
 </properties>
+</testcase>
+<testcase classname="roll-logapi-while-master2-down" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="roll-logapi-while-master2-down" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
 </testcase>
 </testsuite>
 <testsuite name="heal-logapi" tests="14" failures="0" errors="0" time="381.265" timestamp="2026-12-24T02:15:37.764Z">
@@ -2307,8 +2409,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="heal-logapi" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="19 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="39 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="heal-logapi" name="acknowledged-writes-kept" time="0.000">
@@ -2360,7 +2462,7 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Survives a hang of kube-vip on the VIP holder (API back after 400–600 ms)"/>
+<property name="survival" value="Survives a hang of kube-vip on the VIP holder (API writes back after 0.6–1.0 s; after the repair, no API writes for 1.0–1.4 s)"/>
 </properties>
 <testcase classname="hang-kube-vip-on-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -2412,8 +2514,8 @@ what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then wait
 <testcase classname="hang-kube-vip-on-vip-holder" name="outcome-as-expected" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="every capability fails or works as the design predicts"/>
-<property name="value" value="15 comparisons"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="47 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="hang-kube-vip-on-vip-holder" name="acknowledged-writes-kept" time="0.000">

@@ -8,6 +8,8 @@ import { failureCauses, scenarioCauses } from './causes/schema.ts';
 import { changeResult } from './change-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
 import { betterOrders } from './order-schema.ts';
+import { outageResultSchema, stretchSchema } from './outage-schema.ts';
+import { promiseKeys } from './promises/schema.ts';
 import { timerResult } from './run-timers.ts';
 import { VERDICTS } from './verdict.ts';
 import { watchResult } from './watch-schema.ts';
@@ -118,16 +120,11 @@ const probeResultSchema = object({
     .describe("as defined by OpenShift's disruption monitors: one sample per second, whole seconds"),
 });
 
-const outageResultSchema = object({
-  probe: z.string(),
-  startMs: atMs.describe('start of the first failed sample'),
-  endMs: atMs.optional().describe('first good sample afterwards; absent when it did not recover'),
-  lowerMs: durationMs.describe('from the first failed sample to the last'),
-  upperMs: durationMs
-    .optional()
-    .describe('from the last good sample to the next; absent when either is missing'),
-  failures: z.int().positive(),
-  cause: z.string().optional().describe('kinds of failure with their counts'),
+const designedSchema = object({
+  lost: z.enum(['host', 'apiserver']),
+  host: z.string(),
+  withinMs: durationMs.optional().describe('time until writes succeed again; absent when they do not'),
+  reason: z.string(),
 });
 
 const vipMoveSchema = object({
@@ -204,6 +201,9 @@ const scenarioResultSchema = object({
   load: loadResult,
   probes: list(probeResultSchema),
   outages: list(outageResultSchema),
+  stretches: list(stretchSchema)
+    .optional()
+    .describe('times with several outages of a probe, less than a second apart; absent without any'),
   vip: object({
     moves: list(vipMoveSchema),
     noHolderMs: durationMs,
@@ -216,6 +216,7 @@ const scenarioResultSchema = object({
   budget: budgetSchema.optional(),
   decomposition: decompositionSchema.optional(),
   expectations: list(expectationSchema).optional().describe('what the design predicts'),
+  ...promiseKeys,
   betterOrder: betterOrders,
   writes: writesSchema.optional().describe('write outcomes, compared with the stored records'),
   causes: scenarioCauses.optional(),
@@ -287,9 +288,10 @@ export const runResultSchema = object({
     .optional()
     .describe('median time that a scenario took beside its fault and the recovery of the cluster'),
   timers: list(timerResult).optional().describe('timers of the cluster that limits depend on'),
-  unknown: list(z.string())
+  design: list(designedSchema)
     .optional()
-    .describe('what holdfast could not read, and where it looked; nothing is judged by it'),
+    .describe('what the design promises for single losses, whether or not they were tried'),
+  unknown: list(z.string()).optional().describe('what holdfast could not read, and where it looked'),
   ...failureCauses,
   change: changeResult,
   scenarios: list(scenarioResultSchema),
@@ -303,6 +305,8 @@ export type Moment = z.infer<typeof momentSchema>;
 export type FaultResult = z.infer<typeof faultResultSchema>;
 export type ProbeResult = z.infer<typeof probeResultSchema>;
 export type OutageResult = z.infer<typeof outageResultSchema>;
+export type StretchResult = z.infer<typeof stretchSchema>;
+export type Designed = z.infer<typeof designedSchema>;
 export type ProbeWindow = z.infer<typeof probeWindowSchema>;
 export type Decomposition = z.infer<typeof decompositionSchema>;
 export type Expectation = z.infer<typeof expectationSchema>;

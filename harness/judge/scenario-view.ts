@@ -17,7 +17,8 @@ import { groupedBy } from '../util/grouped.ts';
 import { memoize } from '../util/remembered.ts';
 import { isApiClient } from '../record/live-state.ts';
 import { awayTimes, isAway, rejectedTimes, type Unmeasured } from './timelines/unmeasured.ts';
-import { inOrder, MERGE_GAP_MS, type Outage, outagesOf } from './timelines/series.ts';
+import { timedByEvidence } from './timelines/fault-time.ts';
+import { inOrder, type Outage, outagesOf, stretchesOf } from './timelines/series.ts';
 
 type EventOfType<Event, Type> = Event extends { readonly type: infer Own }
   ? Type extends Own
@@ -44,7 +45,10 @@ const eventCount = ({ events }: ScenarioRecord): number => events.length;
 export interface FaultCourse {
   readonly prepared: FaultPrepared;
   readonly effect: FaultEffect | undefined;
+  /** Timed by the measurements, where these show more than the span of its command. */
   readonly injected: FaultInjected | undefined;
+  /** When that command began. */
+  readonly beganMs: number | undefined;
   readonly evidence: readonly Evidence[];
   readonly healed: FaultHealed | undefined;
   /** When the first attempt to heal it began, even if that failed. From then on, it may be without effect. */
@@ -55,21 +59,35 @@ export interface FaultCourse {
 
 export interface InjectedFault extends FaultCourse {
   readonly injected: FaultInjected;
+  readonly beganMs: number;
 }
 
 export function injectedFaults(record: ScenarioRecord): InjectedFault[] {
   return faultCourses(record).filter((fault): fault is InjectedFault => fault.injected !== undefined);
 }
 
-export function faultCourses({ events, healedAfterwards }: ScenarioRecord): FaultCourse[] {
+export const faultCourses = memoize(
+  coursesOf,
+  ({ events, healedAfterwards }) => events.length + healedAfterwards.length,
+);
+
+function coursesOf(record: ScenarioRecord): readonly FaultCourse[] {
+  const { events, healedAfterwards, run } = record;
+  const seen = {
+    observer: run.topology.observer.name,
+    series: seriesOf(record),
+    addresses: eventsOfType(events, 'vip.address'),
+  };
   return eventsOfType(events, 'fault.prepared').map((prepared) => {
     const isOfThis = ({ id }: { readonly id: string }): boolean => id === prepared.id;
     const healed = eventsOfType(events, 'fault.healed').find(isOfThis);
     const attempt = eventsOfType(events, 'healing.failed').find(isOfThis) ?? healed;
+    const command = eventsOfType(events, 'fault.injected').find(isOfThis);
     return {
       prepared,
       effect: prepared.effect,
-      injected: eventsOfType(events, 'fault.injected').find(isOfThis),
+      injected: command && timedByEvidence(command, prepared, seen),
+      beganMs: command?.fromMs,
       evidence: eventsOfType(events, 'fault.evidence')
         .filter(isOfThis)
         .flatMap(({ evidence }) => evidence),
@@ -85,8 +103,8 @@ export function faultCourses({ events, healedAfterwards }: ScenarioRecord): Faul
  * is neither.
  */
 export function beginningMs(record: ScenarioRecord): number | undefined {
-  const injection = faultCourses(record)[0]?.injected;
-  if (injection || record.started.faultless !== true) return injection?.fromMs;
+  const beganMs = faultCourses(record)[0]?.beganMs;
+  if (beganMs !== undefined || record.started.faultless !== true) return beganMs;
   const demanded = eventsOfType(record.events, 'demand').map(({ fromMs }) => fromMs);
   return demanded.length === 0 ? undefined : Math.min(...demanded);
 }
@@ -96,6 +114,8 @@ export interface Series {
   /** Sorted by start. */
   readonly samples: readonly Sample[];
   readonly outages: readonly Outage[];
+  /** Outages in quick succession, with the answers between them. */
+  readonly stretches: readonly Outage[];
 }
 
 /**
@@ -144,7 +164,7 @@ export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
       !(definition.loginExpires && sample.status === 401) && !isAway(sample, away);
     const samples = inOrder(away.length > 0 || definition.loginExpires ? all.filter(isMeasured) : all);
     const judged = definition.slowMs === undefined ? samples : slowAsFailed(samples, definition.slowMs);
-    return { definition, samples, outages: outagesOf(judged, { mergeGapMs: MERGE_GAP_MS }) };
+    return { definition, samples, outages: outagesOf(judged), stretches: stretchesOf(judged) };
   });
 }, eventCount);
 

@@ -36,7 +36,7 @@ export function withoutInterval(definition: ProbeDefinition): string {
 export interface Mark {
   /** Id of the ledger for later writes. */
   readonly ledger: string;
-  /** Time since the last fault was healed, if what began later is not judged: pods may then stay pending. */
+  /** Time since the last fault was healed, if pods that were created since may stay pending once one has run. */
   readonly recoveryMs?: number | undefined;
   /** The series from now on, if they change. Those with a task may only change their interval. */
   readonly probes?: readonly ProbeDefinition[] | undefined;

@@ -46,8 +46,7 @@ test('outages, availability and latencies stay the same', () => {
   const resultOf = (samples: readonly Sample[]): unknown => {
     const { latencyMs, ...counts } = summarizeSamples(samples);
     expect(latencyMs).toEqual({ p50: 8, p95: 11, p99: 11, max: 11 });
-    const options = { mergeGapMs: 0 };
-    const [outages, available] = [outagesOf(samples, options), availabilityBounds(samples, options)];
+    const [outages, available] = [outagesOf(samples), availabilityBounds(samples)];
     return { counts, outages, available, perSecond: perSecond(samples) };
   };
   expect(resultOf(some)).toEqual(resultOf(whole));

@@ -1,4 +1,6 @@
 // What is known of a running scenario at this moment, from its events as they are written.
+import type { VrrpInstance } from '../design/vrrp.ts';
+import { THROUGH_VIP } from './capabilities.ts';
 import type { Capability, FaultPrepared, JournalEvent, ProbeDefinition, Sample } from './events.ts';
 
 /** Of a definition or a result. */
@@ -23,8 +25,6 @@ export interface LiveSeries {
   readonly capability: Capability;
   /** Start of the first failed request since the newest good one; undefined while they do not fail. */
   readonly failingSinceMs?: number | undefined;
-  /** Number of failed requests, also of those that ended after a newer good one. */
-  readonly failures: number;
   /** Duration of the newest good request. */
   readonly latencyMs?: number | undefined;
 }
@@ -32,7 +32,6 @@ export interface LiveSeries {
 interface SeriesState extends LiveSeries {
   readonly loginExpires: boolean;
   isFailing: boolean;
-  failures: number;
   newestMs: number;
   failingSinceMs?: number | undefined;
   latencyMs?: number;
@@ -42,6 +41,8 @@ interface SeriesState extends LiveSeries {
 export interface LiveFault extends FaultPrepared {
   /** Absent until it is injected. */
   readonly injectedMs?: number;
+  /** Of the VIP, before the fault. */
+  readonly holder?: string | undefined;
 }
 
 export class LiveState {
@@ -54,6 +55,8 @@ export class LiveState {
   /** At index n − 1: since when at least n nodes are not Ready. */
   readonly #notReadySinceMs: number[] = [];
   #vipLostSinceMs: number | undefined;
+  #clientFailedMs: number | undefined;
+  #instances: readonly VrrpInstance[] = [];
   readonly #faults = new Map<string, LiveFault>();
 
   see(event: JournalEvent): void {
@@ -61,7 +64,7 @@ export class LiveState {
       case 'probes.started':
         for (const definition of event.probes) {
           const { name, capability, loginExpires = false } = definition;
-          const series = { capability, loginExpires, isFailing: false, failures: 0, newestMs: 0 };
+          const series = { capability, loginExpires, isFailing: false, newestMs: 0 };
           this.#series.set(name, series);
           if (isApiClient(definition)) this.#apiClient = series;
           // Silence counts from the moment at which an answer could have come.
@@ -85,8 +88,11 @@ export class LiveState {
         this.#notReadySinceMs.splice(this.#nodesNotReady.size);
         if (this.#notReadySinceMs.length < this.#nodesNotReady.size) this.#notReadySinceMs.push(event.atMs);
         return;
+      case 'vrrp.configured':
+        this.#instances = event.instances;
+        return;
       case 'fault.prepared':
-        this.#faults.set(event.id, event);
+        this.#faults.set(event.id, { ...event, holder: this.vipHolders[0] });
         return;
       case 'fault.injected': {
         const fault = this.#faults.get(event.id);
@@ -105,7 +111,9 @@ export class LiveState {
     const series = this.#series.get(probe);
     if (!series || (series.loginExpires && status === 401)) return;
     series.isFailing = !ok;
-    if (!ok) series.failures += 1;
+    if (!ok && THROUGH_VIP.has(series.capability)) {
+      this.#clientFailedMs = Math.max(this.#clientFailedMs ?? -Infinity, atMs + durationMs);
+    }
     // Timeouts are written late, and say nothing about the time after a newer sample.
     if (atMs >= series.newestMs) {
       series.newestMs = atMs;
@@ -131,6 +139,16 @@ export class LiveState {
   /** Start of the first failed request of API clients since the newest good one; undefined while they do not fail. */
   failingSinceMs(): number | undefined {
     return this.#apiClient?.failingSinceMs;
+  }
+
+  /** When the last failed request of any client of the API ended. */
+  get clientFailedMs(): number | undefined {
+    return this.#clientFailedMs;
+  }
+
+  /** keepalived's, as last read. */
+  get instances(): readonly VrrpInstance[] {
+    return this.#instances;
   }
 
   /** Duration of the newest good request of API clients. */

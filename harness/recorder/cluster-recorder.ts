@@ -40,7 +40,7 @@ export interface Measuring {
   open(request: WindowRequest): Promise<void>;
   /**
    * Resolves when the last event of the window is in the journal. Does nothing without a window.
-   * @param healedMs when the last fault was healed, if what began later is not judged
+   * @param healedMs when the last fault was healed, if pods that were created since may stay pending
    */
   close(healedMs?: number): Promise<void>;
 }

@@ -53,7 +53,7 @@ export type Keep = (name: string, watch: Watch) => void;
 export interface Ending {
   /** For what belongs to the scenario, but is only known afterwards. */
   readonly journal: JournalWriter;
-  /** Time since the last fault was healed, if what began later is not judged. */
+  /** Time since the last fault was healed, if pods that were created since may stay pending. */
   readonly recoveryMs?: number | undefined;
   /** The probes of the next scenario, if they differ. */
   readonly next?: ProbeSelection | undefined;

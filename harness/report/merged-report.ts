@@ -40,6 +40,7 @@ export function mergedReport(whole: RunReport, shards: readonly RunReport[]): Ru
       ...outcomeOf(judged, interrupted, cleanupFailures),
       provision: longestProvision(results),
       timers: results[0]?.timers,
+      design: results[0]?.design,
       unknown: results[0]?.unknown,
       scenarios: judged,
     },

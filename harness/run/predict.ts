@@ -9,6 +9,7 @@ import { electMaster } from '../design/vrrp.ts';
 import { DEFAULT_PROFILE } from '../images/profiles/index.ts';
 import { BETTER_TIMES } from '../judge/causes/kube-vip-settings.ts';
 import { expectationsOf, type Prediction } from '../judge/expectations/expectations.ts';
+import { limitOf } from '../judge/expectations/worst-case.ts';
 import { COMPARED } from '../judge/results/change.ts';
 import type { ChangeTried } from '../record/change-tried.ts';
 import type { FaultEffect } from '../record/events.ts';
@@ -165,7 +166,7 @@ function worstOf(predictions: readonly Prediction[], name: string): Prediction |
 }
 
 /** Of each fault by itself, on every host that the scenario may choose. */
-async function effectsOf(
+export async function effectsOf(
   definition: ScenarioDefinition,
   { topology, instances }: Design,
 ): Promise<FaultEffect[]> {
@@ -180,15 +181,20 @@ async function effectsOf(
   return located.flat().flatMap((one) => ('choices' in one ? one.choices.map(({ effect }) => effect) : []));
 }
 
-/** The worst first. */
-function byOutage(one: Prediction, other: Prediction): number {
-  const severity = ({ settled }: Prediction): number =>
-    settled === true ? 0 : settled === undefined ? 1 : 2;
-  return severity(other) - severity(one) || other.transitionMs - one.transitionMs;
+/** Infinity without a limit of the design. */
+function designLimitMs(prediction: Prediction): number {
+  return prediction.atWorst?.kind === 'unknown' ? Infinity : (limitOf(prediction) ?? Infinity);
 }
 
-function outageOf({ settled, transitionMs }: Prediction): string {
-  if (settled === true && transitionMs < Infinity)
-    return transitionMs === 0 ? 'none' : formatDuration(transitionMs);
-  return settled === false ? 'until healed' : 'may fail';
+/** The worst first. */
+function byOutage(one: Prediction, other: Prediction): number {
+  const costOf = (prediction: Prediction): number =>
+    Math.min(designLimitMs(prediction), Number.MAX_SAFE_INTEGER / (prediction.settled === false ? 1 : 2));
+  return costOf(other) - costOf(one);
+}
+
+function outageOf(prediction: Prediction): string {
+  const limitMs = designLimitMs(prediction);
+  if (limitMs < Infinity) return limitMs === 0 ? 'none' : formatDuration(limitMs);
+  return prediction.settled === false ? 'until healed' : 'may fail';
 }

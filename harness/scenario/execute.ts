@@ -16,10 +16,9 @@ import type {
   VitalsTaken,
   VrrpConfigured,
 } from '../record/events.ts';
-import type { LiveState } from '../record/live-state.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
-import { type Attempt, untilAborted, waitFor, withTimeout } from '../util/wait.ts';
+import { type Attempt, letTimePass, untilAborted, waitFor, withTimeout } from '../util/wait.ts';
 import { AbortWatch } from './abort-watch.ts';
 import { declaredInjection } from './declared-faults.ts';
 import type { ExecuteOptions } from './context.ts';
@@ -29,11 +28,11 @@ import { Injections, UnavailableFaultError } from './injections.ts';
 import { abortConditions } from './safety/policy.ts';
 import { resolveTargets, type Targets } from './targets.ts';
 import { FlawRepair, mayRepair } from './flaw-repair.ts';
-import { awaitVipMove, observe } from './observing.ts';
+import { awaitVipMove, outlastFailures, outlastOutage } from './observing.ts';
 
 const STEADY_TIMEOUT_MS = 210_000;
-/** Long enough not to slow down a host that is booting on the same machine. */
-const STEADY_INTERVAL_MS = 1_000;
+/** Each look costs a lab CPU time, which it needs for its clients while it recovers. */
+const STEADY_INTERVAL_MS = 2_000;
 const STEADY_AGAIN_MS = 180_000;
 const LOGAPI_RESTORED = 'initial state of logapi';
 const BODY_TIMEOUT_MS = 180_000;
@@ -41,8 +40,8 @@ const BODY_TIMEOUT_MS = 180_000;
 const SETTING_TIMEOUT_MS = 300_000;
 /** Time for the scenario to heal after the body's limit, before the hosts undo the faults themselves. */
 const HEALING_MS = 30_000;
-/** How long to measure on while a probe still fails. */
-const TAIL_MAX_MS = 10_000;
+/** The return from a fault is measured for at least this long, also if the cluster is steady at once. */
+const RETURN_MS = 7_000;
 
 /** How long the end of a scenario describes the state of the cluster before the next one. */
 const STATE_LASTS_MS = 30_000;
@@ -162,13 +161,13 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
   const note = (thrown: unknown): undefined => void errors.push(asError(thrown));
   try {
     guard.start();
-    const body = definition.body(stageOf(guarded, cluster, injections));
+    const body = definition.body(stageOf(guarded, cluster, injections)).then(() => untilTested(guarded));
     await withTimeout(`body of ${name}`, bodyLimitMs(options), unlessAborted(guard.signal, body));
   } catch (thrown) {
     note(thrown);
   }
   errors.push(...(await injections.healAll()));
-  const healedMs = judgesWholeRecord(options) ? undefined : clock.now();
+  const healedMs = awaitsEveryPod(options) ? undefined : clock.now();
   // After an abort, the recovery is still recorded.
   const ending = guard.signal.aborted ? options : guarded;
   const hostsAfter = signal.aborted ? undefined : await seeTheEnd(ending, cluster, injections).catch(note);
@@ -181,12 +180,19 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
   if (errors.length > 1) throw new AggregateError(errors, `${errors.length} errors`);
 }
 
+/** A fault lasts as long as its promise needs to be tested. */
+function untilTested({ measuring, lab, signal, clock }: ExecuteOptions): Promise<void> {
+  return outlastOutage({ live: measuring.live, topology: lab.descriptor.topology, signal }, () =>
+    clock.now(),
+  );
+}
+
 function isFaultless({ faultless, faults }: ScenarioDefinition): boolean {
   return faultless ?? Object.keys(faults).length === 0;
 }
 
-/** Otherwise, checks judge only the outages that began before the last fault was healed. */
-function judgesWholeRecord({ definition, limits = [] }: ExecuteOptions): boolean {
+/** Otherwise, pods that are created after one has run again are not awaited. */
+function awaitsEveryPod({ definition, limits = [] }: ExecuteOptions): boolean {
   return isFaultless(definition) || [...(definition.limits ?? []), ...limits].length > 0;
 }
 
@@ -201,19 +207,13 @@ async function seeTheEnd(
   cluster: Cluster,
   injections: Injections,
 ): Promise<HostStates | undefined> {
-  await injections.settle(options.signal);
+  const { clock, signal, definition, measuring } = options;
+  const untilMs = clock.now() + (isFaultless(definition) ? 0 : RETURN_MS);
+  await injections.settle(signal);
   const hosts = await awaitSteady(options, cluster, 'after');
-  await outlastOutages(options.measuring.live, options.signal);
+  await letTimePass(Math.max(0, untilMs - clock.now()), signal);
+  await outlastFailures(measuring.live, signal);
   return hosts;
-}
-
-/** A timeout is not an error. */
-async function outlastOutages(live: LiveState, signal: AbortSignal): Promise<void> {
-  const limit = { timeoutMs: TAIL_MAX_MS, intervalMs: 100, signal };
-  await waitFor('success of every probe', limit, () => {
-    const [failing] = live.failingSeries;
-    return Promise.resolve(failing === undefined ? { done: undefined } : { missing: `${failing} fails` });
-  }).catch(() => signal.throwIfAborted());
 }
 
 /** Waits for steady state and records the findings, even after a timeout. */
@@ -301,10 +301,11 @@ function stageOf(options: ExecuteOptions, cluster: Cluster, injections: Injectio
     hosts,
     inject: async (fault, host) => {
       const wanted = await declaredInjection(definition.faults, { name: fault, chosen: host }, hosts);
-      return injections.inject({ ...wanted, limitMs });
+      const injection = await injections.inject({ ...wanted, limitMs });
+      return { ...injection, heal: () => untilTested(options).then(() => injection.heal()) };
     },
     perform: (operation) => injections.perform(operation),
-    observe: (durationMs) => observe(watched, durationMs),
+    observe: (durationMs) => letTimePass(durationMs, signal),
     vipLeaves: async (formerHolders, timeoutMs) => {
       const missing = await awaitVipMove(watched, formerHolders, timeoutMs);
       if (missing !== undefined) recorder.append({ type: 'note', atMs: clock.now(), text: missing });

@@ -1,65 +1,61 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
-import { balancerOf, etcdMembersOf, vipLease } from '../design/facts.ts';
-import { hostsWithRole, type Topology } from '../design/topology.ts';
+import { vipLease } from '../design/facts.ts';
+import type { Topology } from '../design/topology.ts';
+import { expectationsOf } from '../judge/expectations/expectations.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
-import { ETCD_CLIENT_GIVES_UP_MS, etcdElectionMs } from '../judge/expectations/timers.ts';
-import { THROUGH_VIP } from '../record/capabilities.ts';
+import { etcdElectionMs } from '../judge/expectations/timers.ts';
+import { limitOf } from '../judge/expectations/worst-case.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
-import { letTimePass, waitFor } from '../util/wait.ts';
+import { waitFor } from '../util/wait.ts';
 
-/** Clients with an open connection notice the move later. */
-const SETTLES_MS = 3_000;
+/** Beyond a limit: for the injection, and for clients with an open connection, which notice a move later. */
+const NOTICE_MS = 4_000;
+/** Clients count as served after this long without a failure. */
+const CALM_MS = 1_000;
+/** With longer limits, a proxy or an apiserver may send only a few requests to the lost host. */
+const SPREADING = { fromLimitMs: 10_000, calmMs: 3_000 };
+
+/** How long to measure on at the end while a probe still fails. */
+const TAIL_MAX_MS = 10_000;
 
 interface Watched {
-  readonly live: Pick<LiveState, 'failingSinceMs' | 'vipHolders' | 'series'>;
+  readonly live: Pick<LiveState, 'clientFailedMs' | 'faults' | 'instances'>;
   readonly topology: Topology;
   readonly signal: AbortSignal;
 }
 
-/** Waits while the probes keep running. Clients that are cut off get as long as the cluster may take to serve them again. */
-export async function observe(watched: Watched, durationMs: number): Promise<void> {
-  await letTimePass(durationMs, watched.signal);
-  await outlastLease(watched);
-  await outlastSpreading(watched);
-}
-
 /**
- * How long a part of the requests can still go to a lost host, although others are answered: from a proxy in front of the apiservers, and
- * from apiservers that use the etcd members of other control-plane nodes.
+ * Waits until clients of the API are served again, or the time that the design allows them has run out. Returns at once if it promises
+ * them nothing.
+ * @param now the time of the run
  */
-function spreadingMs(topology: Topology): number {
-  const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
-  const usesOthers = masters.some((master) =>
-    etcdMembersOf(topology, master)?.some((member) => member !== master && masters.includes(member)),
+export async function outlastOutage({ live, topology, signal }: Watched, now: () => number): Promise<void> {
+  const faults = [...live.faults.values()].filter(({ injectedMs }) => injectedMs !== undefined);
+  const { injectedMs, holder } = faults.at(-1) ?? {};
+  if (injectedMs === undefined) return;
+  const effects = faults.flatMap(({ effect }) => effect ?? []);
+  const writes = expectationsOf(topology, live.instances, effects, holder).find(
+    ({ capability }) => capability === 'api-write',
   );
-  const { noticeMs, hungMs } = balancerOf(topology) ?? {};
-  const ofProxy = [noticeMs, hungMs].filter((ms) => typeof ms === 'number');
-  return Math.max(usesOthers ? etcdElectionMs(topology) + ETCD_CLIENT_GIVES_UP_MS : 0, ...ofProxy);
-}
-
-async function outlastSpreading({ live, topology, signal }: Watched): Promise<void> {
-  const longestMs = spreadingMs(topology);
-  if (longestMs === 0) return;
-  const limit = { timeoutMs: longestMs + SETTLES_MS, intervalMs: 50, signal };
-  let seen = { failures: 0, sinceMs: performance.now() };
-  await waitFor('answers to all clients', limit, () => {
-    const clients = [...live.series.values()].filter(({ capability }) => THROUGH_VIP.has(capability));
-    const failures = clients.reduce((sum, one) => sum + one.failures, 0);
-    if (failures > seen.failures) seen = { failures, sinceMs: performance.now() };
-    const isCalm = performance.now() - seen.sinceMs >= SETTLES_MS;
+  const limitMs = (writes && limitOf(writes)) ?? 0;
+  const timeoutMs = injectedMs + limitMs + NOTICE_MS - now();
+  if (limitMs === 0 || timeoutMs <= 0) return;
+  const calmMs = limitMs >= SPREADING.fromLimitMs ? SPREADING.calmMs : CALM_MS;
+  await waitFor('answers to all clients', { timeoutMs, intervalMs: 50, signal }, () => {
+    // A request that hangs fails only after its timeout.
+    const isCalm = now() - Math.max(injectedMs + CALM_MS, live.clientFailedMs ?? -Infinity) >= calmMs;
     return Promise.resolve(isCalm ? { done: undefined } : { missing: 'some fail' });
   }).catch(() => signal.throwIfAborted());
 }
 
-async function outlastLease({ live, topology, signal }: Watched): Promise<void> {
-  const limit = { timeoutMs: leaseMs(topology), intervalMs: 100, signal };
-  const isDown = (): boolean => live.failingSinceMs() !== undefined;
-  if (limit.timeoutMs === 0 || !isDown()) return;
-  await waitFor('response of the API', limit, () =>
-    Promise.resolve(isDown() ? { missing: 'no response' } : { done: undefined }),
-  ).catch(() => signal.throwIfAborted());
-  await letTimePass(SETTLES_MS, signal);
+/** Waits until every probe succeeds. A timeout is not an error. */
+export async function outlastFailures(live: LiveState, signal: AbortSignal): Promise<void> {
+  const limit = { timeoutMs: TAIL_MAX_MS, intervalMs: 100, signal };
+  await waitFor('success of every probe', limit, () => {
+    const [failing] = live.failingSeries;
+    return Promise.resolve(failing === undefined ? { done: undefined } : { missing: `${failing} fails` });
+  }).catch(() => signal.throwIfAborted());
 }
 
 /**
@@ -67,7 +63,7 @@ async function outlastLease({ live, topology, signal }: Watched): Promise<void> 
  * @returns what is missing after that time, if anything
  */
 export async function awaitVipMove(
-  { live, topology, signal }: Watched,
+  { live, topology, signal }: Omit<Watched, 'live'> & { readonly live: Pick<LiveState, 'vipHolders'> },
   formerHolders: readonly string[],
   timeoutMs: number,
 ): Promise<string | undefined> {

@@ -217,7 +217,7 @@ describe('report.html from disk', () => {
       const { page } = await open(night, { width });
       const { causes = [] } = night.result;
       const texts = [
-        ['9 of 25 scenarios failed', 'Survives', 'Why it failed, and what helps'],
+        ['9 of 25 scenarios failed', 'Fails', 'Why it failed, and what helps'],
         ...causes.map(({ title, remedy, scenarios }) => [title, remedy, scenarios[0] ?? '']),
       ].flat();
       expect(texts).toHaveLength(9);

@@ -1,16 +1,15 @@
 // Judges the recorded journal of every scenario: as it is, and with edits that take the API from its clients.
 import { describe, expect, test } from 'vitest';
-import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { checkNames } from '../../harness/judge/checks/index.ts';
-import type { Verdict } from '../../harness/judge/verdict.ts';
+import { starvedTimes } from '../../harness/judge/measurement/machine.ts';
+import type { ScenarioResult } from '../../harness/judge/result.ts';
+import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { loadScenario, scenarioNames } from '../../harness/scenario/files.ts';
-import { isKnownFailure } from '../night/groups.ts';
 import { examine } from '../support/verdicts.ts';
 import { edited, type EditName, EDITS } from './edits.ts';
+import { expectCovered, expectTrueFigures } from './invariants.ts';
 import { NOT_RECORDED } from './not-recorded.ts';
-import { STILL_INCONCLUSIVE, STILL_PASSING } from './still-passing.ts';
 import { storedRecord, storedScenarios, storedText } from './stored.ts';
-import { WRONGLY_JUDGED } from './wrongly-judged.ts';
 
 test('every scenario has a journal, or a reason why it has none', () => {
   const known = [...storedScenarios(), ...Object.keys(NOT_RECORDED)];
@@ -19,26 +18,20 @@ test('every scenario has a journal, or a reason why it has none', () => {
   );
 });
 
-function listedVerdict(scenario: string, edit: EditName): Verdict {
-  if (STILL_PASSING[edit].includes(scenario)) return 'pass';
-  return STILL_INCONCLUSIVE[edit].includes(scenario) ? 'inconclusive' : 'fail';
+/** Whether the design has no API under each fault, or promises none and the result says so. */
+function expectsLoss({ promises = [], notJudged = [] }: ScenarioResult): boolean {
+  const during = promises.filter(({ probe, phase }) => probe === 'api-vip-new' && phase === 'fault');
+  const isNamed = notJudged.some(({ what }) => what === 'API');
+  return during.every(({ kind }) => kind === 'loss' || (kind === 'not judged' && isNamed));
 }
 
-test('the lists of edits that do not fail name only recorded scenarios', () => {
-  const listed = [STILL_PASSING, STILL_INCONCLUSIVE].flatMap((list) => Object.values(list).flat());
-  expect(listed.filter((name) => !storedScenarios().includes(name))).toEqual([]);
-});
-
 describe.each(storedScenarios())('the journal of %s', (scenario) => {
-  test('has its verdict, with evidence and a clean cluster, and no secrets', async () => {
+  test('passes, with evidence, a clean cluster, true figures and no secrets', async () => {
     const record = storedRecord(scenario);
-    const { result, problems } = examine(record, isKnownFailure);
-    const wrong = WRONGLY_JUDGED[scenario];
-    expect(problems).toEqual(
-      (wrong?.checks ?? []).map((check) => expect.stringContaining(`: ${check} is `) as string),
-    );
-    const isKnown = result.causes?.some(({ name }) => isKnownFailure(scenario, name)) === true;
-    expect(result.verdict).toBe(wrong?.verdict ?? (isKnown ? 'fail' : 'pass'));
+    const { result, problems } = examine(record);
+    expect([result.verdict, ...problems]).toEqual(['pass']);
+    expectCovered(record);
+    expectTrueFigures(record, result);
     const { checks = [] } = await loadScenario(scenario);
     expect(record.started.checks, 'the scenario has new checks: record it again').toEqual(
       expect.arrayContaining([...checkNames(checks)]),
@@ -48,13 +41,17 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
     );
   });
 
-  test('fails after each edit, unless that is listed', () => {
+  test('does not pass after any edit', () => {
     const record = storedRecord(scenario);
-    const names = Object.keys(EDITS) as EditName[];
-    const verdicts = names.map((name) => [name, scenarioResult(edited(record, name)).verdict]);
-    expect(
-      Object.fromEntries(verdicts),
-      'an edit that fails now leaves still-passing.ts; one that passes now is a defect of the judge',
-    ).toEqual(Object.fromEntries(names.map((name) => [name, listedVerdict(scenario, name)])));
+    for (const name of Object.keys(EDITS) as EditName[]) {
+      const changed = edited(record, name);
+      const result = scenarioResult(changed);
+      expectTrueFigures(changed, result);
+      if (name === 'the API is down during the fault' && expectsLoss(result)) continue;
+      // A recorded fault does not last longer because of an edit, as it would in a run.
+      const isCutShort = result.checks.some(({ explanation }) => explanation.includes('when it was healed'));
+      const mayBeOpen = isCutShort || starvedTimes(record).length > 0;
+      expect(mayBeOpen ? ['fail', 'inconclusive'] : ['fail'], name).toContain(result.verdict);
+    }
   });
 });

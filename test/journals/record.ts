@@ -6,7 +6,7 @@ import { readRun } from '../../harness/record/journal.ts';
 import { scenarioNames } from '../../harness/scenario/files.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
 import { oneOf } from '../../harness/util/suggest.ts';
-import { GROUPS, isKnownFailure } from '../night/groups.ts';
+import { GROUPS } from '../night/groups.ts';
 import { whyNotWith } from '../night/programs.ts';
 import { runGroup } from '../night/run-group.ts';
 import { runProgram } from '../support/program.ts';
@@ -20,7 +20,7 @@ function storeFrom(folder: string, wanted: readonly string[]): boolean {
   const run = readRun(journal);
   const records = run.scenarios.filter(({ started }) => wanted.includes(started.scenario));
   const outcomes = records.map((record) => {
-    const { result, problems } = examine(record, isKnownFailure);
+    const { result, problems } = examine(record);
     const { name, verdict, unavailable } = result;
     const isWrong = problems.length > 0 || verdict === 'inconclusive';
     // A wrong verdict replaces no journal, but is better than none: the judge has to learn from it.

@@ -1,6 +1,5 @@
 // Every scenario, in groups that share a new lab.
 import { SUITES } from '../../scenarios/suites.ts';
-import type { MayFail } from '../support/verdicts.ts';
 
 export interface Group {
   readonly name: string;
@@ -42,8 +41,3 @@ export const QUICK_TEN_TIMES: Group = {
   minutes: 38,
   repeat: 10,
 };
-
-/** Scenario → the weakness of its lab's design that makes it fail. */
-const KNOWN_FAILURES: Readonly<Record<string, string>> = {};
-
-export const isKnownFailure: MayFail = (scenario, cause) => KNOWN_FAILURES[scenario] === cause;

@@ -6,7 +6,7 @@ import { unknownName } from '../../harness/util/suggest.ts';
 import { count } from '../../harness/util/text.ts';
 import { runProgram } from '../support/program.ts';
 import { examine, type Examined } from '../support/verdicts.ts';
-import { GROUPS, isKnownFailure, QUICK_TEN_TIMES } from './groups.ts';
+import { GROUPS, QUICK_TEN_TIMES } from './groups.ts';
 import { runGroup } from './run-group.ts';
 
 function summaryOf(examined: readonly Examined[]): string {
@@ -33,7 +33,7 @@ await runProgram(async (watching) => {
     );
   const { folder, failure, result } = await runGroup(group, watching);
   const journal = join(folder, 'journal.jsonl');
-  const examined = readRun(journal).scenarios.map((record) => examine(record, isKnownFailure));
+  const examined = readRun(journal).scenarios.map((record) => examine(record));
   const planned = group.scenarios.length * (group.repeat ?? 1);
   const problems = [
     ...examined.flatMap((one) => one.problems),

@@ -8,8 +8,8 @@ import { aligned, noteUnless, print, type ProgressFlags } from '../terminal/outp
 import { designsOf } from './predict-design.ts';
 
 const HELP = `
-Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that both outcomes are
-possible, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
+Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design sets no
+limit, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
 keepalived and HAProxy (see docs/measuring.md). Pass these files after the topology to use them instead of its settings. A run
 shows its measurements next to them, in tolerance.md.
 

@@ -14,13 +14,13 @@ import { type OutputFormat, print } from '../terminal/outputs.ts';
 
 const HELP = `
 A value counts as worse if an exact rank test finds the difference significant (95 % confidence) and it exceeds both 200 ms and
-20 %. Comparing one run takes at least 19 earlier runs; comparing three (--newest 3) takes 3. With fewer runs there is no verdict,
-and --gate does not fail.
+20 %. Comparing one run takes at least 19 earlier runs; comparing three (--newest 3) takes 3. With fewer runs, values are not compared.
+A design that promises less than in the run before is worse at once, for example after a timer of keepalived was raised.
 
 Only runs with the same topology, Kubernetes version and provider are compared. The command also updates index.html in the
 reports directory.
 
-Exit code: 0, or 1 with --gate if a value is worse.
+Exit code: 0, or 1 with --gate if a value or the design is worse.
 
 Examples:
   holdfast trend
@@ -43,7 +43,7 @@ export function defineCommand(command: Command): void {
     .option('--last <n>', 'maximum number of earlier runs to compare with', integerFrom(1), 30)
     .option('--newest <n>', 'number of newest runs to check together', integerFrom(1), 1)
     .option('--against <run>', 'compare with this run ID instead of the earlier runs')
-    .option('--gate', 'exit with code 1 if a value is worse')
+    .option('--gate', 'exit with code 1 if a value or the design is worse')
     .option('--all', 'also list values that are not worse')
     .addOption(jsonFlag('print all values as JSON'))
     .addHelpText('after', HELP)
@@ -52,7 +52,8 @@ export function defineCommand(command: Command): void {
       const trend = trendIn(history, flags);
       await writeIndex(flags.reports, history);
       print(flags.output, trend, trendText(trend, flags.all === true));
-      if (flags.gate && trend.rows.some(({ state }) => state === 'worse')) process.exitCode = EXIT_CODES.fail;
+      const isWorse = trend.worseDesign !== undefined || trend.rows.some(({ state }) => state === 'worse');
+      if (flags.gate && isWorse) process.exitCode = EXIT_CODES.fail;
     });
 }
 

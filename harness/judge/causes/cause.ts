@@ -5,7 +5,9 @@ import { isApiClient } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
 import { parseLimit } from '../limits.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
+import { episodesOf } from '../results/outage-results.ts';
 import { eventsOfType, type InjectedFault, seriesOf } from '../scenario-view.ts';
+import { failedMs } from '../timelines/series.ts';
 import { overlap, type Span } from '../timelines/span.ts';
 import type { ScenarioCause } from './schema.ts';
 
@@ -15,7 +17,7 @@ type Step = Proof['steps'][number];
 
 export interface Cause extends Pick<ScenarioCause, 'name' | 'title' | 'explanation'> {
   /** Causes that follow from this one. They are not reported beside it. */
-  readonly consequences?: readonly string[];
+  readonly consequences?: readonly string[] | 'all';
   /** @returns undefined when the record does not prove it */
   readonly prove: (record: ScenarioRecord, result: ScenarioResult) => Proof | undefined;
 }
@@ -53,9 +55,9 @@ export function clientSamples(record: ScenarioRecord): readonly Sample[] {
 }
 
 /** Of API clients. */
-export function clientOutages({ probes, outages }: ScenarioResult): readonly OutageResult[] {
-  const client = probes.find(isApiClient);
-  return outages.filter(({ probe }) => probe === client?.name);
+export function clientOutages(result: ScenarioResult): readonly OutageResult[] {
+  const client = result.probes.find(isApiClient);
+  return episodesOf(result).filter(({ probe }) => probe === client?.name);
 }
 
 /** Outages that break a limit of the user. Without a limit, the design may allow them. */
@@ -66,7 +68,8 @@ export function forbiddenOutages(
 ): readonly OutageResult[] {
   if (!hasFailed(result, 'limits-kept')) return [];
   const limits = (started.limits ?? []).map(parseLimit).filter(({ kind }) => kind === 'outage');
-  return result.outages.filter(({ probe, lowerMs }) => {
+  return episodesOf(result).filter(({ probe, stretch, lowerMs: longestMs }) => {
+    const lowerMs = stretch ? failedMs(stretch, stretch.lengthMs / (stretch.samples - 1)) : longestMs;
     const capability = result.probes.find(({ name }) => name === probe)?.capability;
     const own = limits.filter(({ subject }) => subject === probe || subject === capability);
     return capabilities.has(capability) && own.some(({ value }) => lowerMs > value);

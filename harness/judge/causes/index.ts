@@ -2,11 +2,13 @@
 import type { ScenarioRecord } from '../../record/events.ts';
 import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
 import { groupedBy } from '../../util/grouped.ts';
+import { overlap, type Span } from '../timelines/span.ts';
 import { blindHealthCheck } from './blind-health-check.ts';
 import { busyMachine } from './busy-machine.ts';
-import type { Cause } from './cause.ts';
+import type { Cause, Proof } from './cause.ts';
 import { connectionOutlastsCheck } from './connection-outlasts-check.ts';
 import { connectionsFromTheVip } from './connections-from-the-vip.ts';
+import { etcdElectsNoLeader } from './etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd-without-quorum.ts';
 import { hangingHealthCheck } from './hanging-health-check.ts';
 import { kubeVipAsksLostMember } from './kube-vip-asks-lost-member.ts';
@@ -26,6 +28,7 @@ import { restartBackOff } from './restart-back-off.ts';
 import type { RunCause, ScenarioCause } from './schema.ts';
 import { slowHealthCheck } from './slow-health-check.ts';
 import { unreachableWebhook } from './unreachable-webhook.ts';
+import { vipDoesNotMove } from './vip-does-not-move.ts';
 import { vipWaitsForLease } from './vip-waits-for-lease.ts';
 
 const CAUSES: readonly Cause[] = [
@@ -35,9 +38,11 @@ const CAUSES: readonly Cause[] = [
   kubeVipAsksLostMember,
   vipWaitsForLease,
   etcdWithoutQuorum,
+  etcdElectsNoLeader,
   lostOwnEtcdMember,
   ownApiserverWithoutEtcd,
   readyWithoutEtcd,
+  vipDoesNotMove,
   blindHealthCheck,
   hangingHealthCheck,
   slowHealthCheck,
@@ -72,10 +77,30 @@ function provenBy(
     const proof = cause.prove(record, result);
     return proof ? [{ cause, proof }] : [];
   });
-  const consequences = new Set(proven.flatMap(({ cause }) => cause.consequences ?? []));
+  const first = firstFailure(result);
+  // If it is unknown why that went wrong, everything later may be its consequence.
+  if (first && !proven.some(({ proof }) => overlap(timeOf(proof), first))) return [];
+  const isConsequence = (name: string): boolean =>
+    proven.some(({ cause: { consequences = [], name: other } }) =>
+      consequences === 'all' ? other !== name : consequences.includes(name),
+    );
   return proven
-    .filter(({ cause }) => !consequences.has(cause.name))
+    .filter(({ cause }) => !isConsequence(cause.name))
     .map(({ cause: { name, title, explanation }, proof }) => ({ name, title, explanation, ...proof }));
+}
+
+function firstFailure({ checks }: ScenarioResult): Span | undefined {
+  return checks
+    .flatMap(({ verdict, moment }) => (verdict === 'fail' && moment ? moment : []))
+    .map(({ fromMs, toMs = Infinity }) => ({ fromMs, toMs }))
+    .toSorted((one, other) => one.fromMs - other.fromMs)[0];
+}
+
+/** From its first step until its effect has ended. */
+function timeOf({ steps, effectMs }: Proof): Span {
+  const timesMs = steps.map(({ atMs }) => atMs);
+  const fromMs = Math.min(...timesMs);
+  return { fromMs, toMs: Math.max(...timesMs, fromMs + effectMs) };
 }
 
 /** The failures of a run by cause, the one with the largest effect first. Both are absent when they would be empty. */

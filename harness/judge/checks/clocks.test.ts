@@ -24,8 +24,8 @@ describe('a clock uncertainty of 20 ms', () => {
   });
 
   test('widens measured durations by the uncertainty of both times', () => {
-    const exact = vipMovedWithinBudget.judge(good).measured;
-    expect(vipMovedWithinBudget.judge(uncertain).measured).toEqual({
+    const exact = vipMovedWithinBudget.judge(good)?.measured;
+    expect(vipMovedWithinBudget.judge(uncertain)?.measured).toEqual({
       lowerMs: (exact?.lowerMs ?? NaN) - 20,
       upperMs: (exact?.upperMs ?? NaN) + 20,
       unit: 'ms',

@@ -2,7 +2,7 @@
 import { bounds, ms, percent } from '../../util/text.ts';
 import { type Check, invalid, pass } from '../check.ts';
 import { seriesOf } from '../scenario-view.ts';
-import { longestOf, outagesOf } from '../timelines/series.ts';
+import { longestOf, stretchesOf } from '../timelines/series.ts';
 import { judgeAtMost } from '../verdict.ts';
 import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
 
@@ -22,14 +22,15 @@ export const dnsAnswered = {
     // A single answer ends an outage here.
     const worst = longestOf(
       asked.flatMap((one) =>
-        outagesOf(one.samples, { mergeGapMs: 0 }).map((outage) => ({ ...outage, name: one.definition.name })),
+        stretchesOf(one.samples, 0).map((outage) => ({ ...outage, name: one.definition.name })),
       ),
     );
     if (!worst) return pass(overall, { lowerMs: 0, unit: 'ms' });
     const { name, lowerMs, upperMs, startMs, endMs, lastFailedMs } = worst;
     const verdict = judgeAtMost({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);
+    const time = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
     return {
-      verdict: unlessStarved(verdict, starvedTimes(record), { fromMs: startMs, toMs: endMs ?? lastFailedMs }),
+      verdict: unlessStarved(verdict, starvedTimes(record), time, lowerMs - RESOLVER_TIMEOUT_MS),
       measured: { lowerMs, upperMs, unit: 'ms' },
       explanation: `The longest time without an answer was ${bounds(lowerMs, upperMs)} (${name}); ${overall}`,
       moment: { fromMs: startMs, toMs: endMs },

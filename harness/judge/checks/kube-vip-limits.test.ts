@@ -38,10 +38,10 @@ describe.each([
   ['isolate-vip-holder', 34_800],
 ])('%s', (name, limitMs) => {
   test('the takeover has a limit that follows from the lease', () => {
-    const { verdict, limit } = vipMovedWithinBudget.judge(recorded(name));
+    const { verdict, limit } = vipMovedWithinBudget.judge(recorded(name)) ?? {};
     expect(limit).toBe(`≤ ${limitMs} ms until cp-a or cp-b holds the VIP`);
     expect(verdict).toBe('pass');
-    expect(vipMovedWithinBudget.judge(tightened(name)).verdict).toBe('fail');
+    expect(vipMovedWithinBudget.judge(tightened(name))?.verdict).toBe('fail');
   });
 
   test('the outage has a limit that follows from the lease', () => {
@@ -54,9 +54,11 @@ describe.each([
 test('a fault that leaves the lease alone moves nothing', () => {
   const record = recorded('isolate-vip-holder');
   const events = record.events.map((event) =>
-    event.type === 'fault.prepared' ? { ...event, effect: { hostsDown: ['worker-1'] } } : event,
+    event.type === 'fault.prepared'
+      ? { ...event, target: 'worker-1', effect: { hostsDown: ['worker-1'] } }
+      : event,
   );
-  const { verdict, explanation } = vipMovedWithinBudget.judge({ ...record, events });
+  const { verdict, explanation } = vipMovedWithinBudget.judge({ ...record, events }) ?? {};
   expect(verdict).toBe('invalid');
-  expect(explanation).toMatch(/^isolate-host on cp-c does not move the VIP from cp-c/);
+  expect(explanation).toMatch(/^isolate-host on worker-1 does not move the VIP from cp-c/);
 });

@@ -4,7 +4,7 @@ import { bounds, ms, percent } from '../../util/text.ts';
 import { type Check, invalid, type Judgement } from '../check.ts';
 import { type Limit, parseLimit } from '../limits.ts';
 import { injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
-import { longestOf, availabilityBounds, MERGE_GAP_MS, type Outage } from '../timelines/series.ts';
+import { failedMs, longestOf, availabilityBounds, type Outage } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';
 import { byVerdict, judgeAtMost } from '../verdict.ts';
 import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
@@ -35,7 +35,26 @@ function judgeLimit(limit: Limit, record: ScenarioRecord): Judgement {
   return judged ?? invalid(`${limit.text}: no probe measured ${subject}.`);
 }
 
-function judgeOutage(
+/** Outages in quick succession count together, but not the answers between them. */
+function judgeOutage(series: Series, limitMs: number, record: ScenarioRecord): Judgement {
+  const longest = judgeLongest(series, limitMs, record);
+  const { name, intervalMs } = series.definition;
+  const [stretch] = series.stretches.toSorted((one, other) => other.failures - one.failures);
+  const lowerMs = stretch ? failedMs(stretch, intervalMs) : 0;
+  const isOfOne = series.outages.some(
+    ({ startMs, endMs }) => startMs === stretch?.startMs && endMs === stretch.endMs,
+  );
+  if (!stretch || isOfOne || lowerMs <= limitMs || longest.verdict === 'fail') return longest;
+  const time = { fromMs: stretch.startMs, toMs: stretch.lastFailedMs };
+  return {
+    verdict: unlessStarved('fail', starvedTimes(record), time, lowerMs - limitMs),
+    measured: { lowerMs, unit: 'ms' },
+    explanation: `${stretch.failures} requests of ${name} failed within ${ms(stretch.lowerMs)}, which stand for ${bounds(lowerMs, undefined)}; the limit is ${ms(limitMs)}.`,
+    moment: { fromMs: stretch.startMs, toMs: stretch.endMs },
+  };
+}
+
+function judgeLongest(
   { definition: { name }, outages }: Series,
   limitMs: number,
   record: ScenarioRecord,
@@ -44,7 +63,12 @@ function judgeOutage(
   if (!longest) return { verdict: 'pass', explanation: `${name} had no outage.` };
   const { startMs, endMs, lastFailedMs, lowerMs, upperMs } = longest;
   const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
-  const verdict = unlessStarved(judgeAtMost({ lowerMs, upperMs }, limitMs), starvedTimes(record), span);
+  const verdict = unlessStarved(
+    judgeAtMost({ lowerMs, upperMs }, limitMs),
+    starvedTimes(record),
+    span,
+    lowerMs - limitMs,
+  );
   const isOpen = verdict === 'pass' && isCutShort(record, longest, limitMs);
   const explanation = `The longest outage of ${name} was ${bounds(lowerMs, upperMs)}; the limit is ${ms(limitMs)}.`;
   return {
@@ -65,14 +89,18 @@ function isCutShort(record: ScenarioRecord, { startMs, endMs = Infinity }: Outag
 }
 
 function judgeAvailability(
-  { definition: { name }, samples }: Series,
+  { definition: { name, intervalMs }, samples, stretches }: Series,
   least: number,
   record: ScenarioRecord,
 ): Judgement {
   const unmeasuredMs = totalMs(unmeasuredTimesOf(record));
-  const available = availabilityBounds(samples, { mergeGapMs: MERGE_GAP_MS, unmeasuredMs });
+  const available = availabilityBounds(samples, unmeasuredMs);
   if (!available) return invalid(`${name} has too few samples.`);
-  const { lower, upper } = available;
+  const { lower } = available;
+  // The bounds allow single failures to have lasted no time at all, which many in a row have not.
+  const watchedMs = (samples.at(-1)?.atMs ?? 0) - (samples[0]?.atMs ?? 0) - unmeasuredMs;
+  const downMs = stretches.reduce((sum, stretch) => sum + failedMs(stretch, intervalMs), 0);
+  const upper = Math.max(lower, Math.min(available.upper, 1 - downMs / watchedMs));
   const decided = lower >= least ? 'pass' : 'inconclusive';
   return {
     verdict: upper < least ? 'fail' : decided,

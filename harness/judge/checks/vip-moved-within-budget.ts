@@ -4,7 +4,7 @@ import type { FaultInjected, ScenarioRecord, VipAddress } from '../../record/eve
 import { bounds, count, ms } from '../../util/text.ts';
 import { type Check, fail, inconclusive, invalid, type Judgement } from '../check.ts';
 import { earliestTakeoverMs } from '../expectations/departure.ts';
-import { type FailoverPremise, failoversOf } from '../failover/premise.ts';
+import { type FailoverPremise, failoversOf, type NoFailover } from '../failover/premise.ts';
 import { eventsOfType, recordEndMs } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
 import { vipTimelineOf } from '../timelines/vip-view.ts';
@@ -18,7 +18,7 @@ export const vipMovedWithinBudget = {
   needs: ['vip', 'vip limit'],
   judge(record) {
     const failovers = failoversOf(record);
-    if ('missing' in failovers) return invalid(failovers.missing);
+    if ('missing' in failovers) return judgeNoFailover(failovers);
     const limits = failovers.map(
       ({ budget, takers }) => `≤ ${ms(budget.totalMs)} until ${takers.join(' or ')} holds the VIP`,
     );
@@ -29,6 +29,12 @@ export const vipMovedWithinBudget = {
     return { ...worstOf(record, judged), limit: [...new Set(limits)].join('; ') };
   },
 } as const satisfies Check;
+
+/** That the design predicts it does not make the hypothesis true. Without quorum, no host could serve clients anyway. */
+function judgeNoFailover({ missing, stuckAfter, hasNoQuorum }: NoFailover): Judgement | undefined {
+  if (!stuckAfter) return hasNoQuorum ? undefined : invalid(missing);
+  return { ...fail(missing), moment: { fromMs: stuckAfter.injected.fromMs, toMs: stuckAfter.healed?.atMs } };
+}
 
 interface Failover extends Judgement {
   readonly premise: FailoverPremise;
@@ -90,7 +96,12 @@ function judgeTakeover(record: ScenarioRecord, premise: FailoverPremise, untilMs
   const terms = budget.terms.map((term) => `${term.name} ${ms(term.ms)}`).join(' + ');
   const starved = starvedTimes(record);
   const time = { fromMs, toMs: atMs };
-  const verdict = unlessStarved(judgeAtMost(measured, budget.totalMs), starved, time);
+  const verdict = unlessStarved(
+    judgeAtMost(measured, budget.totalMs),
+    starved,
+    time,
+    lowerMs - budget.totalMs,
+  );
   const remark = verdict === 'pass' ? '' : starvedRemark(starved, time);
   return {
     verdict,

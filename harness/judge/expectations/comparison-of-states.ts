@@ -5,21 +5,31 @@ import { bounds, ms } from '../../util/text.ts';
 import type { Prediction } from '../expectations/expectations.ts';
 import { leaseTimes } from '../expectations/timers.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import { lengthMs, totalMs } from '../timelines/span.ts';
+import { clipped, lengthMs, totalMs } from '../timelines/span.ts';
 import type { VipStretch } from '../timelines/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-view.ts';
-import type { Comparison } from './comparison.ts';
+import type { Moment } from '../result.ts';
+import type { Verdict } from '../verdict.ts';
 import type { FaultSpan } from './fault-spans.ts';
 import { unlessStarved } from '../measurement/machine.ts';
+
+export interface Comparison {
+  /** undefined: the expectation was not tested. */
+  readonly verdict: Verdict | undefined;
+  /** The finding, as a sentence without its full stop; if not tested, the reason as a clause. */
+  readonly text: string;
+  /** When the capability was not as expected. */
+  readonly moment?: Moment | undefined;
+}
 
 /** Whether the VIP had a holder, or more than one, as expected. */
 export function compareVip(record: ScenarioRecord, prediction: Prediction, span: FaultSpan): Comparison {
   const { capability, settled, because, transitionMs } = prediction;
   if (settled === undefined)
     return { verdict: undefined, text: `${capability} may fail until the fault is healed` };
-  const fromMs = span.toMs + transitionMs;
-  const certain = clipped(certainVipTimelineOf(record).stretches, fromMs, span.untilMs);
-  const possible = clipped(possibleVipTimelineOf(record).stretches, fromMs, span.untilMs);
+  const time = { fromMs: span.toMs + transitionMs, toMs: span.untilMs };
+  const certain = clipped(certainVipTimelineOf(record).stretches, time);
+  const possible = clipped(possibleVipTimelineOf(record).stretches, time);
   // The longest possible holdings give the least time without a holder and the most with two.
   const [stretches, atMost] = capability === 'vip' ? [possible, certain] : [certain, possible];
   const wholeMs = totalMs(stretches);
@@ -101,14 +111,4 @@ export function compareScheduling(
     verdict: isWatched?.change === 'opened' ? 'fail' : 'inconclusive',
     text: `The lease ${silent} was not renewed. Expected: ${because}`,
   };
-}
-
-function clipped(stretches: readonly VipStretch[], fromMs: number, untilMs: number): VipStretch[] {
-  return stretches
-    .map((stretch) => ({
-      ...stretch,
-      fromMs: Math.max(stretch.fromMs, fromMs),
-      toMs: Math.min(stretch.toMs, untilMs),
-    }))
-    .filter((stretch) => stretch.toMs > stretch.fromMs);
 }

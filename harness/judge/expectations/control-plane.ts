@@ -45,6 +45,8 @@ export interface ControlPlane {
   readonly instances: readonly VrrpInstance[];
   /** The holder of the VIP when the fault was injected. */
   readonly holder: string | undefined;
+  /** At that time, if it is known. */
+  readonly etcdLeader?: string | undefined;
   readonly damage: Damage;
   readonly quorum: Quorum;
   readonly vip: readonly VipOutcome[];
@@ -185,17 +187,23 @@ export function throughVip(
   if (!hasVipHolder(plane.topology)) return throughAnyMaster(plane, answers);
   return agreed(
     vip.map(({ holders }) => {
-      const reached = holders.filter((host) => plane.damage.linked(plane.topology.observer.name, host));
+      const reached = answersOfHolders(plane, holders, answers);
+      const answer = agreed(reached);
       // With two holders the last gratuitous ARP decides, and connections break when it changes.
-      const { topology, damage } = plane;
-      const answer = agreed(
-        reached.map((host) =>
-          balancerOf(topology) ? throughBalancer(topology, damage, host, answers) : answers(host),
-        ),
-      );
       return reached.length > 1 && answer === true ? undefined : answer;
     }),
   );
+}
+
+/** Of those that clients reach. */
+export function answersOfHolders(
+  { topology, damage }: ControlPlane,
+  holders: readonly string[],
+  answers: (master: string) => Answer,
+): readonly Answer[] {
+  return holders
+    .filter((host) => damage.linked(topology.observer.name, host))
+    .map((host) => (balancerOf(topology) ? throughBalancer(topology, damage, host, answers) : answers(host)));
 }
 
 /** An unknown load balancer may choose any control-plane node, so the outcome is certain only if all agree. */

@@ -10,7 +10,7 @@ import {
 } from '../../design/facts.ts';
 import { type HostRole, hostsWithRole, type Topology } from '../../design/topology.ts';
 import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
-import type { FaultEffect } from '../../record/events.ts';
+import type { FaultEffect, ProbeDefinition } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import type { Expectation } from '../result.ts';
 import {
@@ -38,7 +38,8 @@ import {
   leaseTimes,
   UNDER_WAY_MS,
 } from './timers.ts';
-import { moveOf } from './vip-move.ts';
+import { moveOf, moveOfClients } from './vip-move.ts';
+import { asLostHosts, limitOf, type WorstCase, worstCaseOfApi, worstOfLosses } from './worst-case.ts';
 import {
   canSchedule,
   dnsFrom,
@@ -50,23 +51,51 @@ import {
 } from './workload.ts';
 
 /** The expectation for one capability, in the form that checks compare with measurements. */
-export type Prediction = Outcome & Pick<Expectation, 'capability' | 'expected'>;
+export interface Prediction extends Outcome, Pick<Expectation, 'capability' | 'expected'> {
+  /** The limit of an outcome that is uncertain; absent if the design promises nothing. */
+  readonly atWorst?: WorstCase | undefined;
+  /** It must fail because of one host, although another one could serve clients. */
+  readonly isAvoidable?: true;
+}
+
+/** The expectation that a series measures: "api-read-cached", "service-from worker-1". Some series have none. */
+export function capabilityOf({ capability, cached, host, from, task }: ProbeDefinition): string {
+  if (task === NEW_POD) return NEW_POD;
+  const name = `${capability}${cached ? '-cached' : ''}${from === undefined ? '' : '-from'}`;
+  return host === undefined ? name : `${name} ${host}`;
+}
 
 /**
  * @param instances as read from the masters before the fault
  * @param effects of all faults in force
  * @param holder of the VIP when the last of them was injected; default: the host that keepalived elects without faults
+ * @param etcdLeader at that time; default: any member may be it
  */
 export function expectationsOf(
   topology: Topology,
   instances: readonly VrrpInstance[],
   effects: readonly FaultEffect[],
   holder: string | undefined = electMaster(instances)?.host,
+  etcdLeader?: string,
 ): readonly Prediction[] {
-  const planes = possibleDamages(effects).map((damage) =>
-    controlPlaneOf(topology, instances, damage, holder),
-  );
-  return capabilitiesOf(topology).map(([name, outcomeIn]) => combined(name, planes.map(outcomeIn)));
+  const predicted = (some: readonly FaultEffect[]): readonly Prediction[] => {
+    const planes = possibleDamages(some).map((damage) => ({
+      ...controlPlaneOf(topology, instances, damage, holder),
+      etcdLeader,
+    }));
+    return capabilitiesOf(topology).map(([name, outcomeIn]) => {
+      const one = combined(name, planes.map(outcomeIn));
+      return name.split('-')[0] === 'api' ? { ...one, ...worstCaseOfApi(one, planes, some) } : one;
+    });
+  };
+  const losses = asLostHosts(effects).map(predicted);
+  return predicted(effects).map((one, index) => {
+    if (one.settled !== undefined || losses.length === 0) return one;
+    const lost = losses.flatMap((loss) => loss[index] ?? []).filter(({ isAvoidable }) => !isAvoidable);
+    const fatal = lost.find((loss) => limitOf(loss) === undefined);
+    const because = fatal ? `the host may be as bad as a lost one, and then ${fatal.because}` : one.because;
+    return { ...one, because, atWorst: worstOfLosses(lost) };
+  });
 }
 
 /** Combines the outcomes of all states in which the faults may leave the cluster. */
@@ -93,8 +122,13 @@ export function asExpectation({
   because,
   settled,
   transitionMs,
+  atWorst,
 }: Prediction): Expectation {
   if (expected !== 'may-fail') return { capability, expected, reason: `${because}.` };
+  if (atWorst) {
+    const reason = `For at most ${ms(atWorst.ms)}, because ${atWorst.because}: ${because}.`;
+    return { capability, expected, withinMs: atWorst.ms, reason };
+  }
   return settled === true
     ? { capability, expected, withinMs: transitionMs, reason: `For at most ${ms(transitionMs)}: ${because}.` }
     : { capability, expected, reason: `Until healed: ${because}.` };
@@ -151,7 +185,7 @@ function apiOutcome(plane: ControlPlane): Outcome {
   );
   const quorum = quorumInWords(plane.quorum);
   if (plane.quorum.state === 'lost') return outcome(answer, quorum, ETCD_CHECK_MS);
-  const move = moveOf(plane);
+  const move = moveOfClients(plane);
   const because = `${move.because}${answer === true ? '' : `; ${holdersInWords(plane)}`}; ${quorum}`;
   const noticeMs = answer === false ? 0 : Math.max(etcdChangeMs(plane), balancerMs(plane));
   return outcome(answer, because, Math.max(move.ms, guardsMs, noticeMs));
@@ -289,13 +323,15 @@ function leavingMs({ quorum, damage, topology }: ControlPlane): number {
 }
 
 /** How long clients of a lost member take to switch to another: at once if it closed its connections, else after a timeout. */
-function etcdChangeMs({ quorum, damage, topology }: ControlPlane): number {
+function etcdChangeMs({ quorum, damage, topology, etcdLeader }: ControlPlane): number {
   // Without a quorum, switching to another member does not help.
   if (quorum.state === 'lost' || quorum.serving.length === quorum.members.length) return 0;
   // With stacked etcd, apiservers use only their local member and cannot switch.
   const masters = hostsWithRole(topology, 'master');
-  if (masters.every(({ name }) => etcdMembersOf(topology, name)?.length === 1))
-    return etcdElectionMs(topology);
+  if (masters.every(({ name }) => etcdMembersOf(topology, name)?.length === 1)) {
+    const keepsLeader = quorum.state === 'kept' && quorum.serving.some((member) => member === etcdLeader);
+    return keepsLeader ? 0 : etcdElectionMs(topology);
+  }
   const hasClosedConnections = quorum.members.every((member) => {
     const how = damage.lostProcess(member, 'etcd')?.how ?? 'killed';
     return (

@@ -1,6 +1,7 @@
 // Divides a scenario into spans with the same faults in force, each with its expectations.
 import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
+import { memoize } from '../../util/remembered.ts';
 import { asExpectation, expectationsOf, type Prediction } from '../expectations/expectations.ts';
 import type { Expectation } from '../result.ts';
 import {
@@ -12,9 +13,11 @@ import {
   seriesOf,
   vrrpInstancesAt,
 } from '../scenario-view.ts';
+import { inOrder } from '../timelines/series.ts';
 import type { Span } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
 import { NEW_POD } from './workload.ts';
+import { limitOf, worstOfLosses } from './worst-case.ts';
 import { type Starved, starvedTimes } from '../measurement/machine.ts';
 
 /**
@@ -29,22 +32,18 @@ const HEALING_TAKES_MS = 3_000;
  */
 export interface FaultSpan extends Span {
   readonly untilMs: number;
-  /** When the first fault of the scenario was injected, if it has any. */
-  readonly firstFaultMs?: number;
-  /** When the next fault is injected; Infinity: never. */
-  readonly nextFaultMs: number;
   readonly effects: readonly FaultEffect[];
   readonly predictions: readonly Prediction[];
   /** When the faults are healed that keep VRRP peers from hearing each other; Infinity: not recorded. */
   readonly apartUntilMs: number;
-  /** When the VIP came back to the host of a step of maintenance. After a fault, that happens only once it is healed. */
-  readonly vipReturnsMs?: readonly number[];
   /** Times in the whole record during which other work slowed the machine down. */
   readonly starved: readonly Starved[];
 }
 
 /** The spans in order, or the reason why there are no expectations. */
-export function faultSpans(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
+export const faultSpans = memoize(spansOf, ({ events }) => events.length);
+
+function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
   if (record.started.watched) return { unknown: 'Others changed the cluster' };
   const courses = injectedFaults(record).toSorted(
     (one, other) => one.injected.fromMs - other.injected.fromMs,
@@ -64,18 +63,13 @@ export function faultSpans(record: ScenarioRecord): readonly FaultSpan[] | { rea
     const inForce = courses.slice(0, index + 1).filter((one) => healedFromMs(one) > fromMs);
     const nextFaultMs = courses[index + 1]?.injected.fromMs ?? Infinity;
     const endsMs = [...inForce.map(healedFromMs), nextFaultMs];
-    const holders = holdersAt(record, fromMs);
     const effects = effectsOf(inForce);
-    const holder = holders.length === 1 ? holders[0] : undefined;
     const recovering = effectsOf(courses.slice(0, index).filter((one) => isRecovering(record, one, fromMs)));
-    const expecting = (taken: readonly FaultEffect[], vipOn = holder): readonly Prediction[] =>
-      expectedIn(record, instances, taken, vipOn);
+    const expecting = predictorAt(record, instances, course.beganMs);
     return {
       fromMs,
       toMs,
       untilMs: Math.max(toMs, Math.min(recordEndMs(record), ...endsMs)),
-      firstFaultMs: first.injected.fromMs,
-      nextFaultMs,
       effects,
       predictions:
         recovering.length === 0
@@ -87,29 +81,25 @@ export function faultSpans(record: ScenarioRecord): readonly FaultSpan[] | { rea
               expecting(effects, electMaster(instances)?.host),
             ),
       apartUntilMs: apartUntilMs(inForce, (some) => expecting(effectsOf(some))),
-      ...(course.prepared.changes && { vipReturnsMs: vipReturnsMs(record, course) }),
       starved,
     };
   });
 }
 
-function vipReturnsMs({ events }: ScenarioRecord, { prepared, injected }: InjectedFault): readonly number[] {
-  return eventsOfType(events, 'vip.address')
-    .filter(({ host, present, source }) => host === prepared.target && present && source === 'event')
-    .map(({ atMs }) => atMs)
-    .filter((atMs) => atMs > injected.toMs);
-}
-
-/** Without the start of new pods in records that do not measure it, such as older ones. */
-function expectedIn(
+/** Predicts with the VIP holder and the etcd leader of that time. Records that do not measure new pods, such as older ones, lack them. */
+export function predictorAt(
   record: ScenarioRecord,
   instances: readonly VrrpInstance[],
-  effects: readonly FaultEffect[],
-  holder?: string,
-): readonly Prediction[] {
+  atMs: number,
+): (effects: readonly FaultEffect[], holder?: string) => readonly Prediction[] {
+  const [holder, rival] = holdersAt(record, atMs);
+  const members = inOrder(eventsOfType(record.events, 'etcd.member')).filter((one) => one.atMs <= atMs);
+  const leader = members.findLast(({ memberId }) => memberId === members.at(-1)?.leaderId)?.host;
   const startsPods = seriesOf(record).some(({ definition }) => definition.task === NEW_POD);
-  const all = expectationsOf(record.run.topology, instances, effects, holder);
-  return startsPods ? all : all.filter(({ capability }) => capability !== NEW_POD);
+  return (effects, vipOn = rival === undefined ? holder : undefined) => {
+    const all = expectationsOf(record.run.topology, instances, effects, vipOn, leader);
+    return startsPods ? all : all.filter(({ capability }) => capability !== NEW_POD);
+  };
 }
 
 /** Healing a fault that does not separate the peers changes nothing. */
@@ -126,14 +116,20 @@ function apartUntilMs(
   return needed.length > 0 ? Math.min(...needed) : Math.max(...healedMs);
 }
 
-function effectsOf(faults: readonly InjectedFault[]): FaultEffect[] {
+export function effectsOf(faults: readonly InjectedFault[]): FaultEffect[] {
   return faults.flatMap(({ effect }) => effect ?? []);
 }
 
 /** The fault is healed, but the cluster has not been seen steady since. */
-function isRecovering(record: ScenarioRecord, course: InjectedFault, atMs: number): boolean {
+export function isRecovering(record: ScenarioRecord, course: InjectedFault, atMs: number): boolean {
   const { healed } = course;
   if (!healed || healedFromMs(course) > atMs) return false;
+  // A paused process has nothing to start, so it matters only for the next fault.
+  const wasPaused = course.effect?.processesDown?.every(({ how }) => how === 'paused') === true;
+  const since = injectedFaults(record).filter(
+    ({ beganMs, injected }) => beganMs > healed.atMs && injected.toMs < atMs,
+  );
+  if (wasPaused && since.length > 0) return false;
   return !eventsOfType(record.events, 'steady').some(
     (steady) => steady.ok && steady.when !== 'before' && steady.atMs >= healed.atMs && steady.atMs <= atMs,
   );
@@ -148,10 +144,12 @@ function whileRecovering(
     const all = [one, ...others.flat().filter(({ capability }) => capability === one.capability)];
     const transitionMs = Math.max(...all.map((each) => each.transitionMs));
     const isSettled = all.every(({ settled }) => settled === one.settled);
-    const isSure = isSettled && (one.settled === false || transitionMs === 0);
+    const isSure = isSettled && (one.settled === false || (one.settled === true && transitionMs === 0));
     if (isSure) return { ...one, transitionMs };
     const because = `an earlier fault may still have an effect; ${one.because}`;
-    return { capability: one.capability, expected: 'may-fail', because, settled: undefined, transitionMs };
+    const { capability } = one;
+    const atWorst = worstOfLosses(all);
+    return { capability, expected: 'may-fail', because, settled: undefined, transitionMs, atWorst };
   });
 }
 
@@ -165,9 +163,8 @@ function withoutFault(record: ScenarioRecord): readonly FaultSpan[] | { readonly
       fromMs,
       toMs: fromMs,
       untilMs: Math.min(recordEndMs(record), ...stopped),
-      nextFaultMs: Infinity,
       effects: [],
-      predictions: expectedIn(record, instances, []),
+      predictions: predictorAt(record, instances, fromMs)([]),
       apartUntilMs: fromMs,
       starved: starvedTimes(record),
     },
@@ -188,14 +185,12 @@ export function expectationsFor(record: ScenarioRecord): readonly Expectation[] 
 }
 
 /** For sorting: the longest expected failure in ms. */
-function costOf({ expected, settled, transitionMs }: Prediction): number {
-  if (expected === 'must-not-fail') return 0;
-  if (expected === 'must-fail') return Infinity;
-  return settled === true ? transitionMs : Number.MAX_VALUE;
+function costOf(prediction: Prediction): number {
+  return prediction.expected === 'must-fail' ? Infinity : (limitOf(prediction) ?? Number.MAX_VALUE);
 }
 
 /** The earliest time at which the fault may have lost its effect. */
-function healedFromMs({ healed, healingMs = Infinity, injected, evidence }: InjectedFault): number {
+export function healedFromMs({ healed, healingMs = Infinity, injected, evidence }: InjectedFault): number {
   if (!healed || healed.fromMs !== undefined) return healingMs;
   const earliestMs = evidence.length > 0 ? injected.toMs : 0;
   return Math.max(earliestMs, healed.atMs - HEALING_TAKES_MS);

@@ -75,8 +75,12 @@ function servedMs(record: ScenarioRecord, { fromMs, toMs }: Span): number {
 
 /** Whether a node whose kubelet lost the API through a fault would have been seen as not Ready while that fault was in force. */
 export function isSeenLongEnough(record: ScenarioRecord): boolean {
-  const neededMs = (graceMs(record) ?? Infinity) + NODE_MONITOR_MS;
-  return injectedFaults(record).some((fault) => watchedMs(record, fault) > neededMs);
+  return injectedFaults(record).some((fault) => watchedMs(record, fault) > silenceShowsMs(record));
+}
+
+/** Infinity: unknown. */
+export function silenceShowsMs(record: ScenarioRecord): number {
+  return (graceMs(record) ?? Infinity) + NODE_MONITOR_MS;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { type Facts, timerOf } from '../../design/facts.ts';
 import type { ClusterTimers } from '../../design/topology.ts';
 
-/** Infinity: unknown. What depends on it is then not judged. */
+/** Infinity: unknown. The API then gets a generous limit (worst-case.ts), and nothing else is judged by it. */
 function timerMs(facts: Facts, name: keyof ClusterTimers): number {
   return timerOf(facts, name)?.value ?? Infinity;
 }
@@ -67,7 +67,7 @@ export function leaderTakeoverMs(facts: Facts): number {
 }
 
 export const NODE_MONITOR_MS = 5_000;
-const ENDPOINTS_ALLOWANCE_MS = 5_000;
+export const ENDPOINTS_ALLOWANCE_MS = 5_000;
 
 /**
  * kube-controller-manager: a node becomes NotReady after --node-monitor-grace-period, checked every --node-monitor-period
@@ -86,6 +86,9 @@ export function endpointsRemoved(facts: Facts): { readonly ms: number; readonly 
  * fixtures/manifests/logapi.yaml, 300 s by default (kube-apiserver --default-unreachable-toleration-seconds).
  */
 export const POD_TOLERATION_MS = 10_000;
+
+/** kubeadm: how long programs of the control plane may take to start (timeouts.controlPlaneComponentHealthCheck, and their startup probes). */
+export const START_MS = 240_000;
 
 /** Requests pending when a fault is injected may still be answered for this long. */
 export const UNDER_WAY_MS = 1_000;

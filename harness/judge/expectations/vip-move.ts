@@ -40,6 +40,19 @@ export function moveOf(plane: ControlPlane): Move {
   };
 }
 
+/** The same as clients notice it: a host that they do not reach may take the VIP without any effect on them. */
+export function moveOfClients(plane: ControlPlane): Move {
+  const { vip, holder, damage, topology } = plane;
+  const move = moveOf(plane);
+  const isUnnoticed = vip.every(({ holders }) => {
+    const [first, second] = holders.filter((host) => damage.linked(topology.observer.name, host));
+    return first !== undefined && first === holder && second === undefined;
+  });
+  return isUnnoticed && move.ms > 0
+    ? { ms: 0, leavesGap: false, because: 'the VIP stays on the only holder that clients reach' }
+    : move;
+}
+
 /** undefined when the holder keeps its lease. */
 function leaseMoveOf(plane: ControlPlane, lease: KubeVipLease): Move | undefined {
   const { vip, holder = '' } = plane;

@@ -4,7 +4,7 @@ import type { ProbeDefinition } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import { bounds } from '../../util/text.ts';
 import { noticeMs, type Series, seriesOf } from '../scenario-view.ts';
-import type { Outage } from '../timelines/series.ts';
+import { longestOf, type Outage } from '../timelines/series.ts';
 import { notSeen, stampedBy, type Term } from './decomposition-term.ts';
 import type { FailureView } from './decomposition-view.ts';
 
@@ -46,8 +46,15 @@ function servedAgain(view: FailureView, name: string, series: Series | undefined
     const why = series.samples.length === 0 ? 'has no samples' : 'saw no outage';
     return notSeen(name, `${definition.name} ${why}`, allowedMs);
   }
-  const { lastFailedMs, endMs, lowerMs, upperMs } = outage;
-  const lasted = `${definition.name} was down for ${bounds(lowerMs, upperMs)}`;
+  // While requests fail again and again, clients are not served yet.
+  const stretch = series.stretches.findLast(({ startMs }) => startMs <= outage.startMs) ?? outage;
+  const parts = series.outages.filter(
+    ({ startMs }) => startMs >= outage.startMs && startMs <= stretch.lastFailedMs,
+  );
+  const { lastFailedMs, endMs } = parts.length > 2 ? stretch : outage;
+  const { lowerMs, upperMs } = (parts.length > 2 && longestOf(parts)) || outage;
+  const times = parts.length > 2 ? `${parts.length} times, at the longest ` : '';
+  const lasted = `${definition.name} was down ${times}for ${bounds(lowerMs, upperMs)}`;
   const stamped = stampedBy(view.observer, outage);
   const detail = endMs === undefined ? `${lasted} and not back at the end of the record` : lasted;
   return { name, moment: { fromMs: lastFailedMs, toMs: endMs }, stamped, detail, allowedMs };

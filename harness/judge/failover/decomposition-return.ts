@@ -36,7 +36,7 @@ function readyAgain({ record, observer }: FailureView, holder: string, healedMs:
   const series = seriesOf(record).find(
     ({ definition: { capability, host } }) => capability === 'apiserver' && host === holder,
   );
-  const outage = series?.outages.find(
+  const outage = series?.stretches.find(
     ({ startMs, endMs = Infinity }) => startMs <= healedMs && endMs > healedMs,
   );
   if (!series || outage?.endMs === undefined) return undefined;

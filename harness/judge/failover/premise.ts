@@ -31,6 +31,9 @@ export interface NoFailover {
   readonly missing: string;
   /** The fault does not move the VIP; otherwise the record is incomplete. */
   readonly isByDesign?: true;
+  /** Set if it hit the holder, and etcd kept its quorum, so that another host could have taken over. */
+  readonly stuckAfter?: InjectedFault;
+  readonly hasNoQuorum?: true;
 }
 
 /**
@@ -66,7 +69,7 @@ export function failoverPremise(
   const { kind, target } = prepared;
   if (!effect) return { missing: `The effect of the fault ${kind} is unknown.` };
 
-  const holders = holdersAt(record, injected.fromMs);
+  const holders = holdersAt(record, fault.beganMs);
   const [holder] = holders;
   if (holder === undefined || holders.length > 1) {
     const held = holder === undefined ? 'No host is known to have held' : `${holders.join(' and ')} held`;
@@ -82,6 +85,8 @@ export function failoverPremise(
   return {
     missing: `${settings}${kind} on ${target} does not move the VIP from ${holder} to another host.`,
     isByDesign: true,
+    ...(target.split(',').includes(holder) &&
+      (plane.quorum.state === 'lost' ? { hasNoQuorum: true } : { stuckAfter: fault })),
   };
 }
 

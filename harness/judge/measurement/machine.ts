@@ -1,7 +1,7 @@
 // Finds times when other work on the machine may have distorted the measurement.
 import type { MachineLoad, ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import { overlap, type Span } from '../timelines/span.ts';
+import { clipped, overlap, type Span, totalMs } from '../timelines/span.ts';
 import type { Verdict } from '../verdict.ts';
 
 /** Share of all cores from which processes have to wait for a CPU. */
@@ -36,9 +36,18 @@ export function starvedTimes({ events }: ScenarioRecord): readonly Starved[] {
     }));
 }
 
-/** A time limit exceeded while the machine was overloaded is inconclusive. */
-export function unlessStarved(verdict: Verdict, starved: readonly Starved[], time: Span): Verdict {
-  return verdict === 'fail' && worstIn(starved, time) ? 'inconclusive' : verdict;
+/**
+ * A time limit exceeded while the machine was overloaded is inconclusive, unless that is too short to explain it.
+ * @param excessMs by how much it was exceeded
+ */
+export function unlessStarved(
+  verdict: Verdict,
+  starved: readonly Starved[],
+  time: Span,
+  excessMs = 0,
+): Verdict {
+  const isExplained = worstIn(starved, time) !== undefined && totalMs(clipped(starved, time)) >= excessMs;
+  return verdict === 'fail' && isExplained ? 'inconclusive' : verdict;
 }
 
 /** A sentence with a leading space; empty when the machine was not overloaded. */

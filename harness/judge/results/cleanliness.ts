@@ -21,8 +21,11 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
   if (!before || !after) {
     const missing = before ? 'after' : 'before';
     return {
-      cleanliness: 'unknown',
-      differences: [`No fingerprint was taken ${missing} the scenario, so leftovers cannot be detected.`],
+      cleanliness: unsteady(record).length > 0 ? 'dirty' : 'unknown',
+      differences: [
+        ...unsteady(record),
+        `No fingerprint was taken ${missing} the scenario, so leftovers cannot be detected.`,
+      ],
     };
   }
   const watched = watchedPods(record);
@@ -34,8 +37,16 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
   const parts = [...new Set([...Object.keys(was), ...Object.keys(is)])].filter(
     (part) => !meant.includes(part),
   );
-  const differences = parts.flatMap((part) => differenceIn(part, was, is));
+  const differences = [...unsteady(record), ...parts.flatMap((part) => differenceIn(part, was, is))];
   return { cleanliness: differences.length === 0 ? 'clean' : 'dirty', differences };
+}
+
+/** A cluster that does not work as before is not restored, even if its configuration is. */
+function unsteady({ events }: ScenarioRecord): string[] {
+  const last = eventsOfType(events, 'steady').findLast(({ when }) => when !== 'before');
+  if (!last || last.ok) return [];
+  const unmet = last.findings.filter((finding) => !finding.endsWith(': yes'));
+  return [`Not restored: the cluster did not become steady again (${unmet.join('; ')}).`];
 }
 
 /** Older fingerprints lack the control-plane pods, so their state is taken from the watch on the API. */

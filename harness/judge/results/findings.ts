@@ -4,13 +4,12 @@ import { bySeverity, lintTopology } from '../../design/lint.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { bounds, formatDuration, ms } from '../../util/text.ts';
-import type { Prediction } from '../expectations/expectations.ts';
+import { capabilityOf, type Prediction } from '../expectations/expectations.ts';
 import { lintInstances } from '../lint/lint-keepalived.ts';
 import { latestInstances, seriesOf } from '../scenario-view.ts';
 import { longestOf, type Outage } from '../timelines/series.ts';
-import { totalMs } from '../timelines/span.ts';
+import { clipped, totalMs } from '../timelines/span.ts';
 import { arpTimelineOf, certainVipTimelineOf } from '../timelines/vip-view.ts';
-import { capabilityOf } from '../expectations/comparison.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
 import { repairsIn, whyMisled } from './repairs.ts';
 
@@ -18,7 +17,10 @@ import { repairsIn, whyMisled } from './repairs.ts';
 export function findingsOf(record: ScenarioRecord): readonly string[] {
   if (record.started.watched) return [];
   const spans = faultSpans(record);
-  const proven = 'unknown' in spans ? [] : spans.flatMap((span) => provenIn(record, span));
+  const proven =
+    'unknown' in spans
+      ? []
+      : [...spans.flatMap((span) => provenIn(record, span)), ...heldTwice(record, spans)];
   return [...new Set([...proven, ...keptToLastHolder(record), ...staticFindings(record)])];
 }
 
@@ -53,7 +55,6 @@ const PROVABLE: ReadonlyMap<string, string> = new Map([
 function provenIn(record: ScenarioRecord, span: FaultSpan): string[] {
   const broken = span.predictions.filter(({ settled }) => settled === false);
   const findings = broken.flatMap((prediction) => {
-    if (prediction.capability === 'vip-unique') return heldTwice(record, prediction, span);
     const what = PROVABLE.get(prediction.capability);
     const outage = what === undefined ? undefined : longestOutage(record, prediction, span);
     if (!outage) return [];
@@ -99,12 +100,21 @@ function misleadingHealth(record: ScenarioRecord, broken: readonly Prediction[],
   return [`While no write succeeded, apiservers still reported that they were healthy: ${times.join(', ')}.`];
 }
 
-function heldTwice(record: ScenarioRecord, prediction: Prediction, span: FaultSpan): string[] {
-  const twice = certainVipTimelineOf(record).stretches.filter(
-    ({ holders, toMs }) => holders.length > 1 && toMs > span.fromMs,
-  );
-  const twiceMs = totalMs(twice.map(({ fromMs, toMs }) => ({ fromMs: Math.max(fromMs, span.fromMs), toMs })));
-  return twiceMs > 0
-    ? [`Two hosts held the VIP at the same time for ${ms(twiceMs)}: ${prediction.because}.`]
-    : [];
+/** One sentence for all faults with the same reason. Each has the time until the next one. */
+function heldTwice(record: ScenarioRecord, spans: readonly FaultSpan[]): string[] {
+  const twice = certainVipTimelineOf(record).stretches.filter(({ holders }) => holders.length > 1);
+  const splits = spans.flatMap(({ fromMs, predictions }, index) => {
+    const unique = predictions.find(
+      ({ capability, settled }) => capability === 'vip-unique' && settled === false,
+    );
+    const twiceMs = totalMs(clipped(twice, { fromMs, toMs: spans[index + 1]?.fromMs ?? Infinity }));
+    return unique && twiceMs > 0 ? [{ twiceMs, because: unique.because }] : [];
+  });
+  return [...groupedBy(splits, ({ because }) => because)].map(([because, same]) => {
+    const timesMs = same.map(({ twiceMs }) => twiceMs);
+    const longestMs = Math.max(...timesMs);
+    const length =
+      same.length === 1 ? ms(longestMs) : `${bounds(Math.min(...timesMs), longestMs)}, ${same.length} times`;
+    return `Two hosts held the VIP at the same time for ${length}: ${because}.`;
+  });
 }

@@ -1,6 +1,6 @@
 // Computes every number and verdict of result.json from the record alone, so a run can be judged again at any time.
 import { missingRequirement } from '../../design/facts.ts';
-import type { FailureKind, RunFrame, RunRecord, ScenarioRecord } from '../../record/events.ts';
+import type { RunFrame, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import { causesOf, explainedFailures } from '../causes/index.ts';
@@ -11,13 +11,12 @@ import {
   type CheckResult,
   counts,
   type FaultResult,
-  type OutageResult,
   RESULT_SCHEMA_VERSION,
   type RunResultFile,
   type ScenarioResult,
 } from '../result.ts';
 import { runTimers } from '../run-timers.ts';
-import { eventsOfType, faultCourses, latestInstances, seriesOf } from '../scenario-view.ts';
+import { eventsOfType, faultCourses, latestInstances } from '../scenario-view.ts';
 import { isUndecided, worstCleanliness, worstVerdict } from '../verdict.ts';
 import { betterOrders } from './better-order.ts';
 import { changeResult } from './change.ts';
@@ -28,6 +27,10 @@ import { findingsOf } from './findings.ts';
 import { enoughSamples } from '../checks/enough-samples.ts';
 import { checkNames, CHECKS } from '../checks/index.ts';
 import { loadResult } from './load.ts';
+import { outageResults, stretchResults } from './outage-results.ts';
+import { promiseResults } from '../promises/judged.ts';
+import { notJudgedIn } from '../promises/not-judged.ts';
+import { designResult } from './design.ts';
 import { probeResults } from './probe-results.ts';
 import { overheadMsOf, summarizeNoise, summarizeProvision } from './run-summary.ts';
 import { vipResult } from './vip-results.ts';
@@ -45,13 +48,7 @@ export function scenarioResult(record: ScenarioRecord): ScenarioResult {
 
 function judgedScenario(record: ScenarioRecord): ScenarioResult {
   const { started, finished, run } = record;
-  const checks: CheckResult[] = [];
-  const notJudged: string[] = [];
-  for (const name of started.watched ? started.checks : checkNames(started.checks)) {
-    const missing = missingRequirement(run.topology, CHECKS.get(name)?.needs);
-    if (missing === undefined) checks.push(...judgeCheck(name, record));
-    else notJudged.push(`Not judged: ${name}, because ${missing}.`);
-  }
+  const { checks, skipped } = judgeChecks(record);
   const { cleanliness, differences } = compareFingerprints(record);
   const failover = failoverPremise(record);
   // Additional information must not prevent a verdict: an error becomes a finding.
@@ -66,6 +63,9 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
   };
   const decomposition = derive('The failover breakdown', () => decompositionOf(record));
   const expectations = derive('The expectations', () => expectationsFor(record));
+  const promises = derive('The promises', () => promiseResults(record)) ?? [];
+  const notJudged = derive('What was not judged', () => notJudgedIn(record, checks)) ?? [];
+  const stretches = stretchResults(record);
   const betterOrder = derive('The better order', () => betterOrders(record)) ?? [];
   const writes = derive('The summary of writes', () => writesOf(record));
   const findings = derive('The design findings', () => findingsOf(record)) ?? [];
@@ -94,14 +94,30 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     load: loadResult(record),
     probes: probeResults(record),
     outages: outageResults(record),
+    ...(stretches.length > 0 && { stretches }),
     vip: vipResult(record),
     budget: 'missing' in failover ? undefined : failover.budget,
     decomposition,
     expectations,
+    ...(promises.length > 0 && { promises }),
+    ...(notJudged.length > 0 && { notJudged }),
     ...(betterOrder.length > 0 && { betterOrder }),
     writes,
-    findings: [...differences, ...findings, ...doubtsAbout(record), ...notJudged, ...errors],
+    findings: [...differences, ...findings, ...doubtsAbout(record), ...skipped, ...errors],
   };
+}
+
+/** @returns also a sentence for each check that the cluster does not support */
+function judgeChecks(record: ScenarioRecord): { readonly checks: CheckResult[]; readonly skipped: string[] } {
+  const { started, run } = record;
+  const checks: CheckResult[] = [];
+  const skipped: string[] = [];
+  for (const name of started.watched ? started.checks : checkNames(started.checks)) {
+    const missing = missingRequirement(run.topology, CHECKS.get(name)?.needs);
+    if (missing === undefined) checks.push(...judgeCheck(name, record));
+    else skipped.push(`Not judged: ${name}, because ${missing}.`);
+  }
+  return { checks, skipped };
 }
 
 function recoveryWaitsOf({ events }: ScenarioRecord): ScenarioResult['recoveryWaitsMs'] {
@@ -158,6 +174,9 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
       timers: runTimers(run.topology, latestInstances(events)),
       unknown: run.topology.cluster.unknown,
     }),
+    design: judged.some(({ watched }) => watched)
+      ? undefined
+      : designResult(run.topology, latestInstances(events)),
     ...(run.change && { change: changeResult(run.change, scenarios) }),
     scenarios,
     noise: summarizeNoise(events),
@@ -233,28 +252,6 @@ function faultResults(record: ScenarioRecord): FaultResult[] {
     healedAtMs: (healed ?? healedAfterwards)?.atMs,
     evidence,
   }));
-}
-
-function outageResults(record: ScenarioRecord): OutageResult[] {
-  return seriesOf(record).flatMap(({ definition, outages }) =>
-    outages.map(({ startMs, endMs, lowerMs, upperMs, failures, failureKinds }) => ({
-      probe: definition.name,
-      startMs,
-      endMs,
-      lowerMs,
-      upperMs,
-      failures,
-      cause: causeOf(failureKinds),
-    })),
-  );
-}
-
-/** "timeout (31), refused (2)", the most frequent first. */
-function causeOf(kinds: ReadonlyMap<FailureKind, number>): string {
-  return [...kinds]
-    .toSorted(([, one], [, other]) => other - one)
-    .map(([kind, failures]) => `${kind} (${failures})`)
-    .join(', ');
 }
 
 /** Why planned scenarios are missing; undefined when the run is complete. */

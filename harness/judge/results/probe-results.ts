@@ -5,18 +5,18 @@ import type { LatencySummary } from '../load-schema.ts';
 import type { Moment, ProbeResult, ProbeWindow } from '../result.ts';
 import { eventsOfType, injectedFaults, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
 import { perSecond } from '../timelines/per-second.ts';
-import { availabilityBounds, MERGE_GAP_MS } from '../timelines/series.ts';
+import { availabilityBounds } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';
 
 /** Includes series without any samples. */
 export function probeResults(record: ScenarioRecord): ProbeResult[] {
   const faultTime = faultTimeOf(record);
-  const options = { mergeGapMs: MERGE_GAP_MS, unmeasuredMs: totalMs(unmeasuredTimesOf(record)) };
+  const unmeasuredMs = totalMs(unmeasuredTimesOf(record));
   return seriesOf(record).map(({ definition, samples }) => ({
     ...subjectOf(definition),
     ...summarizeSamples(samples),
     ...pendingOf(record, definition.name),
-    available: availabilityBounds(samples, options),
+    available: availabilityBounds(samples, unmeasuredMs),
     windows: windowsOf(samples, faultTime),
     answeredBy: answeredBy(samples),
     perSecond: perSecond(samples),
@@ -35,7 +35,7 @@ function faultTimeOf(record: ScenarioRecord): Moment | undefined {
   if (faults.length === 0) return undefined;
   const toMs = Math.max(...faults.map(({ healed }) => healed?.atMs ?? Infinity));
   return {
-    fromMs: Math.min(...faults.map(({ injected }) => injected.fromMs)),
+    fromMs: Math.min(...faults.map(({ beganMs }) => beganMs)),
     toMs: Number.isFinite(toMs) ? toMs : undefined,
   };
 }

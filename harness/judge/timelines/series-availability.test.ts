@@ -4,8 +4,6 @@ import { sampleAt } from '../../../fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
 import { availabilityBounds } from './series.ts';
 
-const unmerged = { mergeGapMs: 0 };
-
 /** One character per 100 ms: "+" is a success, "-" a failure. */
 function series(picture: string): Sample[] {
   return Array.from(picture, (mark, index) => sampleAt(index * 100, mark === '+'));
@@ -62,30 +60,28 @@ describe('the availability', () => {
     ['+++++++++--', { lower: 0.8, upper: 0.9 }],
     ['+-', { lower: 0, upper: 1 }],
   ])('of "%s" has the right bounds', (picture, expected) => {
-    const bounds = availabilityBounds(series(picture), unmerged);
+    const bounds = availabilityBounds(series(picture));
     expect(bounds?.lower).toBeCloseTo(expected.lower, 9);
     expect(bounds?.upper).toBeCloseTo(expected.upper, 9);
   });
 
   test('is undefined for fewer than two samples', () => {
-    expect(availabilityBounds([], unmerged)).toBeUndefined();
-    expect(availabilityBounds(series('+'), unmerged)).toBeUndefined();
-    expect(availabilityBounds(series('-'), unmerged)).toBeUndefined();
+    expect(availabilityBounds([])).toBeUndefined();
+    expect(availabilityBounds(series('+'))).toBeUndefined();
+    expect(availabilityBounds(series('-'))).toBeUndefined();
   });
 
-  test('counts a short recovery as downtime', () => {
+  test('never counts an answer as downtime', () => {
     const picture = '+'.repeat(5) + '-----+-----' + '+'.repeat(5);
-    const merged = availabilityBounds(series(picture), { mergeGapMs: 1000 });
-    expect(merged?.upper).toBeCloseTo(1 - 1000 / 2000, 9);
-    expect(availabilityBounds(series(picture), unmerged)?.upper).toBeCloseTo(1 - 800 / 2000, 9);
+    expect(availabilityBounds(series(picture))?.upper).toBeCloseTo(1 - 800 / 2000, 9);
   });
 
   test('has bounds that contain the true value, for any outages, interval, lateness and order', () => {
     fc.assert(
       fc.property(observed, ({ samples, shuffled, trueShare }) => {
         fc.pre(samples.length > 1);
-        const bounds = availabilityBounds(shuffled, unmerged);
-        expect(bounds).toEqual(availabilityBounds(samples, unmerged));
+        const bounds = availabilityBounds(shuffled);
+        expect(bounds).toEqual(availabilityBounds(samples));
         expect(bounds?.lower).toBeLessThanOrEqual(trueShare + 1e-9);
         expect(bounds?.upper).toBeGreaterThanOrEqual(trueShare - 1e-9);
       }),
@@ -94,17 +90,12 @@ describe('the availability', () => {
 
   test('has ordered bounds between 0 and 1', () => {
     fc.assert(
-      fc.property(
-        fc.array(fc.constantFrom('+', '-'), { minLength: 2, maxLength: 60 }),
-        fc.integer({ min: 0, max: 2000 }),
-        (marks, mergeGapMs) => {
-          const { lower = NaN, upper = NaN } =
-            availabilityBounds(series(marks.join('')), { mergeGapMs }) ?? {};
-          expect(lower).toBeGreaterThanOrEqual(0);
-          expect(lower).toBeLessThanOrEqual(upper);
-          expect(upper).toBeLessThanOrEqual(1);
-        },
-      ),
+      fc.property(fc.array(fc.constantFrom('+', '-'), { minLength: 2, maxLength: 60 }), (marks) => {
+        const { lower = NaN, upper = NaN } = availabilityBounds(series(marks.join(''))) ?? {};
+        expect(lower).toBeGreaterThanOrEqual(0);
+        expect(lower).toBeLessThanOrEqual(upper);
+        expect(upper).toBeLessThanOrEqual(1);
+      }),
     );
   });
 });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleAt } from '../../../fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
-import { MERGE_GAP_MS, outagesOf } from './series.ts';
+import { outagesOf, stretchesOf } from './series.ts';
 
 /** One character per 100 ms: "+" is a success, "-" a failure, " " no sample. */
 function series(picture: string): Sample[] {
@@ -10,8 +10,6 @@ function series(picture: string): Sample[] {
     mark === ' ' ? [] : [sampleAt(index * 100, mark === '+', mark === '-' ? 1000 : 5)],
   );
 }
-
-const unmerged = { mergeGapMs: 0 };
 
 describe('outages', () => {
   test.each([
@@ -25,30 +23,31 @@ describe('outages', () => {
     ['+-+-+', [{ startMs: 100 }, { startMs: 300 }]],
     ['+  --  +', [{ lowerMs: 100, upperMs: 700 }]],
   ])('in "%s" are found with their bounds', (picture, expected) => {
-    const outages = outagesOf(series(picture), unmerged);
+    const outages = outagesOf(series(picture));
     expect(outages).toHaveLength(expected.length);
     expect(outages).toMatchObject(expected);
   });
 
-  test('are merged if the service recovers only briefly in between', () => {
-    const picture = `+--${'+'.repeat(9)}--+`;
-    expect(outagesOf(series(picture), { mergeGapMs: 1000 })).toMatchObject([
-      { startMs: 100, lastFailedMs: 1300, failures: 4, lowerMs: 1200, upperMs: 1400 },
+  test('do not end with one lucky answer, whose time is not part of them', () => {
+    expect(outagesOf(series('+---+---+'))).toMatchObject([
+      { startMs: 100, endMs: 800, failures: 6, lowerMs: 500, upperMs: 700 },
     ]);
   });
 
-  test('are not merged after one second of service', () => {
-    const picture = `+--${'+'.repeat(10)}--+`;
-    expect(outagesOf(series(picture), { mergeGapMs: MERGE_GAP_MS })).toHaveLength(2);
+  test.each([
+    ['two answers', '+----++----+', 2],
+    ['answers that are not rare', '+-+-+-+-+-+', 5],
+  ])('end with %s, but stay one bad stretch', (_, picture, outages) => {
+    expect(outagesOf(series(picture))).toHaveLength(outages);
+    expect(stretchesOf(series(picture))).toHaveLength(1);
   });
 
-  test('are not merged across a given time, unless the service was down then', () => {
-    const divided = { mergeGapMs: MERGE_GAP_MS, dividedAtMs: 650 };
-    expect(outagesOf(series('+--++++--+'), divided)).toMatchObject([{ lastFailedMs: 200 }, { startMs: 700 }]);
-    expect(outagesOf(series('+--+-----+'), divided)).toHaveLength(1);
+  test('are no bad stretch with one second of service between them', () => {
+    expect(stretchesOf(series(`+--${'+'.repeat(9)}--+`))).toHaveLength(1);
+    expect(stretchesOf(series(`+--${'+'.repeat(10)}--+`))).toHaveLength(2);
   });
 
-  test('count failures by kind, also when merged', () => {
+  test('count failures by kind, also in a bad stretch', () => {
     const samples = [
       sampleAt(0, true),
       { ...sampleAt(100, false), failure: 'refused' as const },
@@ -56,7 +55,7 @@ describe('outages', () => {
       sampleAt(300, false),
       { atMs: 400, ok: false, durationMs: 5 },
     ];
-    const [outage] = outagesOf(samples, { mergeGapMs: 1000 });
+    const [outage] = stretchesOf(samples);
     expect(outage?.failureKinds).toEqual(
       new Map([
         ['refused', 1],
@@ -94,7 +93,7 @@ describe('for any outage and probe interval', () => {
   test('the bounds contain the true length and differ by at most two intervals and the lateness', () => {
     fc.assert(
       fc.property(observed, ({ shuffled, intervalMs, lengthMs }) => {
-        const outages = outagesOf(shuffled, unmerged);
+        const outages = outagesOf(shuffled);
         if (lengthMs > intervalMs + 3) expect(outages).toHaveLength(1);
         expect(outages.length).toBeLessThanOrEqual(1);
         for (const { lowerMs, upperMs = NaN } of outages) {
@@ -109,7 +108,7 @@ describe('for any outage and probe interval', () => {
   test('the order of the samples does not matter', () => {
     fc.assert(
       fc.property(observed, ({ samples, shuffled }) => {
-        expect(outagesOf(shuffled, unmerged)).toEqual(outagesOf(samples, unmerged));
+        expect(outagesOf(shuffled)).toEqual(outagesOf(samples));
       }),
     );
   });
@@ -117,11 +116,8 @@ describe('for any outage and probe interval', () => {
   test('lost samples only widen the bounds', () => {
     fc.assert(
       fc.property(observed, fc.integer({ min: 2, max: 9 }), ({ samples }, nth) => {
-        const [whole] = outagesOf(samples, unmerged);
-        const [thinned] = outagesOf(
-          samples.filter((_, index) => index % nth !== 0),
-          unmerged,
-        );
+        const [whole] = outagesOf(samples);
+        const [thinned] = outagesOf(samples.filter((_, index) => index % nth !== 0));
         if (!whole || !thinned) return;
         expect(thinned.lowerMs).toBeLessThanOrEqual(whole.lowerMs);
         expect(thinned.upperMs ?? Infinity).toBeGreaterThanOrEqual(whole.upperMs ?? Infinity);
@@ -132,28 +128,26 @@ describe('for any outage and probe interval', () => {
 
 describe('for any series', () => {
   const marks = fc.array(fc.constantFrom('+', '-'), { minLength: 1, maxLength: 80 });
-  const gaps = fc.integer({ min: 0, max: 2000 });
 
   test('every failed sample belongs to exactly one outage', () => {
     fc.assert(
-      fc.property(marks, gaps, (picture, mergeGapMs) => {
-        const outages = outagesOf(series(picture.join('')), { mergeGapMs });
-        const failures = outages.reduce((sum, outage) => sum + outage.failures, 0);
+      fc.property(marks, (picture) => {
+        const failures = outagesOf(series(picture.join(''))).reduce(
+          (sum, outage) => sum + outage.failures,
+          0,
+        );
         expect(failures).toBe(picture.filter((mark) => mark === '-').length);
-        outages.slice(1).forEach((outage, index) => {
-          expect(outage.startMs - (outages[index]?.endMs ?? NaN)).toBeGreaterThanOrEqual(mergeGapMs);
-        });
       }),
     );
   });
 
-  test('one more failure never shortens the longest outage', () => {
+  test('an outage is as long as its failed samples, and has no two answers in a row', () => {
     fc.assert(
-      fc.property(marks, gaps, fc.nat(), (picture, mergeGapMs, nth) => {
-        const worse = picture.with(nth % picture.length, '-');
-        const longest = (of: string[]): number =>
-          Math.max(-1, ...outagesOf(series(of.join('')), { mergeGapMs }).map(({ lowerMs }) => lowerMs));
-        expect(longest(worse)).toBeGreaterThanOrEqual(longest(picture));
+      fc.property(marks, (picture) => {
+        for (const { startMs, lastFailedMs, lowerMs, failures } of outagesOf(series(picture.join('')))) {
+          expect(lowerMs).toBe(100 * (failures - 1));
+          expect(picture.slice(startMs / 100, lastFailedMs / 100).join('')).not.toContain('++');
+        }
       }),
     );
   });

@@ -23,34 +23,60 @@ export interface Outage extends Omit<OutageResult, 'probe' | 'cause'> {
   readonly uncertaintyMs?: number;
 }
 
-export interface OutageOptions {
-  /**
-   * Merges two outages if the service recovered for less than this in between, from the first good sample to the next
-   * failed one. 0 merges nothing.
-   */
-  readonly mergeGapMs: number;
-  /** Outages before and after this time are never merged. */
-  readonly dividedAtMs?: number;
-}
+/** Outages that are less than this apart form a bad stretch. */
+export const MERGE_GAP_MS = 1000;
+/** A single answer is lucky, and ends no outage, if at least so many requests of that outage failed for each such answer. */
+const FAILURES_PER_LUCKY_ANSWER = 4;
 
-interface AvailabilityOptions extends OutageOptions {
-  /** Part of the time between the first and the last sample in which nothing was measured. */
-  readonly unmeasuredMs?: number;
+/** The outages of one series, in order. The time of a lucky answer is not part of their length. */
+export function outagesOf(samples: readonly SampleResult[]): Outage[] {
+  const outages: { readonly outage: Outage; readonly lucky: number; readonly servedMs: number }[] = [];
+  // Each of these stands for many answers.
+  const folded = new Set<number | undefined>(samples.flatMap((one) => (one.folded ? one.atMs : [])));
+  for (const next of gapsOf(samples)) {
+    const last = outages.at(-1);
+    const isLucky =
+      last !== undefined &&
+      last.outage.endMs === next.lastGoodMs &&
+      !folded.has(next.lastGoodMs) &&
+      last.outage.failures + next.failures >= FAILURES_PER_LUCKY_ANSWER * (last.lucky + 1);
+    if (isLucky) {
+      outages[outages.length - 1] = {
+        outage: joined(last.outage, next),
+        lucky: last.lucky + 1,
+        servedMs: last.servedMs + (next.startMs - last.outage.lastFailedMs) / 2,
+      };
+    } else outages.push({ outage: next, lucky: 0, servedMs: 0 });
+  }
+  return outages.map(({ outage, servedMs }) => ({
+    ...outage,
+    lowerMs: outage.lowerMs - servedMs,
+    upperMs: outage.upperMs === undefined ? undefined : outage.upperMs - servedMs,
+  }));
 }
 
 /**
- * Used for reports and checks: service counts as restored after one second without failures. Otherwise a single good sample
- * would split a long outage into two short ones.
+ * Failures that are less than `mergeGapMs` apart, from the first good sample to the next failed one. The bounds include the answers in
+ * between, so they are no time without service.
  */
-export const MERGE_GAP_MS = 1000;
+export function stretchesOf(samples: readonly SampleResult[], mergeGapMs = MERGE_GAP_MS): Outage[] {
+  const stretches: Outage[] = [];
+  for (const next of gapsOf(samples)) {
+    const previous = stretches.at(-1);
+    const gapMs = previous?.endMs === undefined ? Infinity : next.startMs - previous.endMs;
+    if (previous && gapMs < mergeGapMs) stretches[stretches.length - 1] = joined(previous, next);
+    else stretches.push(next);
+  }
+  return stretches;
+}
 
-/** The outages of one series, in order. */
-export function outagesOf(samples: readonly SampleResult[], options: OutageOptions): Outage[] {
-  const outages: Outage[] = [];
+/** Failures in a row. */
+function gapsOf(samples: readonly SampleResult[]): Outage[] {
+  const gaps: Outage[] = [];
   let lastGood: SampleResult | undefined;
   let failed: SampleResult[] = [];
   const close = (end: SampleResult | undefined): void => {
-    if (failed.length > 0) outages.push(outageFrom(failed, lastGood, end));
+    if (failed.length > 0) gaps.push(outageFrom(failed, lastGood, end));
     failed = [];
   };
   for (const sample of inOrder(samples)) {
@@ -60,19 +86,7 @@ export function outagesOf(samples: readonly SampleResult[], options: OutageOptio
     } else failed.push(sample);
   }
   close(undefined);
-  return merged(outages, options);
-}
-
-function merged(outages: readonly Outage[], { mergeGapMs, dividedAtMs = Infinity }: OutageOptions): Outage[] {
-  const kept: Outage[] = [];
-  for (const next of outages) {
-    const previous = kept.at(-1);
-    const gapMs = previous?.endMs === undefined ? Infinity : next.startMs - previous.endMs;
-    const isDivided = next.startMs >= dividedAtMs && (previous?.lastFailedMs ?? Infinity) < dividedAtMs;
-    if (previous && gapMs < mergeGapMs && !isDivided) kept[kept.length - 1] = joined(previous, next);
-    else kept.push(next);
-  }
-  return kept;
+  return gaps;
 }
 
 function outageFrom(
@@ -127,20 +141,21 @@ export function inOrder<T extends { readonly atMs: number }>(samples: readonly T
 /**
  * Bounds of the share of the observed time, from the first sample to the last, in which the series was up. Outages and recoveries
  * that are shorter than the gap between samples can be missed.
+ * @param unmeasuredMs part of that time in which nothing was measured
  * @returns undefined with fewer than two samples
  */
 export function availabilityBounds(
   samples: readonly SampleResult[],
-  options: AvailabilityOptions,
+  unmeasuredMs = 0,
 ): { readonly lower: number; readonly upper: number } | undefined {
   const times = samples.map(({ atMs }) => atMs);
   const firstMs = times.reduce((least, atMs) => Math.min(least, atMs), Infinity);
   const lastMs = times.reduce((most, atMs) => Math.max(most, atMs), -Infinity);
-  const watchedMs = lastMs - firstMs - (options.unmeasuredMs ?? 0);
+  const watchedMs = lastMs - firstMs - unmeasuredMs;
   if (!(watchedMs > 0)) return undefined;
-  const outages = outagesOf(samples, options);
-  const certainlyDownMs = outages.reduce((sum, { lowerMs }) => sum + lowerMs, 0);
-  const possiblyDownMs = outages.reduce(
+  const gaps = gapsOf(samples);
+  const certainlyDownMs = gaps.reduce((sum, { lowerMs }) => sum + lowerMs, 0);
+  const possiblyDownMs = gaps.reduce(
     (sum, { lastGoodMs = firstMs, endMs = lastMs }) => sum + endMs - lastGoodMs,
     0,
   );
@@ -150,4 +165,9 @@ export function availabilityBounds(
 /** By how long it lasted at least. */
 export function longestOf<One extends Pick<Outage, 'lowerMs'>>(outages: readonly One[]): One | undefined {
   return outages.toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
+}
+
+/** How long the failed requests of a stretch would have taken in a row, at least. */
+export function failedMs({ failures }: Pick<Outage, 'failures'>, intervalMs: number): number {
+  return (failures - 1) * intervalMs;
 }

@@ -20,3 +20,10 @@ export function spansBetween(timesMs: readonly number[]): Span[] {
   const edges = [...new Set(timesMs)].toSorted((one, other) => one - other);
   return edges.slice(1).map((toMs, index) => ({ fromMs: edges[index] ?? toMs, toMs }));
 }
+
+/** Their parts within a time. */
+export function clipped<One extends Span>(spans: readonly One[], { fromMs, toMs }: Span): One[] {
+  return spans
+    .map((span) => ({ ...span, fromMs: Math.max(span.fromMs, fromMs), toMs: Math.min(span.toMs, toMs) }))
+    .filter((span) => span.toMs > span.fromMs);
+}

@@ -49,7 +49,9 @@ function offByMs(host: string, { fromMs, toMs }: FaultInjected, addresses: reado
 }
 
 /** @returns undefined when the observer's ARP entry was never watched together with the holders */
-export function arpTimelineOf(record: ScenarioRecord): ArpTimeline | undefined {
+export const arpTimelineOf = memoize(arpTimelineIn, ({ events }) => events.length);
+
+function arpTimelineIn(record: ScenarioRecord): ArpTimeline | undefined {
   const entries = eventsOfType(record.events, 'arp.entry');
   const observerMs = entries.reduce((most, { uncertaintyMs = 0 }) => Math.max(most, uncertaintyMs), 0);
   const possible = timelineOf(record, withHoldings(holdingsIn(record), 'longest', observerMs));

@@ -1,14 +1,18 @@
 // Short texts about a run that several reports share.
+import type { NotJudged } from '../../judge/promises/schema.ts';
 import type {
   ProbeResult,
   RunResultFile,
   ScenarioResult,
+  StretchResult,
   VipMove,
   WritesResult,
 } from '../../judge/result.ts';
+import { episodesOf } from '../../judge/results/outage-results.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
+import type { Bounds } from '../../judge/verdict.ts';
 import { sumsOf } from '../../util/grouped.ts';
-import { count, percent, readableBounds, readableTime } from '../../util/text.ts';
+import { count, percent, readableBounds, readableTime, withReadableTimes } from '../../util/text.ts';
 
 /** "drop-vrrp-only (2), attempt 2": unique within a run. */
 export function nameOf(scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'attempt'>): string {
@@ -62,8 +66,34 @@ export function apiImpact(result: ScenarioResult): string | undefined {
   const succeeded =
     availability === undefined ? 'no requests sent' : `${percent(availability)} of requests succeeded`;
   if (!longest) return `${name}: no outage, ${succeeded}`;
+  const [bad] = episodesOf(result).filter((one) => one.probe === name && isRagged(one));
+  if (bad?.stretch && bad.lowerMs === longest.lowerMs)
+    return `${name}: ${stretchText(bad.stretch, bad)}; ${succeeded}`;
   const others = outages.length > 1 ? ` (longest of ${outages.length} outages)` : '';
   return `${name}: down for ${readableBounds(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
+}
+
+/** Whether the longest outage of a bad stretch leaves out much of it. */
+export function isRagged({ stretch, lowerMs }: Bounds & { readonly stretch?: StretchResult }): boolean {
+  return stretch !== undefined && stretch.lengthMs > lowerMs + 1_000;
+}
+
+/** "51 of 117 requests failed within 11.6 s (44 %), longest gap 500–700 ms" */
+export function stretchText({ failures, samples, lengthMs }: StretchResult, longest: Bounds): string {
+  const share = Math.round((100 * failures) / samples);
+  const gap = readableBounds(longest.lowerMs, longest.upperMs);
+  return `${failures} of ${samples} requests failed within ${readableTime(lengthMs)} (${share} %), longest gap ${gap}`;
+}
+
+/** What the verdicts do not cover, each once: "not judged: DNS, other nodes". */
+export function notJudgedSummary(scenarios: readonly ScenarioResult[]): string | undefined {
+  const subjects = new Set(scenarios.flatMap(({ notJudged = [] }) => notJudged.map(({ what }) => what)));
+  return subjects.size === 0 ? undefined : `not judged: ${[...subjects].join(', ')}`;
+}
+
+/** With the limit that would judge it. */
+export function notJudgedText({ what, why, limit }: NotJudged): string {
+  return `${what}: ${withReadableTimes(why)}${limit === undefined ? '' : `. --limit "${limit}" would judge it`}`;
 }
 
 function injectedMs({ faults }: ScenarioResult): number | undefined {

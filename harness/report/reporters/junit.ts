@@ -1,9 +1,10 @@
 // junit.xml: one suite per scenario, one test case per check. A failed check is a <failure>, an undecided one an <error>.
+// What was not judged is a skipped test case.
 import { type CheckResult, counts, type ScenarioResult } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
 import { measure, withReadableTimes } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
-import { nameOf, notStarted } from './digest.ts';
+import { nameOf, notJudgedText, notStarted } from './digest.ts';
 import { survivalText } from './sections/survival.ts';
 import { survivalOf } from './survival.ts';
 
@@ -59,7 +60,14 @@ function suiteOf(report: ScenarioReport): Suite {
   const { result: scenario } = report;
   const { hypothesis, verdict, cleanliness, budget, startedAt, startedAtMs, finishedAtMs } = scenario;
   const name = nameOf(scenario);
-  const cases = scenario.checks.map((check) => caseOf(name, check, scenario));
+  const cases = [
+    ...scenario.checks.map((check) => caseOf(name, check, scenario)),
+    ...(scenario.notJudged ?? []).map((one): Case => {
+      const skipped = element('skipped', { message: notJudgedText(one) }, []);
+      const attributes = { classname: name, name: `not judged: ${one.what}`, time: '0.000' };
+      return { outcome: 'skipped', xml: element('testcase', attributes, [skipped]) };
+    }),
+  ];
   const time = (((finishedAtMs ?? startedAtMs) - startedAtMs) / 1000).toFixed(3);
   const head = properties({
     hypothesis,

@@ -13,7 +13,7 @@ test.each(FAULTS)('fault $name has a name that people read, with and without par
     return [name, value ?? values?.[0] ?? 'etcd'] as const;
   });
   const text = lossInWords([loss(fault.name, [NODES[0]], Object.fromEntries(defaults))]);
-  expect(text).toMatch(/ (a worker|an etcd member)$/);
+  expect(text).toMatch(/ (a worker|an etcd member|of etcd|webhook)$/);
   expect(text).not.toContain(`${fault.name} on`);
   expect(lossInWords([loss(fault.name, [NODES[0]])])).not.toMatch(/undefined|\(\)/);
 });

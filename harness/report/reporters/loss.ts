@@ -26,6 +26,11 @@ const PROCESS_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
   'crash-loop': () => 'a crash loop of',
 };
 
+const SILENT_WEBHOOK = 'a silent admission webhook';
+const FULL_ETCD = 'a full database of etcd';
+/** These hit the whole cluster, whichever host injects them. */
+const OF_CLUSTER: readonly string[] = [SILENT_WEBHOOK, FULL_ETCD];
+
 const HOST_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
   'power-off': () => 'the loss of',
   reboot: () => 'a reboot of',
@@ -35,7 +40,7 @@ const HOST_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
   'disk-full': () => 'a full disk on',
   'disk-slow': () => 'a slow disk on',
   'etcd-data-lost': () => 'the loss of the data of',
-  'etcd-full': () => 'a full database of',
+  'etcd-full': () => FULL_ETCD,
   'etcd-defragment': () => 'a defragmentation of',
   'clock-step': ({ seconds }) => `a clock step${size(seconds, 's')} on`,
   'isolate-host': (params) => `${oneWay(params)}network isolation of`,
@@ -51,7 +56,7 @@ const HOST_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
   'interface-down': () => 'the loss of the network interface of',
   'leave-cluster': () => 'the removal of',
   drain: () => 'a drain of',
-  'webhook-silent': () => 'a silent admission webhook on',
+  'webhook-silent': () => SILENT_WEBHOOK,
   'api-flood': () => 'a flood of API requests from',
   'expired-certs': () => 'expired certificates on',
   upgrade: () => 'an upgrade of',
@@ -82,7 +87,7 @@ export function lossOf(
 ): Loss {
   const hosts = target.split(',').toSorted();
   const { process } = params;
-  const isEtcd = process === 'etcd' || fault.startsWith('etcd-');
+  const isEtcd = process === 'etcd' || fault.startsWith('etcd-') || fault === 'disk-slow';
   const isHolder = VIP_PROCESSES.includes(process) && hosts.length === 1 && holders.includes(hosts[0] ?? '');
   const kind = isEtcd ? 'etcd member' : isHolder ? 'VIP holder' : kindOf(hosts, topology);
   const onProcess = PROCESS_EVENTS[fault]?.(params);
@@ -131,6 +136,7 @@ export function lossInWords(losses: readonly Loss[]): string {
   const [first] = losses;
   if (!first) return '';
   const { event, kind, hosts, total } = first;
+  if (OF_CLUSTER.includes(event)) return event;
   return `${event} ${hostsInWords(kind, hosts.length, total, new Set(losses.flatMap((one) => one.hosts)).size)}`;
 }
 

@@ -24,6 +24,12 @@ test('result.json contains the result', () => {
 });
 
 describe('junit.xml', () => {
+  test('has a skipped test case for what was not judged', () => {
+    expect(junitXml(good)).toMatch(
+      /name="not judged: other nodes"[^>]*>\n<skipped message="other nodes: it takes a fault of/,
+    );
+  });
+
   test('has a test case for each check, with bounds and limit', () => {
     const xml = junitXml(good);
     const cases = casesIn(good.result);
@@ -76,7 +82,7 @@ describe('report.md', () => {
   const text = reportMd(good);
 
   test('starts with verdict, fault, takeover and impact', () => {
-    expect(text.split('\n')[0]).toBe('# PASS: power-off-vip-holder');
+    expect(text.split('\n')[0]).toBe('# PASS: power-off-vip-holder; not judged: scheduling, other nodes');
     expect(text).toContain(`- **Fault:** power-off on ${HOLDER}, which held the VIP`);
     expect(text).toContain(`- **VIP takeover:** ${SUCCESSOR}, 3.5 s after the fault (limit 3.9 s)`);
     expect(text).toMatch(
@@ -183,7 +189,7 @@ function repeated(events: readonly JournalEvent[]): JournalEvent[] {
 }
 
 function casesIn({ scenarios }: RunResultFile): number {
-  return scenarios.flatMap(({ checks }) => checks).length;
+  return scenarios.reduce((sum, { checks, notJudged = [] }) => sum + checks.length + notJudged.length, 0);
 }
 
 /** Checks nesting, closing tags and escaping, which suffices for the XML of this reporter. */

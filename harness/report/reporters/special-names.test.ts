@@ -28,7 +28,7 @@ const files = Object.assign(
 
 test('every report shows names as text', () => {
   const markdown = files['report.md'] ?? '';
-  expect(markdown.split('\n')[0]).toBe(`# PASS: ${escapeMarkdown(SCENARIO)}`);
+  expect(markdown.split('\n')[0]).toContain(`# PASS: ${escapeMarkdown(SCENARIO)};`);
   expect(markdown).toContain(`power-off on ${escapeMarkdown(HOST)}, which`);
   expect(files['tolerance.md']?.split('\n')[0]).toMatch(
     /topology \\\*\\\*prod\\\*\\\* &amp; &lt;u>co&lt;\/u>$/,

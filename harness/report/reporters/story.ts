@@ -1,13 +1,15 @@
 // The events of a scenario, as text.
-import type { OutageResult, ScenarioResult, VipMove } from '../../judge/result.ts';
+import type { ScenarioResult, VipMove } from '../../judge/result.ts';
+import { type Episode, episodesOf } from '../../judge/results/outage-results.ts';
 import { eventsOfType, recordEndMs } from '../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { StoryLine } from '../report.ts';
 import { changeText, commandText } from './change-text.ts';
-import { apiProbes, clientProbes } from './digest.ts';
+import { apiProbes, clientProbes, stretchText } from './digest.ts';
 
 /** The main events of the scenario, in order of time. */
 export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLine[] {
+  const episodes = episodesOf(result);
   const lines: StoryLine[] = [
     ...faultLines(result),
     ...eventsOfType(record.events, 'command').map((event) => ({
@@ -15,7 +17,7 @@ export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLi
       text: commandText(event),
     })),
     ...(result.watched ? clientProbes(result) : apiProbes(result)).flatMap(({ name }) =>
-      result.outages.filter(({ probe }) => probe === name).flatMap(outageLines),
+      episodes.filter(({ probe }) => probe === name).flatMap(outageLines),
     ),
     ...result.vip.moves.map(vipLine),
     ...nodeLines(record),
@@ -45,8 +47,10 @@ function faultLines({ faults }: ScenarioResult): StoryLine[] {
   });
 }
 
-function outageLines({ probe, startMs, endMs, cause }: OutageResult): StoryLine[] {
-  const fails = { atMs: startMs, text: `${probe} fails${cause === undefined ? '' : `: ${cause}`}` };
+function outageLines(episode: Episode): StoryLine[] {
+  const { probe, startMs, endMs, stretch } = episode;
+  const detail = stretch ? stretchText(stretch, episode) : episode.cause;
+  const fails = { atMs: startMs, text: `${probe} fails${detail === undefined ? '' : `: ${detail}`}` };
   return endMs === undefined ? [fails] : [fails, { atMs: endMs, text: `${probe} recovers` }];
 }
 

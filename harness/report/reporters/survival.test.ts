@@ -35,11 +35,11 @@ describe('a loss', () => {
     ]);
   });
 
-  test('is not survived if the API was unavailable until then, although the verdict is pass', () => {
+  test('is not survived if the API was unavailable until then', () => {
     const [one, other] = NODES;
     expect(textOf(withoutWorker(one))).toEqual([
       expect.stringMatching(
-        /^Does not survive the loss of a worker: no API for \d+\.\d s, until the repair; etcd needs 2 of its 2 members, and 1 was left$/,
+        /^Does not survive the loss of a worker: no API for \d+\.\d s, until the repair, and \d\.\d s more; etcd needs 2 of its 2 members, and 1 was left$/,
       ),
     ]);
     expect(textOf([...withoutWorker(one), ...withoutWorker(other)])[0]).toContain(
@@ -75,7 +75,7 @@ describe('a loss', () => {
     const [bad] = withoutWorker(NODES[0]);
     const [good] = withoutWorker(NODES[1], MOMENTS.faultToMs);
     if (!bad || !good) throw new Error('no scenario');
-    expect(textOf([good])).toEqual(['Survives the loss of a worker (API back after 3.4–3.6 s)']);
+    expect(textOf([good])).toEqual([expect.stringMatching(/^Fails after the loss of a worker: /)]);
     expect(textOf([good, bad])).toEqual([
       expect.stringContaining('the loss of either worker (1 of 2 times): no API'),
     ]);
@@ -103,7 +103,7 @@ describe('the recorded run', () => {
     ],
     [
       'v1.36.2-cut-vip-holder-from-etcd',
-      'Survives the loss of the link to etcd on a control-plane node (API reads back after 8.5–8.7 s)',
+      'Fails after the loss of the link to etcd on a control-plane node: apiserver-10-10-102-91.master answered 3.3 s after the fault (and 105 more times) but should have failed',
     ],
     ['v1.36.2-power-off-vip-holder', 'Survives the loss of a control-plane node (API back after 2.6–2.8 s)'],
   ])('%s: %s', (name, text) => {

@@ -1,8 +1,10 @@
 // What the cluster survives: for each kind of loss, how long API clients waited, and whether the API was back before the repair.
-import { counts, type ScenarioResult } from '../../judge/result.ts';
+import type { Topology } from '../../design/topology.ts';
+import { counts, type Designed, type ScenarioResult } from '../../judge/result.ts';
+import { longestOf } from '../../judge/timelines/series.ts';
 import { isUndecided } from '../../judge/verdict.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import { type Loss, lossInWords } from './loss.ts';
+import { type Loss, lossInWords, lossOf } from './loss.ts';
 import type { Outcome, Trial, Wait } from './trial.ts';
 
 /** One kind of loss, from all scenarios that tried it. The wait is that of the worst outcome. */
@@ -17,7 +19,7 @@ export interface Survival extends Wait {
 }
 
 /** The worst first. */
-const OUTCOMES: readonly Outcome[] = ['lost', 'unclear', 'survived'];
+const OUTCOMES: readonly Outcome[] = ['lost', 'failed', 'impaired', 'unclear', 'survived'];
 
 /** The worst first: what a single host can cause. Retried, invalid and insufficiently measured scenarios do not count. */
 export function survivalOf(
@@ -30,6 +32,37 @@ export function survivalOf(
   return [...alike.values()].flatMap((same) => survivalIn(same) ?? []).toSorted(byNews);
 }
 
+/** A loss that the design is known not to survive. */
+export interface Untried {
+  readonly loss: string;
+  readonly because: string;
+}
+
+/** Those that no scenario of the run tried. */
+export function untriedOf(
+  design: readonly Designed[],
+  topology: Topology,
+  scenarios: readonly { readonly trials: readonly Trial[] }[],
+): Untried[] {
+  const tried = scenarios.flatMap(({ trials }) => trials.filter(({ outcome }) => outcome === 'lost'));
+  const fatal = design
+    .filter(({ withinMs }) => withinMs === undefined)
+    .map(({ lost, host, reason }) => {
+      const fault =
+        lost === 'host'
+          ? { kind: 'power-off', params: {} }
+          : { kind: 'kill-process', params: { process: 'kube-apiserver', stays: true } };
+      return { ...lossOf({ ...fault, target: host }, topology, [host]), reason };
+    });
+  const keyOf = ({ event, kind, hosts }: Loss): string => `${event} ${hosts.length} ${kind}`;
+  return [...groupedBy(fatal, keyOf)].flatMap(([key, same]) => {
+    const [because = ''] = same[0]?.reason.split(';') ?? [];
+    return tried.some(({ losses }) => losses.map(keyOf).join() === key)
+      ? []
+      : { loss: lossInWords(same), because };
+  });
+}
+
 function isMeasured(result: ScenarioResult): boolean {
   const samples = result.checks.find(({ name }) => name === 'enough-samples');
   return counts(result) && result.verdict !== 'invalid' && !isUndecided(samples?.verdict);
@@ -38,19 +71,22 @@ function isMeasured(result: ScenarioResult): boolean {
 function survivalIn(same: readonly Trial[]): Survival | undefined {
   const longestMs = Math.max(...same.map((one) => (one.outcome === 'survived' ? (one.upperMs ?? 0) : 0)));
   // The API was back in other trials after a longer time, so these say nothing new.
-  const telling = same.filter(({ outcome, lowerMs }) => outcome !== 'unclear' || lowerMs > longestMs);
+  const telling = same.filter(
+    ({ outcome, lowerMs, because }) => outcome !== 'unclear' || because !== undefined || lowerMs > longestMs,
+  );
   const [worst] = telling.toSorted(byCost);
   if (!worst) return undefined;
   const alike = telling.filter(({ outcome }) => outcome === worst.outcome);
   const upperMs = Math.max(...alike.map((one) => one.upperMs ?? Infinity));
+  const repairs = alike.flatMap(({ repair }) => repair ?? []);
   return {
+    ...worst,
     loss: lossesInWords(same.map(({ losses }) => losses)),
     hosts: new Set(worst.losses.flatMap(({ hosts }) => hosts)).size,
-    outcome: worst.outcome,
-    client: worst.client,
     lowerMs: Math.min(...alike.map(({ lowerMs }) => lowerMs)),
     upperMs: upperMs === Infinity ? undefined : upperMs,
-    because: worst.because,
+    repair: worst.outcome === 'survived' ? longestOf(repairs) : worst.repair,
+    isExpected: alike.every(({ isExpected }) => isExpected),
     trials: telling.length,
     times: alike.length,
   };

@@ -36,7 +36,7 @@ describe('the tolerance row of a power cut', () => {
   });
 
   test('has "none" where nothing failed', () => {
-    expect(row.service).toEqual({ text: 'none', tone: 'none', note: 'none' });
+    expect(row.service).toEqual({ text: 'none', tone: 'none', note: '≤ 1.0 s' });
   });
 });
 
@@ -52,18 +52,6 @@ test('two holders are expected when a master is cut off from the adverts of the 
   expect(rowOf(events).VIP.note).toBe('two holders');
 });
 
-test('the expectation for the service is not that for the node without power', () => {
-  const events = goodRun().map((event) =>
-    event.type === 'fault.prepared' ? { ...event, effect: { hostsDown: [NODES[0]] } } : event,
-  );
-  const record = recordOf(events);
-  const result = scenarioResult(record);
-  expect(result.expectations).toContainEqual(
-    expect.objectContaining({ capability: `service ${NODES[0]}`, expected: 'must-fail' }),
-  );
-  expect(toleranceRow(record, result).service.note).toBe('possible until healed');
-});
-
 describe('an outage', () => {
   test('that lasted until the fault was healed is marked', () => {
     const row = rowOf(
@@ -73,7 +61,7 @@ describe('an outage', () => {
           : sample,
       ),
     );
-    expect(row['API write'].text).toMatch(/^until healed \(11\.\d s\)$/);
+    expect(row['API write'].text).toMatch(/^until healed \(9\.\d s\)$/);
   });
 
   test('that never ended is marked', () => {
@@ -85,16 +73,21 @@ describe('an outage', () => {
     expect(row['API read'].text).toMatch(/^never recovered \(≥ 3\d\.\d s\)$/);
   });
 
-  test('of a single node is no outage of the service', () => {
-    const one = (node: string | undefined): JournalEvent[] =>
-      samples((sample) =>
-        (node === undefined ? sample.probe.startsWith('logapi-') : sample.probe === `logapi-${node}`) &&
-        isBetween(sample, 70_000, 73_000)
-          ? failed(sample)
-          : sample,
-      );
-    expect(rowOf(one(NODES[0])).service.text).toBe('none');
-    expect(rowOf(one(undefined)).service.text).toMatch(/^2\.\d–3\.\d s$/);
+  test('of the service on a single node is shown', () => {
+    const isDown = (sample: Sample): boolean =>
+      sample.probe === `logapi-${NODES[0]}` && isBetween(sample, 70_000, 73_000);
+    expect(rowOf(samples((sample) => (isDown(sample) ? failed(sample) : sample))).service.text).toBe(
+      '2.9–3.1 s',
+    );
+  });
+
+  test('after the healing stands beside the limit of that time', () => {
+    const isDown = (sample: Sample): boolean =>
+      sample.probe === 'api-vip-new' && isBetween(sample, 78_000, 80_000);
+    expect(rowOf(samples((sample) => (isDown(sample) ? failed(sample) : sample))).API).toMatchObject({
+      text: '1.9–2.1 s after healing',
+      note: '≤ 1.4 s',
+    });
   });
 });
 

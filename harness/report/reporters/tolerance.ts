@@ -1,9 +1,10 @@
 // Rows of the tolerance matrix: the longest outage of each capability, and the expected one.
 import { hasVipHolder } from '../../design/facts.ts';
-import { capabilityOf } from '../../judge/expectations/comparison.ts';
-import type { Expectation, OutageResult, ScenarioResult } from '../../judge/result.ts';
-import { eventsOfType, injectedFaults, noticeMs, seriesOf } from '../../judge/scenario-view.ts';
+import type { PromiseResult } from '../../judge/promises/schema.ts';
+import type { Expectation, ScenarioResult } from '../../judge/result.ts';
+import { eventsOfType, injectedFaults, seriesOf } from '../../judge/scenario-view.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
+import { VERDICTS } from '../../judge/verdict.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -15,7 +16,7 @@ export const CAPABILITIES = ['API', 'API read', 'API write', 'VIP', 'scheduling'
 
 /**
  * Each cell has the longest outage, such as "3.4–3.6 s" or "until healed (24.1 s)", and as its note the expected one, such as
- * "≤ 3.9 s" or "possible until healed"; no note if there is no expectation.
+ * "≤ 3.9 s" or "not judged"; no note if there is no expectation.
  */
 export type ToleranceRow = Readonly<Record<(typeof CAPABILITIES)[number], MarkedText>>;
 
@@ -32,16 +33,16 @@ function cost(text: string): MarkedText {
 export function toleranceRow(record: ScenarioRecord, result: ScenarioResult): ToleranceRow {
   const context = { record, result, ...timesOf(record) };
   return {
-    API: seriesCell(context, 'api', API_CLIENTS.api),
-    'API read': seriesCell(context, 'api-read', API_CLIENTS['api-read']),
-    'API write': seriesCell(context, 'api-write', API_CLIENTS['api-write']),
+    API: seriesCell(context, API_CLIENTS.api),
+    'API read': seriesCell(context, API_CLIENTS['api-read']),
+    'API write': seriesCell(context, API_CLIENTS['api-write']),
     VIP: {
       ...(hasVipHolder(record.run.topology) ? vipText(result) : UNMEASURED),
       ...vipExpected(result),
     },
     scheduling: schedulingCell(context),
-    service: seriesCell(context, 'service', isServiceOfNode, onBestNode),
-    DNS: seriesCell(context, 'dns', (one) => one.capability === 'dns'),
+    service: seriesCell(context, isServiceOfNode),
+    DNS: seriesCell(context, (one) => one.capability === 'dns'),
   };
 }
 
@@ -68,67 +69,49 @@ function isServiceOfNode({ capability, from, connection }: ProbeDefinition): boo
   return capability === 'service' && from === undefined && connection === 'new';
 }
 
-/**
- * The longest outage of a capability's probes, and the limit that applies to them.
- * @param capability with an expectation for all its probes together; otherwise that of the probe with the outage counts
- */
-function seriesCell(
-  context: Context,
-  capability: string,
-  isIncluded: (definition: ProbeDefinition) => boolean,
-  outageOf = longest,
+/** The worst outage of these probes, with the limit that judged it. */
+function seriesCell(context: Context, isIncluded: (definition: ProbeDefinition) => boolean): MarkedText {
+  const { record, result, injectedMs } = context;
+  const names = seriesOf(record).flatMap(({ definition }) => (isIncluded(definition) ? definition.name : []));
+  if (names.length === 0) return UNMEASURED;
+  const outages = result.outages.filter(
+    ({ probe, endMs = Infinity }) => names.includes(probe) && endMs > injectedMs,
+  );
+  const rank = ({ verdict = 'pass' }: PromiseResult): number => VERDICTS.indexOf(verdict);
+  const lengthMs = ({ outage }: PromiseResult): number => outage?.lowerMs ?? -1;
+  const promises = (result.promises ?? []).filter(
+    ({ probe, phase }) => names.includes(probe) && phase !== 'baseline',
+  );
+  const [worst] = promises.toSorted(
+    (one, other) => rank(other) - rank(one) || lengthMs(other) - lengthMs(one),
+  );
+  const endless = longestOf(outages.filter(({ endMs, failures }) => endMs === undefined && failures > 1));
+  const cell = worst
+    ? promiseCell(worst, worst.phase === 'return' ? ' after healing' : '')
+    : outageText(longestOf(outages));
+  return endless ? { ...cell, ...cost(`never recovered (≥ ${readableTime(endless.lowerMs)})`) } : cell;
+}
+
+/** @param when follows the outage */
+export function promiseCell(
+  { kind, phase, outage, withinMs, longestMs }: PromiseResult,
+  when = '',
 ): MarkedText {
-  const definitions = seriesOf(context.record)
-    .map(({ definition }) => definition)
-    .filter(isIncluded);
-  const outage = outageOf(
-    context,
-    definitions.map(({ name }) => name),
-  );
-  const series = definitions.find(({ name }) => name === outage?.probe) ?? definitions[0];
-  return {
-    ...(series ? outageText(outage, context) : UNMEASURED),
-    ...(series
-      ? expectedOf(context.result, [capability, capabilityOf(series)], noticeMs(series))
-      : expectedOf(context.result, [capability])),
-  };
-}
-
-function expectedOf(
-  { expectations = [] }: ScenarioResult,
-  capabilities: readonly string[],
-  toNoticeMs = 0,
-): Pick<MarkedText, 'note'> {
-  const found = capabilities
-    .map((capability) => expectations.find((one) => one.capability === capability))
-    .find((one) => one !== undefined);
-  return found ? { note: expectationText(found, toNoticeMs) } : {};
-}
-
-/** The node with the shortest outage: a client that tries the next node is served as long as any node serves. */
-function onBestNode(context: Context, names: readonly string[]): OutageResult | undefined {
-  const perNode = names.map((name) => longest(context, [name]));
-  if (perNode.includes(undefined)) return undefined;
-  return perNode
-    .filter((outage) => outage !== undefined)
-    .toSorted((one, other) => one.lowerMs - other.lowerMs)[0];
-}
-
-function longest({ result, injectedMs }: Context, names: readonly string[]): OutageResult | undefined {
-  return longestOf(
-    result.outages.filter(({ probe, endMs }) => names.includes(probe) && (endMs ?? Infinity) > injectedMs),
-  );
+  const limitMs = outage?.limitMs ?? withinMs ?? longestMs ?? 0;
+  const notes = { loss: 'until healed', 'not judged': 'not judged', limits: `≤ ${readableTime(limitMs)}` };
+  const note = notes[kind];
+  if (!outage) return { ...NONE, note };
+  const { lowerMs, upperMs, isSum } = outage;
+  if (isSum) return { ...cost(`${readableTime(lowerMs)} in all${when}`), note };
+  const isUntilHealed = upperMs === undefined && phase === 'fault';
+  const length = isUntilHealed ? `until healed (${readableTime(lowerMs)})` : readableBounds(lowerMs, upperMs);
+  return { ...cost(`${length}${when}`), note };
 }
 
 function outageText(
-  outage: Pick<OutageResult, 'startMs' | 'endMs' | 'lowerMs' | 'upperMs'> | undefined,
-  { healedMs }: Context,
+  outage: { readonly lowerMs: number; readonly upperMs?: number | undefined } | undefined,
 ): MarkedText {
-  if (!outage) return NONE;
-  const { startMs, endMs, lowerMs, upperMs } = outage;
-  if (endMs === undefined) return cost(`never recovered (≥ ${readableTime(lowerMs)})`);
-  const isUntilHealed = startMs < healedMs && endMs >= healedMs;
-  return cost(isUntilHealed ? `until healed (${readableTime(lowerMs)})` : readableBounds(lowerMs, upperMs));
+  return outage ? cost(readableBounds(outage.lowerMs, outage.upperMs)) : NONE;
 }
 
 function vipText({ vip }: ScenarioResult): MarkedText {
@@ -160,9 +143,10 @@ const SHORT_MS = 250;
 /** By new pods. Older records have only the leases. */
 function schedulingCell(context: Context): MarkedText {
   const startsPods = ({ task }: ProbeDefinition): boolean => task === 'new-pod';
+  const expected = context.result.expectations?.find(({ capability }) => capability === 'scheduling');
   return seriesOf(context.record).some(({ definition }) => startsPods(definition))
-    ? seriesCell(context, 'new-pod', startsPods)
-    : { ...scheduling(context), ...expectedOf(context.result, ['scheduling']) };
+    ? seriesCell(context, startsPods)
+    : { ...scheduling(context), ...(expected && { note: expectationText(expected) }) };
 }
 
 /** The longest time without a lease renewal, minus the usual time between two renewals. */
@@ -179,17 +163,19 @@ function scheduling(context: Context): MarkedText {
   const [longestGap] = gaps
     .filter(({ endMs, lowerMs }) => endMs >= context.injectedMs && lowerMs > 0)
     .toSorted((one, other) => other.lowerMs - one.lowerMs);
-  return outageText(longestGap, context);
+  const { healedMs } = context;
+  const isUntilHealed = longestGap && longestGap.startMs < healedMs && longestGap.endMs >= healedMs;
+  return isUntilHealed ? cost(`until healed (${readableTime(longestGap.lowerMs)})`) : outageText(longestGap);
 }
 
 /** Limits are rounded like the measurements beside them: that must not change which is larger. */
-function expectationText({ expected, withinMs }: Expectation, toNoticeMs = 0): string {
+function expectationText({ expected, withinMs }: Expectation): string {
   switch (expected) {
     case 'must-not-fail':
       return 'none';
     case 'must-fail':
       return 'until healed';
     case 'may-fail':
-      return withinMs === undefined ? 'possible until healed' : `≤ ${readableTime(withinMs + toNoticeMs)}`;
+      return withinMs === undefined ? 'not judged' : `≤ ${readableTime(withinMs)}`;
   }
 }

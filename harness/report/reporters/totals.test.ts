@@ -65,12 +65,15 @@ describe('all renderings of a run', () => {
       expect([file, read(files[file] ?? '')]).toEqual([file, totals]);
     }
     const { fail, inconclusive, invalid } = totals;
+    const skipped = report.result.scenarios.flatMap(({ notJudged = [] }) => notJudged).length;
     const missing = report.plan.length - report.result.scenarios.length;
     expect(files['junit.xml']).toContain(
-      `tests="${checks.length + missing}" failures="${fail}" errors="${inconclusive + invalid + missing}"`,
+      `tests="${checks.length + missing + skipped}" failures="${fail}" errors="${inconclusive + invalid + missing}"`,
     );
 
     const { verdict } = report.result;
+    const contradiction = verdict === 'pass' ? /^(Does not survive|Fails) /m : /^Survives /m;
+    expect(renderTerminal(report)).not.toMatch(contradiction);
     expect(files['report.html']).toContain(`<h1><strong>${verdict.toUpperCase()}</strong>`);
     expect(files['report.md']?.split('\n')[0]).toContain(verdict.toUpperCase());
     expect(files['metrics.prom']).toContain(`holdfast_run_verdict{verdict="${verdict}"} 1\n`);

@@ -1,82 +1,91 @@
-// What API clients measured while something was lost: faults that were active at the same time, usually one.
+// What clients saw while something was lost: faults that were active at the same time, usually one. The outcome follows from the
+// verdicts on the promises, so that it cannot contradict the verdict of the scenario.
 import { hostsWithRole } from '../../design/topology.ts';
 import { damageBy } from '../../judge/expectations/damage.ts';
 import { etcdQuorum } from '../../judge/expectations/quorum.ts';
-import type { ScenarioResult } from '../../judge/result.ts';
-import {
-  eventsOfType,
-  type InjectedFault,
-  injectedFaults,
-  noticeMs,
-  recordEndMs,
-  seriesOf,
-} from '../../judge/scenario-view.ts';
-import { MERGE_GAP_MS, type Outage, outagesOf } from '../../judge/timelines/series.ts';
+import { type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
+import { dueMs } from '../../judge/promises/promise.ts';
+import type { ScenarioResult, StretchResult } from '../../judge/result.ts';
+import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../judge/scenario-view.ts';
+import { longestOf, type Outage } from '../../judge/timelines/series.ts';
+import { overlap, type Span } from '../../judge/timelines/span.ts';
 import { holdersAt } from '../../judge/timelines/vip-view.ts';
-import { isUndecided } from '../../judge/verdict.ts';
-import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
+import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
+import { groupedBy } from '../../util/grouped.ts';
 import { readableTime, withReadableTimes } from '../../util/text.ts';
+import { firstSentence } from './digest.ts';
 import { type Loss, lossOf, onSameHosts } from './loss.ts';
 
 /**
- * survived: the API was back before the fault was healed. lost: it was not. unclear: the fault was healed before the API could be
- * expected back.
+ * lost: only the repair ended the outage. failed: it ended earlier, but the scenario failed. impaired: a part of the requests failed until
+ * the repair. unclear: the fault was healed too early, or the scenario is inconclusive. survived: none of these.
  */
-export type Outcome = 'lost' | 'unclear' | 'survived';
+export type Outcome = 'lost' | 'failed' | 'impaired' | 'unclear' | 'survived';
 
 export interface Wait {
   readonly outcome: Outcome;
-  /** What was unavailable: "API", "API reads and writes". */
+  /** What was unavailable: "API", "API reads and writes", "new pods". */
   readonly client: string;
   /** The longest outage, or the time until the fault was healed. 0 without an outage. */
   readonly lowerMs: number;
   readonly upperMs: number | undefined;
-  /** Why the API was unavailable until the repair, if known. */
+  /** Why it was lost, failed or is unclear, if known. */
   readonly because?: string | undefined;
+  /** What else only the repair brought back. */
+  readonly also?: readonly string[];
+  /** In which a part of the requests failed. */
+  readonly stretch?: StretchResult | undefined;
+  /** The longest time without it after the repair had begun, if clients noticed one. */
+  readonly repair?: Pick<Wait, 'client' | 'lowerMs' | 'upperMs'> | undefined;
+  /** The design promises no better, and the scenario passed. */
+  readonly isExpected?: boolean;
 }
 
 export interface Trial extends Wait {
   readonly losses: readonly Loss[];
 }
 
-interface Client {
-  readonly name: string;
-  readonly capability: keyof typeof API_CLIENTS;
-}
+type Client = readonly [name: string, isIncluded: (series: ProbeDefinition) => boolean];
 
 /** Reads and writes can fail although the API says that it is ready. */
-const CLIENTS: readonly Client[] = [
-  { name: 'API', capability: 'api' },
-  { name: 'API reads', capability: 'api-read' },
-  { name: 'API writes', capability: 'api-write' },
+const OF_API: readonly Client[] = [
+  ['API', API_CLIENTS.api],
+  ['API reads', API_CLIENTS['api-read']],
+  ['API writes', API_CLIENTS['api-write']],
+];
+/** These count only if they are lost. */
+const OF_WORKLOAD: readonly Client[] = [
+  ['new pods', ({ task }) => task === 'new-pod'],
+  [
+    'service',
+    ({ capability, from, connection }) => capability === 'service' && !from && connection === 'new',
+  ],
 ];
 
 /** Clients that retry do not notice a shorter outage. */
 const SHORT_MS = 1000;
+/** A shorter bad stretch is the ragged end of an outage. */
+const STRETCH_MS = 3000;
 
 export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[] {
   const groups = activeTogether(record);
   return groups.flatMap((faults, index) => {
     const [first] = faults;
     if (!first) return [];
-    const { fromMs } = first.injected;
-    const span: TrialSpan = {
-      fromMs,
-      toMs: Math.max(...faults.map(({ injected }) => injected.toMs)),
-      healedMs: Math.min(...faults.map(healedFromMs)),
-      untilMs: groups[index + 1]?.[0]?.injected.fromMs ?? recordEndMs(record),
-    };
-    const waits = CLIENTS.flatMap((client) => waitOf(client, span, record, result) ?? []);
-    const wait = together(waits);
-    const holders = holdersAt(record, fromMs);
-    return wait
-      ? {
-          ...wait,
-          losses: onSameHosts(faults.map(({ prepared }) => lossOf(prepared, record.run.topology, holders))),
-          because: wait.outcome === 'lost' ? (wait.because ?? reasonOf(faults, record, result)) : undefined,
-        }
-      : [];
+    const time = { fromMs: first.beganMs, toMs: groups[index + 1]?.[0]?.beganMs ?? recordEndMs(record) };
+    const seen = { record, result, time, healedMs: Math.min(...faults.map(healedFromMs)) };
+    const [api = [], workload = []] = [OF_API, OF_WORKLOAD].map((clients) =>
+      clients.flatMap((client) => waitOf(client, seen) ?? []),
+    );
+    const wait = together(api, workload);
+    const judged = wait && withVerdict(wait, result, time);
+    if (!judged) return [];
+    const holders = holdersAt(record, first.beganMs);
+    const because =
+      judged.because ?? (judged.outcome === 'lost' ? reasonOf(faults, judged, seen) : undefined);
+    const losses = onSameHosts(faults.map(({ prepared }) => lossOf(prepared, record.run.topology, holders)));
+    return { ...judged, because, losses };
   });
 }
 
@@ -93,15 +102,13 @@ function activeTogether(record: ScenarioRecord): InjectedFault[][] {
   return groups;
 }
 
-interface TrialSpan {
-  /** Injection of the first fault. */
-  readonly fromMs: number;
-  /** Injection of the last fault. */
-  readonly toMs: number;
+interface Seen {
+  readonly record: ScenarioRecord;
+  readonly result: ScenarioResult;
+  /** From the first injection until the next faults, or the end of the record. */
+  readonly time: Span;
   /** Start of the first repair; Infinity: nothing needs one. */
   readonly healedMs: number;
-  /** The next faults, or the end of the record. */
-  readonly untilMs: number;
 }
 
 function healedFromMs({ healingMs = Infinity, effect }: InjectedFault): number {
@@ -109,100 +116,126 @@ function healedFromMs({ healingMs = Infinity, effect }: InjectedFault): number {
 }
 
 /** Hosts that reboot and processes that are restarted are back without a repair. */
-function endsByItself({
-  hostsDown = [],
-  hostsComeBack = [],
-  processesDown = [],
-  ...effect
-}: FaultEffect): boolean {
+function endsByItself(effect: FaultEffect): boolean {
+  const { hostsDown = [], hostsComeBack = [], processesDown = [], hostsFrozen, cuts, impaired } = effect;
   return (
     hostsDown.every((host) => hostsComeBack.includes(host)) &&
     processesDown.every(({ comesBack }) => comesBack) &&
-    [effect.hostsFrozen, effect.cuts, effect.impaired].every((list = []) => list.length === 0)
+    [hostsFrozen, cuts, impaired].every((list = []) => list.length === 0) &&
+    !effect.etcdRefusesWrites &&
+    !effect.podsRefused
   );
 }
 
-/** undefined: nothing was measured. */
-function waitOf(
-  client: Client,
-  span: TrialSpan,
-  record: ScenarioRecord,
-  result: ScenarioResult,
-): Wait | undefined {
-  const { fromMs, toMs, healedMs, untilMs } = span;
-  const series = seriesOf(record).filter(({ definition }) => API_CLIENTS[client.capability](definition));
-  const endMs = Math.min(healedMs, untilMs);
-  if (!series.some(({ samples }) => samples.some(({ atMs }) => atMs >= toMs && atMs < endMs)))
-    return undefined;
-  const outages = series
-    .flatMap(({ samples }) => outagesOf(samples, { mergeGapMs: MERGE_GAP_MS, dividedAtMs: healedMs }))
-    .filter((outage) => outage.startMs < untilMs && (outage.endMs ?? Infinity) > fromMs)
-    .toSorted((one, other) => other.lowerMs - one.lowerMs);
-  const limitMs = limitOf(client, result) + Math.max(...series.map(({ definition }) => noticeMs(definition)));
-  const repairs = eventsOfType(record.events, 'vip.misled').map(({ atMs }) => atMs);
-  const [open] = outages
-    .map((outage) => ({ ...outage, ...untilRepair(outage, healedMs, repairs) }))
-    .filter(({ downMs }) => downMs >= SHORT_MS)
-    .toSorted((one, other) => other.downMs - one.downMs);
-  if (open) {
-    // Something else may have caused an outage that is not judged.
-    const isTooLong = open.downMs >= limitMs && !isUndecided(result.verdict);
-    const outcome = open.because !== undefined || isTooLong ? 'lost' : 'unclear';
-    return { outcome, client: client.name, lowerMs: open.downMs, upperMs: undefined, because: open.because };
+/** undefined: nothing was measured. Of several series, such as those of a service on all nodes, each must be lost. */
+function waitOf([client, isIncluded]: Client, seen: Seen): Wait | undefined {
+  const { fromMs, toMs } = seen.time;
+  const own = judgedPromises(seen.record).filter(
+    ({ part: { definition, phase } }) =>
+      isIncluded(definition) && phase.fromMs >= fromMs && phase.fromMs < toMs,
+  );
+  const waits = [...groupedBy(own, ({ part }) => part.definition.name).values()]
+    .filter((promises) => promises.some(({ part }) => part.phase.kind === 'fault' && part.samples.length > 0))
+    .map((promises): Wait => ({ client, ...waitIn(promises, seen) }));
+  return waits.find(({ outcome }) => outcome !== 'lost') ?? waits[0];
+}
+
+/** @param promises of one series */
+function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'client'> {
+  const { record, result, time, healedMs } = seen;
+  const name = promises[0]?.part.definition.name;
+  const outages = result.outages.filter(
+    ({ probe, startMs, endMs = Infinity }) => probe === name && startMs < time.toMs && endMs > time.fromMs,
+  );
+  const mended = outages.find(({ startMs, endMs = Infinity }) =>
+    eventsOfType(record.events, 'vip.misled').some(({ atMs }) => startMs < atMs && endMs > atMs - SHORT_MS),
+  );
+  const endless = outages.find(({ endMs, lowerMs }) => endMs === undefined && lowerMs >= SHORT_MS);
+  const last = promises.findLast(({ part: { phase } }) => phase.fromMs < healedMs);
+  const open = last?.part.phase.untilMs === healedMs ? last.part.open : undefined;
+  const whole = open && outages.findLast(({ startMs }) => startMs <= open.startMs);
+  const downMs = whole ? Math.min(healedMs - whole.startMs, whole.upperMs ?? Infinity) : 0;
+  if (mended) {
+    const because = 'the cluster did not recover by itself';
+    return { outcome: 'lost', lowerMs: mended.lowerMs, upperMs: undefined, because };
   }
-  const [longest] = outages;
+  if (last && downMs >= SHORT_MS && (last.verdict !== 'pass' || last.promised.kind === 'loss')) {
+    const { promised, verdict } = last;
+    // One that began late may have been about to end by itself.
+    const isLost =
+      promised.kind !== 'limits' ||
+      (verdict === 'fail' && downMs >= (promised.deadline?.withinMs ?? 0) - SHORT_MS);
+    const moreMs = (whole?.lowerMs ?? 0) - downMs;
+    const repair = moreMs < SHORT_MS ? undefined : { client: '', lowerMs: moreMs, upperMs: undefined };
+    return { outcome: isLost ? 'lost' : 'unclear', lowerMs: downMs, upperMs: undefined, repair };
+  }
+  if (endless && result.verdict === 'fail')
+    return { outcome: 'lost', lowerMs: endless.lowerMs, upperMs: undefined };
+  const beginsEarly = ({ startMs }: Pick<Outage, 'startMs'>): boolean => startMs < healedMs;
+  const longest = longestOf(outages.filter(beginsEarly));
+  const repair = longestOf(outages.filter((one) => !beginsEarly(one) && one.lowerMs >= SHORT_MS));
+  const stretch = result.stretches?.find(
+    ({ probe, startMs, endMs = Infinity, lengthMs }) =>
+      probe === name &&
+      startMs < healedMs - STRETCH_MS &&
+      endMs > healedMs - SHORT_MS &&
+      lengthMs > STRETCH_MS + (longest?.lowerMs ?? 0),
+  );
   // A takeover may have been due only after the repair.
-  const isTooShort = !longest && healedMs - toMs < limitOf(client, result);
+  const deadline = last?.promised.kind === 'limits' ? last.promised.deadline : undefined;
+  const isTooShort = !longest && deadline?.after === 'fault' && dueMs(deadline) > healedMs;
   return {
-    outcome: isTooShort ? 'unclear' : 'survived',
-    client: client.name,
+    outcome: stretch ? 'impaired' : isTooShort ? 'unclear' : 'survived',
     lowerMs: longest?.lowerMs ?? 0,
     upperMs: longest ? longest.upperMs : 0,
+    stretch,
+    repair: repair && { client: '', lowerMs: repair.lowerMs, upperMs: repair.upperMs },
   };
 }
 
-/** How long the API may take to come back by itself. */
-function limitOf({ capability }: Client, { expectations = [], budget }: ScenarioResult): number {
-  const expectation = expectations.find((one) => one.capability === capability);
-  return expectation?.withinMs ?? (expectation?.expected === 'may-fail' ? (budget?.totalMs ?? 0) : 0);
-}
-
-/**
- * How long the outage lasted until something was repaired; 0 if it ended without.
- * @param repairs by holdfast, because the cluster did not recover after the fault was healed
- */
-function untilRepair(
-  { startMs, endMs = Infinity, lowerMs }: Outage,
-  healedMs: number,
-  repairs: readonly number[],
-): { readonly downMs: number; readonly because?: string } {
-  if (repairs.some((atMs) => startMs < atMs && endMs > atMs - SHORT_MS))
-    return { downMs: lowerMs, because: 'the cluster did not recover by itself' };
-  if (startMs < healedMs && endMs > healedMs && healedMs < Infinity) return { downMs: healedMs - startMs };
-  return { downMs: endMs === Infinity ? lowerMs : 0 };
-}
-
-/** New connections stand for the API. Reads and writes count if they alone failed. */
-function together(waits: readonly Wait[]): Wait | undefined {
-  const lost = waits.filter(({ outcome }) => outcome === 'lost');
-  const [first, second] = lost;
-  if (first && second && first.client !== 'API') return { ...first, client: 'API reads and writes' };
-  const [api] = waits;
-  return (
-    first ??
+/** New connections stand for the API. Reads and writes count if they alone failed, or for much longer. */
+function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | undefined {
+  const lostOf = (waits: readonly Wait[]): Wait[] => waits.filter(({ outcome }) => outcome === 'lost');
+  const longestMs = Math.max(...lostOf(ofApi).map(({ lowerMs }) => lowerMs));
+  const [first, second] = lostOf(ofApi).filter(({ lowerMs }) => lowerMs >= longestMs / 2);
+  const [firstOther, ...others] = lostOf(ofWorkload);
+  if (first) {
+    const client = second && first.client !== 'API' ? 'API reads and writes' : first.client;
+    return { ...first, client, also: lostOf(ofWorkload).map((one) => one.client) };
+  }
+  if (firstOther) return { ...firstOther, also: others.map((one) => one.client) };
+  const [api] = ofApi;
+  const chosen =
+    ofApi.find(({ outcome }) => outcome === 'impaired') ??
     (api && api.lowerMs > 0 ? api : undefined) ??
-    waits.find(({ outcome }) => outcome === 'unclear') ??
-    waits.find(({ lowerMs }) => lowerMs > 0) ??
-    api
+    ofApi.find(({ outcome, lowerMs }) => outcome === 'unclear' && lowerMs > 0) ??
+    ofApi.find(({ lowerMs }) => lowerMs > 0) ??
+    api;
+  const [repair] = ofApi.flatMap(({ client, repair: cost }) => (cost ? { ...cost, client } : []));
+  return chosen && { ...chosen, repair };
+}
+
+/** Nothing is survived in a scenario that did not pass. @returns undefined if that is because of another trial */
+function withVerdict(wait: Wait, { verdict, checks }: ScenarioResult, time: Span): Wait | undefined {
+  if (verdict === 'pass') return { ...wait, isExpected: true };
+  if (wait.outcome === 'lost' || (wait.outcome === 'unclear' && verdict !== 'fail')) return wait;
+  const check = checks.find(
+    ({ verdict: own, moment }) =>
+      own === verdict && (!moment || overlap(time, { fromMs: moment.fromMs, toMs: moment.toMs ?? Infinity })),
   );
+  if (!check) return undefined;
+  const because = firstSentence(withReadableTimes(check.explanation)).replace(/\.$/, '');
+  return { ...wait, outcome: verdict === 'fail' ? 'failed' : 'unclear', because };
 }
 
 function reasonOf(
   faults: readonly InjectedFault[],
-  { run: { topology } }: ScenarioRecord,
-  { expectations = [] }: ScenarioResult,
+  { client }: Wait,
+  { record, result }: Seen,
 ): string | undefined {
+  const { topology } = record.run;
   const damage = damageBy(...faults);
+  if (!client.startsWith('API')) return damage.refusesPods ? 'the API rejected every new pod' : undefined;
   const isServing = hostsWithRole(topology, 'master').some(({ name }) =>
     damage.runsProcess(name, 'kube-apiserver'),
   );
@@ -212,12 +245,13 @@ function reasonOf(
   if (alive.length < needed) {
     return `etcd needs ${needed} of its ${members.length} members, and ${alive.length || 'none'} ${alive.length === 1 ? 'was' : 'were'} left`;
   }
-  // The expectation lists everything that an impaired host may cause, not what it did.
-  if (topology.hosts.some(({ name }) => damage.impairment(name) !== undefined)) return undefined;
-  const expectation = expectations.find(({ capability }) => capability === 'api-write');
+  const expectation = result.expectations?.find(({ capability }) => capability === 'api-write');
   if (!expectation) return undefined;
   const { expected, withinMs, reason } = expectation;
-  if (expected === 'must-not-fail') return 'which the design should survive without an outage';
+  if (expected === 'must-not-fail' || withinMs === 0)
+    return 'which the design should survive without an outage';
   if (withinMs !== undefined) return `which the design should survive within ${readableTime(withinMs)}`;
+  const impaired = members.filter((member) => damage.impairment(member) !== undefined);
+  if (impaired.length > 0) return `etcd needs ${needed} of its ${members.length} members`;
   return withReadableTimes(reason.replace(/^Until healed: /, '').replace(/\.$/, ''));
 }

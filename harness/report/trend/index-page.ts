@@ -85,10 +85,11 @@ function trendSection(kind: string, results: readonly RunResultFile[]): Block {
   const nights = results.filter(({ run }) => kindOf(run) === kind).map(nightOf);
   const trend = trendOf(nights, { last: NIGHTS, newest: 1 });
   if (!trend) return section(kind);
-  const { past, rows, flaky } = trend;
+  const { past, rows, flaky, worseDesign } = trend;
   return section(
     kind,
     paragraph(`The latest run compared with ${count(past.length, 'earlier run')} (at most ${NIGHTS}).`),
+    paragraph(...(worseDesign === undefined ? [] : [worseDesign])),
     trendTable(rows),
     section('Flaky scenarios', flakyTable(flaky)),
   );

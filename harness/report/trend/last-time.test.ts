@@ -50,6 +50,17 @@ describe('since last time', () => {
     );
   });
 
+  test('a failure of a scenario that no earlier run had is not compared', () => {
+    const now = runWith(3100);
+    const scenarios = [
+      ...now.scenarios,
+      { name: 'soak', verdict: 'fail', retried: false, measures: {} } as const,
+    ];
+    expect(textOf({ ...now, scenarios }, earlier([3100]))).toBe(
+      'Not compared: no earlier run has a result for soak, which failed.',
+    );
+  });
+
   test('nothing is said without an earlier run of the same scenarios', () => {
     const other = earlier([3100]).map((one) => ({ ...one, scenarios: [] }));
     expect(sinceLastTime(runWith(3100), other).texts).toEqual([]);

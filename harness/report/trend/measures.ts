@@ -40,6 +40,9 @@ export interface Night {
   readonly provider: string;
   readonly verdict: RunResultFile['verdict'];
   readonly cleanliness: RunResultFile['cleanliness'];
+  /** Loss → the longest outage that the design allows. Older results have it only for the failovers that they tried. */
+  readonly promisesMs: Readonly<Record<string, number | 'never'>>;
+  readonly timers?: RunResultFile['timers'];
   /** All scenarios of the run, without attempts that were retried. */
   readonly scenarios: readonly {
     readonly name: string;
@@ -55,7 +58,15 @@ export function kindOf(run: Pick<Night, 'topology' | 'profile' | 'provider'>): s
   return `${currentName(run.topology)}, Kubernetes ${run.profile}, ${run.provider}`;
 }
 
-export function nightOf({ run, verdict, cleanliness, scenarios }: RunResultFile): Night {
+export function nightOf({ run, verdict, cleanliness, scenarios, design = [], timers }: RunResultFile): Night {
+  const promises = [
+    ...design.map(({ lost, host, withinMs }) => {
+      return [`the loss of ${lost === 'host' ? host : 'an apiserver'}`, withinMs ?? 'never'] as const;
+    }),
+    ...scenarios.flatMap(({ name, budget }) =>
+      budget ? [[`the takeover in ${name}`, budget.totalMs] as const] : [],
+    ),
+  ];
   return {
     id: run.id,
     startedAt: run.startedAt,
@@ -64,6 +75,8 @@ export function nightOf({ run, verdict, cleanliness, scenarios }: RunResultFile)
     provider: run.provider,
     verdict,
     cleanliness,
+    promisesMs: Object.fromEntries(promises),
+    timers,
     scenarios: scenarios.filter(counts).map((scenario) => ({
       name: scenario.name,
       verdict: scenario.verdict,

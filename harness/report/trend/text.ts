@@ -5,7 +5,7 @@ import { blocksText } from '../reporters/terminal.ts';
 import { type Flake, nightsNeeded, type Trend, type TrendRow } from './trend.ts';
 
 /** @param all include rows that are not worse */
-export function trendText({ fresh, past, rows, flaky }: Trend, all: boolean): string {
+export function trendText({ fresh, past, rows, flaky, worseDesign }: Trend, all: boolean): string {
   const worse = rows.filter(({ state }) => state === 'worse');
   const unknown = rows.filter(({ state }) => state === 'not enough data');
   const newest = fresh.at(-1);
@@ -18,6 +18,7 @@ export function trendText({ fresh, past, rows, flaky }: Trend, all: boolean): st
     paragraph(
       `${fresh.map(({ id }) => id).join(', ')}: ${others} (topology ${newest?.topology ?? ''}, Kubernetes ${newest?.profile ?? ''})`,
     ),
+    paragraph(...(worseDesign === undefined ? [] : [worseDesign])),
     trendTable(all ? rows : worse),
     paragraph(`${worse.length === 0 ? 'None' : worse.length} of ${total} got significantly worse.`),
     paragraph(

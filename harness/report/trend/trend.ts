@@ -1,4 +1,5 @@
 // Compares the newest runs with earlier ones, per scenario and measure. "Night" stands for one run of a nightly series.
+import { promisesLess } from './design.ts';
 import { kindOf, type Measure, MEASURES, type Night } from './measures.ts';
 import { type Interval, leastP, median, medianInterval, rankSumP } from './statistics.ts';
 
@@ -34,6 +35,8 @@ export interface Trend {
   readonly past: readonly Night[];
   readonly rows: readonly TrendRow[];
   readonly flaky: readonly Flake[];
+  /** How the design of the newest night promises less than that of the last earlier one, if it does. */
+  readonly worseDesign?: string | undefined;
 }
 
 /** A scenario whose verdict changes between nights, or that needed retries. */
@@ -71,9 +74,11 @@ export function trendOf(
   const scenarios = [...new Set(fresh.flatMap((night) => night.scenarios.map(({ name }) => name)))];
   const values = (of: readonly Night[], scenario: string, measure: Measure): number[] =>
     of.flatMap((night) => valuesIn(night, scenario, measure));
+  const previous = past.at(-1);
   return {
     fresh,
     past,
+    worseDesign: previous && promisesLess(previous, latest),
     rows: scenarios.flatMap((scenario) =>
       MEASURES.flatMap((measure) => {
         const now = values(fresh, scenario, measure);

@@ -1,5 +1,6 @@
 // What clients missed, in words: the outages of several series with the same cause count once.
 import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
+import { type Episode, episodesOf } from '../../../judge/results/outage-results.ts';
 import { longestOf } from '../../../judge/timelines/series.ts';
 import { API_CLIENTS } from '../../../record/live-state.ts';
 
@@ -28,7 +29,7 @@ const INSIDE = [
   ['service-from-', 'could not reach a Service'],
 ] as const;
 
-export interface Interruption extends OutageResult {
+export interface Interruption extends Episode {
   /** "the API was down", "pods on cp-1 could not reach the API" */
   readonly what: string;
   /** The same without nodes. */
@@ -38,7 +39,9 @@ export interface Interruption extends OutageResult {
 }
 
 /** In order of time. If new connections to the API failed, other clients of it failed for the same reason. */
-export function interruptions({ probes, outages }: ScenarioResult): Interruption[] {
+export function interruptions(result: ScenarioResult): Interruption[] {
+  const { probes } = result;
+  const outages = episodesOf(result);
   const found: Interruption[] = [];
   for (const [isIncluded, what] of CLIENTS) {
     const names = probes.filter(isIncluded).map(({ name }) => name);
@@ -58,8 +61,8 @@ export function interruptions({ probes, outages }: ScenarioResult): Interruption
 }
 
 /** What pods on all nodes missed at about the same time, with the longest outage. */
-function inPods(outages: readonly OutageResult[], series: string, what: string): Interruption[] {
-  const groups: OutageResult[][] = [];
+function inPods(outages: readonly Episode[], series: string, what: string): Interruption[] {
+  const groups: Episode[][] = [];
   let untilMs = -Infinity;
   for (const outage of outages.toSorted((one, other) => one.startMs - other.startMs)) {
     if (!outage.probe.startsWith(series)) continue;

@@ -1,6 +1,7 @@
 // All sections of a report: the summary, one section per scenario, and details of the run.
 import { counts, type ScenarioResult } from '../../../judge/result.ts';
 import { byVerdict, type Verdict } from '../../../judge/verdict.ts';
+import { groupedBy } from '../../../util/grouped.ts';
 import { memoize } from '../../../util/remembered.ts';
 import { count, minute, percent, readableTime } from '../../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../../report.ts';
@@ -11,6 +12,8 @@ import {
   firstSentence,
   isJudged,
   nameOf,
+  notJudgedSummary,
+  notJudgedText,
   notStarted,
   recoveryWaits,
   reproduceCommand,
@@ -18,7 +21,7 @@ import {
 } from '../digest.ts';
 import { runDiagram, topologyDiagram } from '../mermaid.ts';
 import { readableResult } from '../readable.ts';
-import { survivalOf } from '../survival.ts';
+import { survivalOf, untriedOf } from '../survival.ts';
 import { CAPABILITIES } from '../tolerance.ts';
 import {
   appendix,
@@ -57,7 +60,7 @@ function computeSections(exact: RunReport): ReportSections {
   const [watched] = result.scenarios.filter((one) => one.watched);
   return {
     verdict: watched && !isJudged(watched) ? 'watched' : verdict,
-    headline: watched ? run.topology : headline(report),
+    headline: watched ? run.topology : [headline(report), ...reservations(report)].join('; '),
     about: [
       `Cluster ${run.topology}, Kubernetes ${topology.kubernetesVersion ?? run.profile}, ${minute(run.startedAt)} UTC.`,
       ...(watched ? [] : [{ text: `${cleanliness}: ${RESTORED[cleanliness]}.`, badge: cleanliness }]),
@@ -66,9 +69,10 @@ function computeSections(exact: RunReport): ReportSections {
       ? [...watchedBlocks(watched), ...howItEnded(report), ...findings([watched], shared), PROBE_NAMES]
       : [
           changeSection(result),
-          ...survivalBlocks(survivalOf(scenarios), verdict === 'fail'),
+          ...whatItSurvives(report),
           ...howItEnded(report),
           causesSection(result, scenarios),
+          notJudgedFacts(result.scenarios.filter(counts)),
           paragraph(...sinceLastTime(nightOf(exact.result), report.earlier).texts),
           ...summary(report, shared),
         ],
@@ -130,9 +134,15 @@ const FINDINGS_MAX = 3;
 function findings(results: readonly ScenarioResult[], shared: readonly string[]): Block[] {
   const own = results.toSorted(byVerdict).flatMap((result) => {
     const notShared = result.findings.filter((finding) => !shared.includes(finding));
-    return notShared.map((finding, rank) => ({ rank, text: `${nameOf(result)}: ${finding}` }));
+    return notShared.map((finding, rank) => ({ rank, finding, name: nameOf(result) }));
   });
-  const ranked = own.toSorted((one, other) => one.rank - other.rank).map(({ text }) => text);
+  const equal = groupedBy(
+    own.toSorted((one, other) => one.rank - other.rank),
+    ({ finding }) => finding,
+  );
+  const ranked = [...equal].map(([finding, [first, ...others]]) => {
+    return `${first?.name ?? ''}${others.length === 0 ? '' : ` and ${others.length} more`}: ${finding}`;
+  });
   const all = [...ranked, ...shared];
   const rest = all.slice(FINDINGS_MAX).map((finding) => [finding]);
   const share = rest.length === 0 ? '' : ` (${FINDINGS_MAX} of ${all.length})`;
@@ -151,6 +161,35 @@ function headline({ scenarios, plan }: RunReport): string {
   const number = (verdict: Verdict): number =>
     counting.filter(({ result }) => result.verdict === verdict).length;
   return number('fail') > 0 ? `${number('fail')} of ${total} failed` : `${number('pass')} of ${total} passed`;
+}
+
+/** What a reader must not miss beside the verdict. */
+function reservations({ scenarios }: RunReport): readonly string[] {
+  const losses = survivalOf(scenarios).filter(({ outcome, isExpected }) => outcome === 'lost' && isExpected);
+  const notJudged = notJudgedSummary(scenarios.map(({ result }) => result).filter(counts));
+  return [
+    ...(losses.length === 0
+      ? []
+      : [`${losses.length} known ${losses.length === 1 ? 'weakness' : 'weaknesses'}`]),
+    ...(notJudged === undefined ? [] : [notJudged]),
+  ];
+}
+
+function whatItSurvives({ result, scenarios, topology }: RunReport): Block[] {
+  const untried = untriedOf(result.design ?? [], topology, scenarios);
+  return survivalBlocks(survivalOf(scenarios), untried, result.verdict === 'fail');
+}
+
+/** One line for each subject, with the reason in its first scenario. */
+function notJudgedFacts(results: readonly ScenarioResult[]): Block {
+  const all = results.flatMap((result) => (result.notJudged ?? []).map((one) => ({ ...one, result })));
+  const lines = [...groupedBy(all, ({ what }) => what).values()].flatMap(([first, ...others]) => {
+    if (!first) return [];
+    const more = others.length === 0 ? '' : ` and ${others.length} more`;
+    const where = results.length === 1 ? '' : ` in ${nameOf(first.result)}${more}`;
+    return notJudgedText({ ...first, what: `${first.what}${where}` });
+  });
+  return facts(['Not judged', ...lines]);
 }
 
 /** If it did not end as planned. */
@@ -232,7 +271,7 @@ function overview(scenarios: readonly ScenarioReport[]): Section {
     ...section(
       'All scenarios',
       paragraph({
-        text: 'Takeover time and longest outages [expected]. API read: reads that need an etcd quorum. Service: the node with the shortest outage.',
+        text: 'Takeover time and longest outages [expected]. API read: reads that need an etcd quorum. Service: the node with the longest outage.',
         tone: 'soft',
       }),
       toleranceTable(scenarios),

@@ -14,6 +14,7 @@ import {
   faultSummary,
   isJudged,
   nameOf,
+  notJudgedText,
   relativeTime,
   sinceOrigin,
   takeoverSummary,
@@ -34,12 +35,14 @@ import {
 } from './blocks.ts';
 import { allLogs } from './logs.ts';
 import { latencies, moreFacts } from './more-facts.ts';
+import { promiseTable } from './promises.ts';
 import { betterOrder, faultSteps } from './steps.ts';
 
 /** @param isAlone the summary of the run already has the main facts */
 export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Section {
   const { result, chart, story, excerpts = [] } = scenario;
   const impact = apiImpact(result);
+  const notJudged = ['Not judged', ...(result.notJudged ?? []).map(notJudgedText)];
   // The summary already explains failures with a known cause.
   const isExplained = result.verdict !== 'fail' || (!isAlone && result.causes !== undefined);
   const isFolded = isExplained && !result.watched;
@@ -48,7 +51,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
       nameOf(result),
       paragraph(result.hypothesis),
       { kind: 'figure', title: 'Sequence diagram', chart, diagram: sequenceDiagram(scenario) },
-      facts(...(isAlone ? [] : mainFacts(result)), ...moreFacts(result)),
+      facts(...(isAlone ? [] : [...mainFacts(result), notJudged]), ...moreFacts(result)),
       ...(isJudged(result) ? [section('Checks', checkTable(result))] : []),
       section('Steps', faultSteps(result), betterOrder(result)),
       ...failover(result),
@@ -62,6 +65,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
       appendix('Logs around the fault', ...allLogs(scenario), ...excerpts),
       appendix('Evidence that the faults took effect', evidenceTable(result)),
       appendix('What the design promises', expectationTable(result)),
+      appendix('Limits and outages, phase by phase', promiseTable(result)),
       appendix('Availability and latency', probeTable(result)),
       appendix('Outages', ...outages(result)),
     ),

@@ -1,9 +1,10 @@
 // The steps of a change, with what each cost clients. An outage belongs to the step in which it began.
-import type { ScenarioResult } from '../../../judge/result.ts';
+import type { OutageResult, ScenarioResult } from '../../../judge/result.ts';
+import { outagesIn } from '../../../judge/results/outage-results.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { count, readableBounds, readableTime } from '../../../util/text.ts';
 import { type Block, paragraph, table } from './blocks.ts';
-import { type Interruption, interruptions } from './interruptions.ts';
+import { interruptions } from './interruptions.ts';
 
 /** With fewer faults, the rest of the report says the same. */
 const FAULTS_MIN = 3;
@@ -59,14 +60,17 @@ function stepTable(result: ScenarioResult, steps: readonly Step[]): Block {
       const noticedMs = startMs + BEFORE_MS;
       return noticedMs >= fromMs && noticedMs < untilMs;
     });
-    const costs = [...groupedBy(own, ({ kind }) => kind)].map(([kind, some]) => costInWords(kind, some));
+    const costs = [...groupedBy(own, ({ kind }) => kind)].map(([kind, some]) => {
+      const parts = some.flatMap((one) => (one.stretch ? outagesIn(one.stretch, result.outages) : one));
+      return costInWords(kind, parts);
+    });
     const duration = toMs === undefined ? '–' : readableTime(toMs - fromMs);
     return [text, duration, costs.join('; ') || 'no outage'];
   });
   return table(['step', 'duration', 'outages that began in it'], rows);
 }
 
-function costInWords(kind: string, outages: readonly Interruption[]): string {
+function costInWords(kind: string, outages: readonly OutageResult[]): string {
   const lowerMs = outages.reduce((sum, one) => sum + one.lowerMs, 0);
   const isOpen = outages.some(({ upperMs }) => upperMs === undefined);
   const upperMs = isOpen ? undefined : outages.reduce((sum, one) => sum + (one.upperMs ?? 0), 0);

@@ -1,11 +1,12 @@
 // The worst values of all scenarios, for the first screen of a report.
-import type { ScenarioResult } from '../../../judge/result.ts';
+import type { OutageResult, ScenarioResult } from '../../../judge/result.ts';
 import { isUndecided } from '../../../judge/verdict.ts';
 import { longestOf } from '../../../judge/timelines/series.ts';
 import { isApiClient } from '../../../record/live-state.ts';
 import { count, percent, readableBounds, readableTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import { nameOf, takeoverOf } from '../digest.ts';
+import { promiseCell } from '../tolerance.ts';
 import { type Block, facts } from './blocks.ts';
 
 export function summaryOfMany(scenarios: readonly ScenarioReport[]): Block {
@@ -35,23 +36,34 @@ export function summaryOfMany(scenarios: readonly ScenarioReport[]): Block {
 }
 
 function worstImpact(scenarios: readonly ScenarioReport[]): string[] {
-  const clients = scenarios.flatMap(({ result, tolerance }) => {
+  const clients = scenarios.flatMap(({ result }) => {
     const probe = result.probes.find(isApiClient);
-    return probe ? [{ result, probe, name: nameOf(result), expected: tolerance.API.note ?? 'unknown' }] : [];
+    return probe ? [{ result, probe }] : [];
   });
-  const outages = clients.flatMap(({ result, probe, name, expected }) =>
-    result.outages.filter((one) => one.probe === probe.name).map((outage) => ({ ...outage, name, expected })),
+  const outages = clients.flatMap(({ result, probe }) =>
+    result.outages.filter((one) => one.probe === probe.name).map((outage) => ({ ...outage, result })),
   );
-  const shares = clients.flatMap(({ probe: { availability: share }, name }) =>
-    share === undefined ? [] : [{ name, share }],
+  const shares = clients.flatMap(({ probe: { availability: share }, result }) =>
+    share === undefined ? [] : [{ name: nameOf(result), share }],
   );
   const longest = longestOf(outages);
   const [lowest] = shares.toSorted((one, other) => one.share - other.share);
   return [
     longest ? `down for ${readableBounds(longest.lowerMs, longest.upperMs)}` : 'no outage',
-    ...(longest ? [`in ${longest.name} (expected: ${longest.expected})`] : []),
+    ...(longest ? [`in ${nameOf(longest.result)} (expected: ${expectedOf(longest, longest.result)})`] : []),
     ...(lowest ? [`lowest success rate: ${percent(lowest.share)} in ${lowest.name}`] : []),
   ];
+}
+
+/** By the promise under which it began. */
+function expectedOf(
+  { probe, startMs, endMs = Infinity }: OutageResult,
+  { promises = [] }: ScenarioResult,
+): string {
+  const promise = promises.find(
+    (one) => one.probe === probe && one.outage && one.untilMs > startMs && one.fromMs < endMs,
+  );
+  return (promise && promiseCell(promise).note) ?? 'unknown';
 }
 
 function slowestTakeover(results: readonly ScenarioResult[]): string[] {

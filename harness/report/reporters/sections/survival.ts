@@ -1,19 +1,30 @@
 // What the cluster survives, in words: the first lines of every report.
 import { readableBounds, readableTime } from '../../../util/text.ts';
 import type { Outcome } from '../trial.ts';
-import type { Survival } from '../survival.ts';
+import { stretchText } from '../digest.ts';
+import type { Survival, Untried } from '../survival.ts';
 import { type Block, type MarkedText, plain, section, type Text } from './blocks.ts';
 
 const ANSWERS: Readonly<Record<Outcome, MarkedText>> = {
   lost: { text: 'Does not survive', badge: 'fail' },
+  failed: { text: 'Fails', badge: 'fail' },
+  impaired: { text: 'Impaired', badge: 'inconclusive' },
   unclear: { text: 'Unclear', badge: 'inconclusive' },
   survived: { text: 'Survives', badge: 'pass' },
 };
 
+/** The scenario passed, because the design promises no better. */
+const EXPECTED: MarkedText = { text: 'Known weakness', badge: 'inconclusive' };
+const UNTRIED: MarkedText = { text: 'Known weakness, not tried', badge: 'unknown' };
+
 /** Of a failed run, this many are in sight. Its causes follow. */
 const SHOWN_MAX = 3;
 
-export function survivalBlocks(survivals: readonly Survival[], isFailed: boolean): Block[] {
+export function survivalBlocks(
+  survivals: readonly Survival[],
+  untried: readonly Untried[],
+  isFailed: boolean,
+): Block[] {
   const lines = survivalLines(survivals);
   const shown = isFailed ? SHOWN_MAX : lines.length;
   const rest = lines.slice(shown);
@@ -21,24 +32,39 @@ export function survivalBlocks(survivals: readonly Survival[], isFailed: boolean
     ? 'What else it survives'
     : 'Other losses';
   return [
-    { kind: 'list', items: lines.slice(0, shown) },
+    { kind: 'list', items: [...lines.slice(0, shown), ...untried.map(untriedLine)] },
     { ...section(title, { kind: 'list', items: rest }), isFolded: true },
   ];
+}
+
+function untriedLine({ loss, because }: Untried): readonly Text[] {
+  return [UNTRIED, `– no API after ${loss}: ${because}`];
 }
 
 /** One line for each loss that clients noticed, one for all others, and one for several that are unclear. */
 function survivalLines(survivals: readonly Survival[]): (readonly Text[])[] {
   const of = (outcome: Outcome): Survival[] => survivals.filter((one) => one.outcome === outcome);
   const survived = of('survived');
-  const unnoticed = survived.filter(({ upperMs }) => upperMs === 0).map(({ loss }) => loss);
-  const line = (one: Survival): readonly Text[] => [ANSWERS[one.outcome], inWords(one)];
-  const unclear = of('unclear');
+  const unnoticed = survived.filter(isUnnoticed).map(({ loss }) => loss);
+  const line = (one: Survival): readonly Text[] =>
+    one.outcome === 'lost' && one.isExpected
+      ? [EXPECTED, `– ${inWords(one)}`]
+      : [ANSWERS[one.outcome], inWords(one)];
+  const unclear = of('unclear').filter(({ because }) => because === undefined);
   return [
-    ...of('lost').map(line),
+    ...[...of('lost').filter(({ isExpected }) => !isExpected), ...of('failed')].map(line),
+    ...[...of('lost').filter(({ isExpected }) => isExpected), ...of('impaired')].map(line),
+    ...of('unclear')
+      .filter((one) => !unclear.includes(one))
+      .map(line),
     ...(unclear.length > 1 ? [[ANSWERS.unclear, unclearInWords(unclear)]] : unclear.map(line)),
-    ...survived.filter(({ upperMs }) => upperMs !== 0).map(line),
+    ...survived.filter((one) => !isUnnoticed(one)).map(line),
     ...(unnoticed.length === 0 ? [] : [[ANSWERS.survived, `${unnoticed.join(', ')} (no API outage)`]]),
   ];
+}
+
+function isUnnoticed({ upperMs, repair }: Survival): boolean {
+  return upperMs === 0 && !repair;
 }
 
 /** The same lines without markup. */
@@ -56,20 +82,38 @@ function unclearInWords(survivals: readonly Survival[]): string {
   return `whether it survives ${losses.slice(0, -1).join(', ')} or ${losses.at(-1) ?? ''}: the faults were healed ${when}`;
 }
 
-function inWords({ loss, outcome, client, lowerMs, upperMs, because, trials, times }: Survival): string {
+function inWords(survival: Survival): string {
+  const { loss, outcome, client, lowerMs, because, also = [], stretch, trials, times } = survival;
   const waited = readableTime(lowerMs);
+  const share = times < trials ? ` (${times} of ${trials} times)` : '';
+  const why = because === undefined ? '' : `; ${because}`;
   switch (outcome) {
     case 'lost': {
-      const share = times < trials ? ` (${times} of ${trials} times)` : '';
-      return `${loss}${share}: no ${client} for ${waited}, until the repair${because === undefined ? '' : `; ${because}`}`;
+      const others = also.length === 0 ? '' : ` (also lost: ${also.join(', ')})`;
+      const more = survival.repair ? `, and ${readableTime(survival.repair.lowerMs)} more` : '';
+      return `${loss}${share}: no ${client} for ${waited}, until the repair${more}${others}${why}`;
     }
+    case 'failed':
+      return `after ${loss}${share}: ${because ?? ''}`;
+    case 'impaired':
+      return `by ${loss}${share} until the repair. ${client}: ${stretch ? stretchText(stretch, survival) : ''}`;
     case 'unclear':
+      if (because !== undefined) return `whether it survives ${loss}: ${because}`;
       return lowerMs === 0
         ? `whether it survives ${loss}: the fault was healed before clients could notice it`
         : `whether it survives ${loss}: the fault was healed after ${waited} without ${client}`;
     case 'survived':
-      return lowerMs < 1 && upperMs !== undefined
-        ? `${loss} (${client} back within ${readableTime(upperMs)})`
-        : `${loss} (${client} back after ${readableBounds(lowerMs, upperMs)})`;
+      return `${loss} (${costInWords(survival)})`;
   }
+}
+
+/** Of the fault, and of its repair. */
+function costInWords({ client, lowerMs, upperMs, repair }: Survival): string {
+  const ofRepair = repair
+    ? `; after the repair, no ${repair.client} for ${readableBounds(repair.lowerMs, repair.upperMs)}`
+    : '';
+  if (upperMs === 0) return `no API outage${ofRepair}`;
+  return lowerMs < 1 && upperMs !== undefined
+    ? `${client} back within ${readableTime(upperMs)}${ofRepair}`
+    : `${client} back after ${readableBounds(lowerMs, upperMs)}${ofRepair}`;
 }

@@ -105,14 +105,16 @@ test('a recorded upgrade: the longest outages have their cause, and each step it
     expect.arrayContaining([
       expect.stringContaining(`17:10:38 UTC: the API was down for 4.7–4.9 s while ${upgraded}.`),
       expect.stringMatching(/^17:12:15 UTC: .* while 10-10-102-91\.master became NotReady\./),
-      expect.stringMatching(/^17:16:19 UTC: the API was down for 5\.0–5\.2 s/),
+      expect.stringMatching(
+        /^17:16:19 UTC: the API was down again and again .*: 42 of 51 requests failed within 5\.0 s/,
+      ),
     ]),
   );
   expect(lines).toContain('And 3 shorter ones.');
   const steps = lines.filter((line) => line.startsWith('10-10-102-91.master: '));
   expect(steps.map((line) => line.split(/ {2,}/).slice(1))).toEqual([
-    ['7.9 s', 'the API was down 2 times, for 1.6–2.0 s in all'],
-    ['1 min 43 s', 'the API was down 4 times, for 8.4–9.2 s in all'],
+    ['7.9 s', 'the API was down 4 times, for 1.0–1.8 s in all'],
+    ['1 min 43 s', 'the API was down 5 times, for 7.9–8.9 s in all'],
     ['1 min 12 s', 'the API was down for 700–900 ms'],
     ['1.9 s', 'no outage'],
   ]);

@@ -4,7 +4,7 @@ import { circumstancesOf, noteAt } from '../../../judge/results/changes.ts';
 import { APISERVER } from '../../../record/cluster-changes.ts';
 import { readableBounds, utcTime } from '../../../util/text.ts';
 import { changeText } from '../change-text.ts';
-import { apiImpact, writesSummary } from '../digest.ts';
+import { apiImpact, isRagged, stretchText, writesSummary } from '../digest.ts';
 import { type Block, facts } from './blocks.ts';
 import { type Interruption, interruptions } from './interruptions.ts';
 import { notedSteps } from './steps.ts';
@@ -45,6 +45,9 @@ function inWords(outage: Interruption, result: ScenarioResult): string {
   const last = note === undefined ? '' : ` Last note: ${note}.`;
   const meanwhile = when === undefined ? '' : ` ${when} ${changes.map(changeText).join(' and ')}`;
   const { startedAt, startedAtMs, finishedAtMs = Infinity } = result;
+  const stretch = isRagged(outage) ? outage.stretch : undefined;
+  const length = stretch ? 'again and again' : `for ${readableBounds(lowerMs, upperMs)}`;
+  const details = stretch ? `: ${stretchText(stretch, outage)}` : '';
   const at = utcTime(Date.parse(startedAt) + startMs - startedAtMs);
-  return `${finishedAtMs - startedAtMs < DAY_MS ? at.slice(11) : at}: ${what} for ${readableBounds(lowerMs, upperMs)}${meanwhile}.${last}`;
+  return `${finishedAtMs - startedAtMs < DAY_MS ? at.slice(11) : at}: ${what} ${length}${meanwhile}${details}.${last}`;
 }

@@ -1,0 +1,112 @@
+import { describe, expect, test } from 'vitest';
+import { isBetween } from '../../../fixtures/runs/altered.ts';
+import { FOUND } from '../../../fixtures/runs/found-topology.ts';
+import { goodRun } from '../../../fixtures/runs/good-run.ts';
+import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import type { ClusterTimers } from '../../design/topology.ts';
+import { compareScheduling, compareVip, type Comparison } from './comparison-of-states.ts';
+import type { Prediction } from './expectations.ts';
+import type { FaultSpan } from './fault-spans.ts';
+
+const SPAN: FaultSpan = {
+  fromMs: 64_310,
+  toMs: 64_352,
+  untilMs: 95_000,
+  effects: [],
+  predictions: [],
+  apartUntilMs: 95_000,
+  starved: [],
+};
+
+describe('leases', () => {
+  const record = recordOf(goodRun());
+  const renewed = { settled: true, transitionMs: 23_800 };
+
+  test('pass if renewed, fail if not, and are inconclusive if the cluster was not watched', () => {
+    expect(compareScheduling(record, predictionOf(renewed), { ...SPAN, untilMs: 99_000 }).verdict).toBe(
+      'pass',
+    );
+    const notRenewed = recordOf(goodRun().filter((event) => event.type !== 'lease' || event.atMs < 65_000));
+    expect(compareScheduling(notRenewed, predictionOf(renewed), { ...SPAN, untilMs: 99_000 })).toMatchObject({
+      verdict: 'fail',
+      text: expect.stringContaining('The lease kube-controller-manager was not renewed') as string,
+    });
+    const unwatched = recordOf(
+      goodRun().filter(
+        (event) =>
+          (event.type !== 'lease' && event.type !== 'cluster.watch') ||
+          event.atMs < 65_000 ||
+          (event.type === 'cluster.watch' && event.change === 'closed'),
+      ),
+    );
+    expect(compareScheduling(unwatched, predictionOf(renewed), { ...SPAN, untilMs: 99_000 }).verdict).toBe(
+      'inconclusive',
+    );
+  });
+
+  test('may be renewed as rarely as the cluster is configured, and are not judged if that is unknown', () => {
+    const every26s = goodRun().filter(
+      (event) => event.type !== 'lease' || event.atMs < 65_000 || isBetween(event, 80_000, 84_000),
+    );
+    const verdictWith = (timers?: ClusterTimers): Comparison['verdict'] => {
+      const run = recordOf(every26s);
+      const topology = { ...run.run.topology, cluster: { ...FOUND, ...(timers && { timers }) } };
+      const span = { ...SPAN, untilMs: 99_000 };
+      const settled = predictionOf({ settled: true, transitionMs: 1_000 });
+      return compareScheduling({ ...run, run: { ...run.run, topology } }, settled, span).verdict;
+    };
+    expect(verdictWith()).toBe('fail');
+    expect(verdictWith({ leaseRenewDeadline: { value: 26_000, from: 'cp-1' } })).toBe('pass');
+    expect(verdictWith({})).toBeUndefined();
+  });
+
+  test('fail if they are renewed although writes must fail', () => {
+    const { verdict } = compareScheduling(
+      record,
+      predictionOf({ settled: false, transitionMs: 1_000 }),
+      SPAN,
+    );
+    expect(verdict).toBe('fail');
+    const early = { ...SPAN, untilMs: 79_000 };
+    expect(
+      compareScheduling(record, predictionOf({ settled: false, transitionMs: 1_000 }), early).verdict,
+    ).toBe('pass');
+  });
+
+  test('are not judged if no renewal was due or they were not watched', () => {
+    expect(
+      compareScheduling(record, predictionOf(renewed), { ...SPAN, untilMs: 74_000 }).verdict,
+    ).toBeUndefined();
+    const withoutLeases = recordOf(goodRun().filter(({ type }) => type !== 'lease'));
+    expect(compareScheduling(withoutLeases, predictionOf(renewed), SPAN).verdict).toBeUndefined();
+  });
+});
+
+describe('the VIP', () => {
+  const record = recordOf(goodRun());
+  const settled = { ...SPAN, untilMs: 74_000 };
+  const transitionMs = 3_879;
+
+  test('fails with exactly one holder if two or none are expected', () => {
+    const two = { ...predictionOf({ settled: false, transitionMs }), capability: 'vip-unique' };
+    expect(compareVip(record, two, settled)).toMatchObject({
+      verdict: 'fail',
+      text: expect.stringContaining('Two hosts held the VIP for only 0 ms of 5769 ms') as string,
+    });
+    const none = { ...predictionOf({ settled: false, transitionMs }), capability: 'vip' };
+    expect(compareVip(record, none, settled).verdict).toBe('fail');
+    const one = { ...predictionOf({ settled: true, transitionMs }), capability: 'vip' };
+    expect(compareVip(record, one, settled).verdict).toBe('pass');
+  });
+});
+
+function predictionOf(change: Partial<Prediction>): Prediction {
+  return {
+    capability: 'any',
+    expected: 'may-fail',
+    because: 'why',
+    settled: true,
+    transitionMs: 0,
+    ...change,
+  };
+}

@@ -1,0 +1,96 @@
+// Limits for outcomes that the model cannot predict: what may fail, may not fail for any length of time.
+import { hasVipHolder } from '../../design/facts.ts';
+import { hostsWithRole } from '../../design/topology.ts';
+import { advertMs, TAKEOVER_ALLOWANCE_MS, type VrrpInstance } from '../../design/vrrp.ts';
+import type { FaultEffect } from '../../record/events.ts';
+import { answersOfHolders, type ControlPlane, electionWithin, type Outcome } from './control-plane.ts';
+
+export interface WorstCase {
+  /**
+   * lost host: that outage, at any time of the fault. two holders: that outage whenever clients change between them. unknown: clients must
+   * be served again within this time.
+   */
+  readonly kind: 'lost host' | 'two holders' | 'unknown';
+  readonly ms: number;
+  readonly because: string;
+}
+
+interface Bounded extends Outcome {
+  readonly atWorst?: WorstCase | undefined;
+}
+
+/**
+ * For an endpoint whose timers are unknown. Slow load balancers give up a server after three checks of 30 s. It ends before the default of
+ * --abort-when, so that the scenario fails instead of being aborted.
+ */
+export const GENEROUS_MS = 100_000;
+
+/** The longest outage that is allowed; undefined without a limit. */
+export function limitOf({ settled, transitionMs, atWorst }: Bounded): number | undefined {
+  return settled === true ? transitionMs : atWorst?.ms;
+}
+
+/** While the VIP passes between two hosts that both serve, both have it until one hears the other (RFC 5798, section 6.4.3); at least a second. */
+export function handoverMs(instances: readonly VrrpInstance[]): number {
+  return Math.max(1_000, ...instances.map(advertMs)) + TAKEOVER_ALLOWANCE_MS;
+}
+
+/** The same faults with each impaired host switched off, and with its apiserver hung. Empty if no host is impaired. */
+export function asLostHosts(effects: readonly FaultEffect[]): readonly (readonly FaultEffect[])[] {
+  const hosts = effects.flatMap(({ impaired = [] }) => impaired.map(({ host }) => host));
+  if (hosts.length === 0) return [];
+  const others = effects.map((effect) => ({ ...effect, impaired: [] }));
+  const processesDown = hosts.map((host) => ({ host, process: 'kube-apiserver', how: 'paused' }) as const);
+  return [{ hostsDown: hosts }, { processesDown }].map((loss) => [...others, loss]);
+}
+
+/** @returns undefined if one of them has no limit */
+export function worstOfLosses(losses: readonly Bounded[]): WorstCase | undefined {
+  const limitsMs = losses.flatMap((loss) => limitOf(loss) ?? []);
+  if (limitsMs.length === 0 || limitsMs.length < losses.length) return undefined;
+  return { kind: 'lost host', ms: Math.max(...limitsMs), because: 'the host is at worst lost' };
+}
+
+/** As long as an apiserver works, the endpoint has to lead clients there. */
+export function worstCaseOfApi(
+  { settled, transitionMs }: Outcome,
+  planes: readonly ControlPlane[],
+  effects: readonly FaultEffect[],
+): { readonly atWorst?: WorstCase; readonly isAvoidable?: true } {
+  const [plane] = planes;
+  if (settled === true || !plane || !planes.every(hasWorkingApiserver)) return {};
+  if (settled === false) {
+    return plane.topology.hosts.some(({ name }) => concernsOnly(name, effects)) ? { isAvoidable: true } : {};
+  }
+  const reached = planes.flatMap((one) =>
+    hasVipHolder(one.topology)
+      ? one.vip.map(({ holders }) => answersOfHolders(one, holders, one.serves))
+      : [],
+  );
+  if (!reached.some((answers) => answers.length > 1)) {
+    const because = 'it is unknown when the endpoint notices the fault';
+    return { atWorst: { kind: 'unknown', ms: GENEROUS_MS, because } };
+  }
+  // Nothing keeps clients from a holder that cannot serve them.
+  if (reached.flat().some((answer) => answer !== true)) return {};
+  const ms = Math.max(handoverMs(plane.instances), electionWithin(plane) > 0 ? transitionMs : 0);
+  return { atWorst: { kind: 'two holders', ms, because: 'both holders serve clients' } };
+}
+
+function hasWorkingApiserver({ topology, damage, quorum, serves }: ControlPlane): boolean {
+  const works = (host: string): boolean =>
+    serves(host) === true && damage.linked(topology.observer.name, host);
+  return (
+    quorum.state === 'kept' &&
+    !damage.refusesWrites &&
+    hostsWithRole(topology, 'master').some(({ name }) => works(name))
+  );
+}
+
+function concernsOnly(host: string, effects: readonly FaultEffect[]): boolean {
+  return effects.every(
+    ({ hostsDown = [], hostsFrozen = [], processesDown = [], cuts = [] }) =>
+      [...hostsDown, ...hostsFrozen, ...processesDown.map((one) => one.host)].every((one) => one === host) &&
+      cuts.every(({ from, to }) => from === host || to === host),
+  );
+}

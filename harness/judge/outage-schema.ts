@@ -1,0 +1,32 @@
+// Outages and bad stretches in result.json.
+import { z } from 'zod';
+
+const atMs = z.number().describe('milliseconds since the start of the run');
+const durationMs = z.number().nonnegative().describe('milliseconds');
+
+export const outageResultSchema = z
+  .object({
+    probe: z.string(),
+    startMs: atMs.describe('start of the first failed sample'),
+    endMs: atMs.optional().describe('first good sample afterwards; absent when it did not recover'),
+    lowerMs: durationMs.describe(
+      'from the first failed sample to the last, without the time of single lucky answers',
+    ),
+    upperMs: durationMs
+      .optional()
+      .describe('from the last good sample to the next; absent when either is missing'),
+    failures: z.int().positive(),
+    cause: z.string().optional().describe('kinds of failure with their counts'),
+  })
+  .readonly();
+
+export const stretchSchema = z
+  .object({
+    probe: z.string(),
+    startMs: atMs.describe('start of the first failed sample'),
+    endMs: atMs.optional().describe('first good sample afterwards; absent when it did not recover'),
+    lengthMs: durationMs.describe('from the first failed sample to the last'),
+    samples: z.int().nonnegative().describe('in that time'),
+    failures: z.int().nonnegative(),
+  })
+  .readonly();

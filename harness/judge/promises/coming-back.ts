@@ -1,0 +1,113 @@
+// By when something that a fault took away has to be back, once that fault is healed.
+import { balancerOf, hasVrrp } from '../../design/facts.ts';
+import { THROUGH_VIP } from '../../record/capabilities.ts';
+import type { Capability, ScenarioRecord } from '../../record/events.ts';
+import { predictorAt } from '../expectations/fault-spans.ts';
+import {
+  CONNECTION_GIVEN_UP_MS,
+  ENDPOINTS_ALLOWANCE_MS,
+  ETCD_CHECK_MS,
+  ETCD_CLIENT_GIVES_UP_MS,
+  leaderTakeoverMs,
+  START_MS,
+} from '../expectations/timers.ts';
+import { GENEROUS_MS, limitOf } from '../expectations/worst-case.ts';
+import { eventsOfType, type InjectedFault, mastersOf, noticeMs, seriesOf } from '../scenario-view.ts';
+import type { Span } from '../timelines/span.ts';
+import { holdersAt } from '../timelines/vip-view.ts';
+import type { Deadline, Promised, Subject } from './promise.ts';
+
+type Due = readonly [atMs: number, because: string];
+
+/** @param before the promise under the fault */
+export function deadlineOfReturn(subject: Subject, before: Promised): Deadline | undefined {
+  const { phase, series } = subject;
+  if (!phase.fault) return undefined;
+  const [atMs, because] = dueAfter(subject, phase.fault, before);
+  const withinMs = Math.max(atMs, healingOf(phase.fault).toMs) - phase.fromMs + noticeMs(series.definition);
+  return { after: 'healing', since: phase.since, withinMs, because };
+}
+
+function dueAfter(subject: Subject, fault: InjectedFault, before: Promised): Due {
+  const { record, series, predictionUnder } = subject;
+  const { capability, task } = series.definition;
+  const healing = healingOf(fault);
+  const steady = eventsOfType(record.events, 'steady').find(
+    ({ when, ok, atMs }) => ok && when !== 'before' && atMs >= healing.toMs,
+  );
+  const backMs = Math.min(steady?.atMs ?? Infinity, healing.toMs + START_MS);
+  const back = `programs must be back within ${START_MS / 1000} s, and when the cluster is steady`;
+  if (task === 'new-pod') {
+    const waitMs = leaderTakeoverMs(record.run.topology) + CONNECTION_GIVEN_UP_MS;
+    return [
+      backMs + waitMs,
+      `${back}; another scheduler may have to take over, and kubelets to connect again`,
+    ];
+  }
+  if (!THROUGH_VIP.has(capability)) return [backMs + ENDPOINTS_ALLOWANCE_MS, back];
+  const wasServed = before.kind === 'limits' && predictionUnder(fault)?.isAvoidable !== true;
+  const [readyMs, because] = wasServed
+    ? [healing.toMs, 'the fault ends with its healing']
+    : apiReady(subject, healing);
+  const waitMs = capability === 'api' ? 0 : reconnectMs(fault);
+  const reconnects =
+    waitMs > 0 ? '; apiservers may need as long as the fault lasted to reach etcd again' : '';
+  return readyMs + waitMs < backMs ? [readyMs + waitMs, `${because}${reconnects}`] : [backMs, back];
+}
+
+export function healingOf({ healingMs, healed, injected }: InjectedFault): Span {
+  const fromMs = healingMs ?? injected.toMs;
+  return { fromMs, toMs: healed?.atMs ?? fromMs };
+}
+
+/**
+ * TCP and gRPC wait longer before each attempt, at most as long as they have tried so far (RFC 6298, section 5.5). An apiserver is ready
+ * with its first connection to etcd, and has others (fixtures/runs/cases/reads-after-isolation.jsonl.gz: reads failed for 6 s after the
+ * VIP had returned, while /readyz succeeded).
+ */
+export function reconnectMs(fault: InjectedFault): number {
+  const { etcdRefusesWrites, cuts } = fault.effect ?? {};
+  if (etcdRefusesWrites || cuts?.every(({ traffic }) => traffic === 'vrrp')) return 0;
+  return Math.min(healingOf(fault).toMs - fault.beganMs, ETCD_CLIENT_GIVES_UP_MS);
+}
+
+/** Once etcd and one apiserver work, clients have to get there as if the others had just failed. */
+function apiReady({ record, phase }: Subject, healing: Span): Due {
+  const apiservers = readyTimes(record, 'apiserver', healing);
+  const members = [...readyTimes(record, 'etcd', healing).values()].filter((atMs) => atMs < Infinity);
+  const etcdMs = Math.max(healing.fromMs, ...members);
+  const firstMs = Math.max(etcdMs, Math.min(...apiservers.values()));
+  const [holder = mastersOf(record)[0] ?? ''] = holdersAt(record, firstMs);
+  const hung = { processesDown: [{ host: holder, process: 'kube-apiserver', how: 'paused' }] } as const;
+  const failover = predictorAt(
+    record,
+    phase.instances,
+    healing.fromMs,
+  )([hung], holder).find(({ capability }) => capability === 'api');
+  const movedMs = firstMs + ((failover && limitOf(failover)) ?? GENEROUS_MS);
+  const { topology } = record.run;
+  const isDirect = hasVrrp(topology) && !balancerOf(topology) && holdersAt(record, firstMs).length === 1;
+  const ownMs = isDirect ? Math.max(etcdMs, apiservers.get(holder) ?? Infinity) + ETCD_CHECK_MS : Infinity;
+  return ownMs < movedMs
+    ? [ownMs, `etcd and the apiserver on ${holder}, which has the VIP, are ready`]
+    : [movedMs, 'once etcd and an apiserver are ready, clients must get there within the time of a failover'];
+}
+
+/** Host → since when all its health checks succeed; Infinity: never. */
+export function readyTimes(
+  record: ScenarioRecord,
+  of: Capability,
+  healing: Span,
+): ReadonlyMap<string, number> {
+  const times = new Map<string, number>();
+  for (const { definition, stretches } of seriesOf(record)) {
+    const { capability, host } = definition;
+    if (capability !== of || host === undefined) continue;
+    const down = stretches.findLast(
+      ({ startMs, endMs = Infinity }) => startMs <= healing.toMs && endMs > healing.fromMs,
+    );
+    const readyMs = down ? (down.endMs ?? Infinity) : healing.fromMs;
+    times.set(host, Math.max(readyMs, times.get(host) ?? -Infinity));
+  }
+  return times;
+}

@@ -1,0 +1,77 @@
+// Every promise of a scenario with its verdict.
+import { THROUGH_VIP } from '../../record/capabilities.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
+import { memoize } from '../../util/remembered.ts';
+import { ms } from '../../util/text.ts';
+import { starvedTimes } from '../measurement/machine.ts';
+import { faultCourses, seriesOf } from '../scenario-view.ts';
+import { judgePromise, type Kept, type Part, partsOf } from './keeping.ts';
+import { phasesOf } from './phases.ts';
+import type { Promised } from './promise.ts';
+import { promisesOf } from './promises.ts';
+import type { PromiseResult } from './schema.ts';
+
+export interface JudgedPromise extends Kept {
+  readonly part: Part;
+  readonly promised: Promised;
+}
+
+/** Series by series, in the order of their phases. */
+export const judgedPromises = memoize(
+  (record: ScenarioRecord): readonly JudgedPromise[] => {
+    const phases = phasesOf(record);
+    const starved = starvedTimes(record);
+    return seriesOf(record)
+      .filter(({ definition }) => definition.capability !== 'control')
+      .flatMap((series) => {
+        const promises = promisesOf(record, series, phases);
+        const parts = partsOf(series.definition, series.samples, phases);
+        return parts.map((part, index) => {
+          const promised = promises[index];
+          if (!promised)
+            throw new Error(`no promise for ${part.definition.name} at ${ms(part.phase.fromMs)}`);
+          const kept = judgePromise(part, promised, starved);
+          return { ...withoutEarlierCauses(kept, index, parts), part, promised };
+        });
+      });
+  },
+  ({ events }) => events.length,
+);
+
+/** No fault is to blame for what did not work before the first one. */
+function withoutEarlierCauses(kept: Kept, index: number, [baseline]: readonly Part[]): Kept {
+  if (!baseline || index > 1 || kept.verdict === undefined || kept.verdict === 'pass') return kept;
+  const { definition, phase, open } = baseline;
+  if (index === 0) {
+    // Pods and services may still suffer from the previous scenario, or from what this one does to them.
+    if (!THROUGH_VIP.has(definition.capability)) return { ...kept, verdict: undefined };
+    return kept.verdict === 'fail' ? { ...kept, verdict: 'invalid' } : kept;
+  }
+  if (!open) return kept;
+  const text = `${definition.name} was already down ${ms(phase.untilMs - open.startMs)} before the fault`;
+  return { ...kept, verdict: 'invalid', text };
+}
+
+/** For result.json. Of single apiservers and etcd members only those that are not kept. */
+export function promiseResults(record: ScenarioRecord): readonly PromiseResult[] {
+  return judgedPromises(record).flatMap(({ part: { definition, phase }, promised, verdict, figure }) => {
+    const isOfOneHost = definition.capability === 'apiserver' || definition.capability === 'etcd';
+    if (isOfOneHost && (verdict ?? 'pass') === 'pass') return [];
+    return {
+      probe: definition.name,
+      phase: phase.kind,
+      fault: phase.fault && faultCourses(record).indexOf(phase.fault),
+      fromMs: phase.fromMs,
+      untilMs: phase.untilMs,
+      kind: promised.kind,
+      ...(promised.kind === 'limits' && {
+        withinMs: promised.deadline?.withinMs,
+        longestMs: promised.longestMs,
+        totalMs: promised.totalMs,
+      }),
+      reason: promised.because,
+      verdict,
+      outage: figure,
+    };
+  });
+}

@@ -1,0 +1,264 @@
+// Judges whether the samples of one series keep the promise of one phase.
+import { THROUGH_VIP } from '../../record/capabilities.ts';
+import type { FailureKind, ProbeDefinition, Sample } from '../../record/events.ts';
+import { bounds, count, ms } from '../../util/text.ts';
+import type { Comparison } from '../expectations/comparison-of-states.ts';
+import { type Starved, unlessStarved } from '../measurement/machine.ts';
+import { longestOf, MERGE_GAP_MS, type Outage, outagesOf } from '../timelines/series.ts';
+import { overlap } from '../timelines/span.ts';
+import { type Bounds, judgeAtMost, VERDICTS } from '../verdict.ts';
+import type { Phase } from './phases.ts';
+import { type Deadline, dueMs, type Limits, type Loss, type Promised } from './promise.ts';
+import type { Figure } from './schema.ts';
+
+export interface Kept extends Comparison {
+  /** The one that decided the verdict; if all limits were kept, the longest outage. Absent if nothing failed. */
+  readonly figure?: Figure | undefined;
+}
+
+/** The part of a series in one phase. */
+export interface Part {
+  readonly definition: ProbeDefinition;
+  readonly phase: Phase;
+  readonly samples: readonly Sample[];
+  /** Cut at the edges of the phase. */
+  readonly outages: readonly Outage[];
+  /** The last one, if it lasts beyond the phase. */
+  readonly open: Outage | undefined;
+  /** When that one ended; undefined: never. */
+  readonly backMs: number | undefined;
+}
+
+/** A sample belongs to the phase in which it started. Failures that begin with a request that was under way belong to the next one. */
+export function partsOf(
+  definition: ProbeDefinition,
+  all: readonly Sample[],
+  phases: readonly Phase[],
+): Part[] {
+  let first = 0;
+  return phases.map((phase, index) => {
+    const edgeMs = index === phases.length - 1 ? Infinity : phase.untilMs;
+    let end = first;
+    while ((all[end]?.atMs ?? Infinity) < edgeMs) end += 1;
+    const underWay = all.slice(first, end).findIndex(({ ok, atMs, durationMs, uncertaintyMs = 0 }, at) => {
+      return !ok && all[first + at - 1]?.ok !== false && atMs + durationMs + uncertaintyMs >= edgeMs;
+    });
+    if (underWay !== -1) end = first + underWay;
+    const samples = all.slice(first, end);
+    const [before, after] = [all[first - 1], all[end]];
+    const backMs = all.find((sample, at) => at >= end && sample.ok)?.atMs;
+    first = end;
+    const edge = (atMs: number | undefined): { atMs: number; ok: true }[] =>
+      atMs === undefined ? [] : [{ atMs, ok: true }];
+    const last = samples.at(-1);
+    const outages = outagesOf([
+      ...edge(before?.atMs ?? (samples[0] && samples[0].atMs - definition.intervalMs)),
+      ...samples,
+      ...edge(after?.atMs ?? (last && last.atMs + definition.intervalMs)),
+    ]);
+    // What works again only once the healing has begun may be due to that.
+    const isOpen = last?.ok === false && (phase.endsWith === 'return' || after?.ok !== true);
+    return { definition, phase, samples, outages, open: isOpen ? outages.at(-1) : undefined, backMs };
+  });
+}
+
+export function judgePromise(part: Part, promised: Promised, starved: readonly Starved[]): Kept {
+  const longest = longestOf(part.outages);
+  const figure = longest && figureOf(part, longest);
+  switch (promised.kind) {
+    case 'not judged':
+      return { verdict: undefined, text: promised.because, figure };
+    case 'loss':
+      return { ...judgeLoss(part, promised), figure };
+    case 'limits':
+      return judgeLimits(part, promised, starved);
+  }
+}
+
+function figureOf({ open }: Part, outage: Outage, limitMs?: number, most?: Bounds): Figure {
+  return {
+    lowerMs: Math.min(outage.lowerMs, most?.lowerMs ?? Infinity),
+    upperMs: outage === open ? undefined : Math.min(outage.upperMs ?? Infinity, most?.upperMs ?? Infinity),
+    limitMs,
+  };
+}
+
+/** A response that should be impossible means that the probe, the fault or the expectation is wrong. */
+function judgeLoss({ definition, samples, phase }: Part, { fromMs, because }: Loss): Comparison {
+  const { name } = definition;
+  const judged = samples.filter(
+    ({ atMs, durationMs, uncertaintyMs = 0 }) =>
+      atMs - uncertaintyMs >= fromMs && atMs + durationMs + uncertaintyMs <= phase.untilMs,
+  );
+  if (judged.length === 0 && definition.from === undefined) {
+    return { verdict: undefined, text: `${name} has no samples from when it had to fail` };
+  }
+  const good = judged.filter(({ ok }) => ok);
+  const [first] = good;
+  if (!first) return { verdict: 'pass', text: `${name} failed as expected` };
+  const what = definition.task === 'append' ? 'acknowledged a write' : 'answered';
+  const times = good.length > 1 ? ` (and ${count(good.length - 1, 'more time')})` : '';
+  return {
+    verdict: 'fail',
+    text: `${name} ${what} ${ms(first.atMs - phase.since.toMs)} after the fault${times} but should have failed: ${because}`,
+    moment: { fromMs: first.atMs, toMs: good.at(-1)?.atMs },
+  };
+}
+
+function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): Kept {
+  const { definition, phase, samples, outages } = part;
+  const { name } = definition;
+  if (phase.kind === 'fault' && !samples.some(({ atMs }) => atMs >= phase.since.toMs)) {
+    // A fault can be healed before the next sample is due.
+    const isShort = phase.untilMs - phase.since.toMs < definition.intervalMs + definition.timeoutMs;
+    const isDoubtful = !isShort || (THROUGH_VIP.has(definition.capability) && phase.endsWith === 'record');
+    return {
+      verdict: isDoubtful ? 'inconclusive' : undefined,
+      text: `${name} has no samples during the fault`,
+    };
+  }
+  if (outages.length === 0) return { verdict: 'pass', text: `${name} never failed` };
+  const { deadline } = limits;
+  const lastMs = phase.endsWith === 'record' ? (samples.at(-1)?.atMs ?? Infinity) : Infinity;
+  const recoveries = new Map<Outage, Kept>();
+  for (const outage of outages) {
+    if (!deadline || outage.startMs - (outage.uncertaintyMs ?? 0) > dueMs(deadline)) continue;
+    const recovery = judgeRecovery(part, outage, deadline, starved);
+    // One that only happens to cross the deadline, or the end of the record, is like any later one.
+    const crosses =
+      (outage.endMs ?? Infinity) > Math.min(dueMs(deadline), lastMs) &&
+      (outage.upperMs ?? Infinity) <= limits.longestMs;
+    if (recovery.verdict === 'pass' || !crosses) recoveries.set(outage, recovery);
+  }
+  const late = outages.filter((outage) => !recoveries.has(outage));
+  const judged = [
+    ...recoveries.values(),
+    ...late.map((outage) => judgeLength(part, outage, limits, starved)),
+    ...judgeSum(part, late, limits, starved),
+  ];
+  const rank = ({ verdict }: Kept): number => (verdict === undefined ? 0.5 : VERDICTS.indexOf(verdict));
+  const [worst = { verdict: 'pass', text: '' }] = judged.toSorted(
+    (one, other) =>
+      rank(other) - rank(one) ||
+      (rank(one) > 0 ? 0 : (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0)),
+  );
+  const why = rank(worst) < 1 ? '' : `. Expected: ${limits.because}`;
+  return { ...worst, text: `${name} ${worst.text}${why}` };
+}
+
+/** An outage that begins before the deadline is measured from the fault or its healing. */
+function judgeRecovery(part: Part, outage: Outage, deadline: Deadline, starved: readonly Starved[]): Kept {
+  const { since, withinMs, after } = deadline;
+  const { startMs, lastFailedMs, endMs = Infinity, failureKinds, uncertaintyMs = 0 } = outage;
+  const isOpen = outage === part.open;
+  // The injection is timestamped by holdfast's clock, the samples by the sampler's.
+  const lowerMs = Math.max(0, lastFailedMs - since.toMs - uncertaintyMs);
+  const measured = {
+    lowerMs,
+    upperMs: isOpen ? undefined : Math.max(0, endMs - since.fromMs + uncertaintyMs),
+  };
+  const seen = { figure: figureOf(part, outage, withinMs, measured), moment: momentOf(part, outage) };
+  if (lowerMs <= withinMs && lastsToEnd(part, outage) && part.phase.untilMs < dueMs(deadline)) {
+    return { ...seen, ...cutShort(part, after, part.phase.untilMs - since.toMs, withinMs) };
+  }
+  const recovery = isOpen
+    ? `had not recovered ${ms(lowerMs)}`
+    : `recovered ${bounds(lowerMs, measured.upperMs)}`;
+  const time = { fromMs: Math.min(startMs, since.fromMs), toMs: lastFailedMs };
+  return {
+    ...seen,
+    verdict: unlessStarved(judgeAtMost(measured, withinMs), starved, time, lowerMs - withinMs),
+    text: `${recovery} after the ${after} (${kindsInWords(failureKinds)}); the limit is ${ms(withinMs)}`,
+  };
+}
+
+/** Also if only some requests fail, as behind a balancer that still uses a lost server. */
+function lastsToEnd({ open, outages, phase }: Part, outage: Outage): boolean {
+  if (phase.endsWith === 'record') return outage === open;
+  const recent = outages.filter(({ lastFailedMs }) => lastFailedMs > phase.untilMs - 2 * MERGE_GAP_MS);
+  return outage === open || (outage === recent.at(-1) && recent.length > 2);
+}
+
+/** The service might have recovered in time, or not. */
+function cutShort({ definition, phase }: Part, after: string, sinceMs: number, limitMs: number): Comparison {
+  const wasDown = `was still down ${ms(sinceMs)} after the ${after}, when`;
+  const limit = `the limit is ${ms(limitMs)}`;
+  const isOfApi = THROUGH_VIP.has(definition.capability);
+  if (phase.endsWith === 'record') {
+    return { verdict: isOfApi ? 'inconclusive' : undefined, text: `${wasDown} the record ended; ${limit}` };
+  }
+  // The next phase inherits the limit.
+  if (phase.endsWith !== 'return' || after === 'healing')
+    return { verdict: 'pass', text: `${wasDown} the next phase began` };
+  return {
+    // Without a result for these, nothing is known about the fault.
+    verdict: isOfApi && phase.kind === 'fault' ? 'inconclusive' : undefined,
+    text: `${wasDown} it was healed; ${limit}`,
+  };
+}
+
+/** Any other outage is judged by its own length. */
+function judgeLength(part: Part, outage: Outage, { longestMs }: Limits, starved: readonly Starved[]): Kept {
+  const { phase, definition } = part;
+  const { startMs, lastFailedMs, lowerMs, upperMs, failureKinds } = outage;
+  const figure = figureOf(part, outage, longestMs);
+  const seen = { figure, moment: momentOf(part, outage) };
+  const isMost = lowerMs > Math.max(definition.timeoutMs, (phase.untilMs - phase.fromMs) / 2);
+  if (outage === part.open && phase.kind === 'fault' && isMost && lowerMs <= longestMs) {
+    return { ...seen, ...cutShort(part, 'fault', phase.untilMs - phase.since.toMs, longestMs) };
+  }
+  const time = { fromMs: startMs, toMs: lastFailedMs };
+  const isEndless = outage === part.open && phase.endsWith === 'record' && outage.failures > 1;
+  return {
+    ...seen,
+    verdict: unlessStarved(
+      judgeAtMost(isEndless ? { lowerMs } : { lowerMs, upperMs }, longestMs),
+      starved,
+      time,
+      lowerMs - longestMs,
+    ),
+    text: `was down for ${bounds(lowerMs, figure.upperMs)}, starting ${whenInWords(phase, startMs)} (${kindsInWords(failureKinds)}); the limit is ${ms(longestMs)}`,
+  };
+}
+
+/** Empty if the limit is kept. */
+function judgeSum(
+  part: Part,
+  outages: readonly Outage[],
+  { totalMs }: Limits,
+  starved: readonly Starved[],
+): Kept[] {
+  const { definition, phase } = part;
+  const [first, second] = outages;
+  if (!first || !second) return [];
+  const toMs = outages.at(-1)?.lastFailedMs ?? first.lastFailedMs;
+  const samples = part.samples.filter(({ atMs }) => atMs >= first.startMs && atMs <= toMs);
+  const failed = samples.filter(({ ok }) => !ok);
+  const sumOf = (some: readonly Sample[]): number => some.length * definition.intervalMs;
+  if (sumOf(failed) <= totalMs) return [];
+  const undisturbed = failed.filter(
+    ({ atMs }) => !starved.some((busy) => overlap(busy, { fromMs: atMs, toMs: atMs })),
+  );
+  return [
+    {
+      verdict: sumOf(undisturbed) > totalMs ? 'fail' : 'inconclusive',
+      text: `failed in ${failed.length} of ${samples.length} requests within ${ms(toMs - first.startMs)}, starting ${whenInWords(phase, first.startMs)}; together they stand for ${ms(sumOf(failed))}, and the limit is ${ms(totalMs)}`,
+      moment: { fromMs: first.startMs, toMs },
+      figure: { lowerMs: sumOf(failed), upperMs: sumOf(failed), limitMs: totalMs, isSum: true },
+    },
+  ];
+}
+
+function momentOf({ open, backMs }: Part, outage: Outage): Comparison['moment'] {
+  return { fromMs: outage.startMs, toMs: outage === open ? backMs : outage.endMs };
+}
+
+function whenInWords({ kind, fault, since, untilMs }: Phase, atMs: number): string {
+  if (kind === 'baseline') return `${ms(untilMs - atMs)} before the fault`;
+  const event = kind === 'return' ? 'healing began' : fault ? 'fault' : 'start';
+  return `${ms(Math.abs(atMs - since.fromMs))} ${atMs < since.fromMs ? 'before' : 'after'} the ${event}`;
+}
+
+function kindsInWords(kinds: ReadonlyMap<FailureKind, number>): string {
+  return [...kinds].map(([kind, failures]) => `${failures} × ${kind}`).join(', ');
+}

@@ -1,0 +1,96 @@
+// What the verdict of a scenario does not cover.
+import type { Capability, ScenarioRecord } from '../../record/events.ts';
+import { ms } from '../../util/text.ts';
+import { compareScheduling } from '../expectations/comparison-of-states.ts';
+import { capabilityOf } from '../expectations/expectations.ts';
+import { faultSpans } from '../expectations/fault-spans.ts';
+import { otherNodes, silenceShowsMs } from '../expectations/other-nodes.ts';
+import { parseLimit } from '../limits.ts';
+import type { CheckResult } from '../result.ts';
+import { type JudgedPromise, judgedPromises } from './judged.ts';
+import type { NotJudged } from './schema.ts';
+
+/** What clients do. Other series explain outages. */
+const SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
+  api: 'API',
+  'api-read': 'API reads',
+  'api-write': 'API writes',
+  'api-watch': 'API watches',
+  'node-api': 'API for kubelets',
+  'pod-api': 'API for pods',
+  scheduling: 'scheduling',
+  service: 'service',
+  dns: 'DNS',
+};
+
+/** Each subject once. */
+export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult[]): readonly NotJudged[] {
+  const limited = (record.started.limits ?? []).map((text) => parseLimit(text).subject);
+  const promises = judgedPromises(record);
+  const ofClients = promises
+    .filter(
+      ({ part: { definition } }) =>
+        !limited.includes(definition.name) && !limited.includes(definition.capability),
+    )
+    .toSorted((one, other) => (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0))
+    .flatMap(openPromise);
+  const all = [...ofClients, ...leases(record, promises), ...nodes(record, checks)];
+  const hasApi = all.some(({ what }) => what === SUBJECTS.api);
+  return all
+    .filter(({ what }, index) => all.findIndex((one) => one.what === what) === index)
+    .filter(({ what }) => !hasApi || !/^API (reads|writes|watches)$/.test(what));
+}
+
+/** Without a failure that clients notice, every limit would have been kept. */
+function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudged[] {
+  const { definition, phase, samples } = part;
+  const { capability, name, cached, intervalMs, timeoutMs } = definition;
+  const what = capability === 'own' ? name : SUBJECTS[capability];
+  const failedMs = samples.filter(({ ok }) => !ok).length * intervalMs;
+  if (what === undefined || cached || promised.kind === 'loss') return [];
+  const limit = `${capability === 'own' ? name : capability} outage 10s`;
+  if (verdict === undefined) {
+    if (promised.kind === 'limits') return failedMs > 0 ? [{ what, why: text, limit }] : [];
+    // The loss of writes leaves nothing to watch, and is judged itself.
+    const isIdle =
+      capability === 'api-watch' && phase.inForce.some(({ effect }) => effect?.etcdRefusesWrites);
+    return failedMs > timeoutMs && !isIdle ? [{ what, why: text, limit }] : [];
+  }
+  const atWorst = phase.predictions.find((one) => one.capability === capabilityOf(definition))?.atWorst;
+  const isGenerous = atWorst?.kind === 'unknown' && capability === 'api' && failedMs > timeoutMs;
+  return isGenerous && verdict === 'pass'
+    ? [{ what: 'speed of the failover', why: `${atWorst.because}, so it had ${ms(atWorst.ms)}`, limit }]
+    : [];
+}
+
+/** Leases stand for scheduling in records without new pods. */
+function leases(record: ScenarioRecord, promises: readonly JudgedPromise[]): NotJudged[] {
+  const spans = faultSpans(record);
+  if ('unknown' in spans || promises.some(({ part }) => part.definition.capability === 'scheduling'))
+    return [];
+  const compared = spans.flatMap((span) =>
+    span.predictions.flatMap((one) =>
+      one.capability === 'scheduling' ? compareScheduling(record, one, span) : [],
+    ),
+  );
+  const [first] = compared;
+  return first && compared.every(({ verdict }) => verdict === undefined)
+    ? [{ what: 'scheduling', why: first.text }]
+    : [];
+}
+
+/** Only the loss of an apiserver can cut off a node while other clients are served. */
+function nodes(record: ScenarioRecord, checks: readonly CheckResult[]): NotJudged[] {
+  const spans = faultSpans(record);
+  if ('unknown' in spans || checks.some(({ name }) => name === 'other-nodes-ready')) return [];
+  const isAtRisk = spans.some(({ predictions }) => {
+    const lost = predictions.filter(({ settled }) => settled === false).map(({ capability }) => capability);
+    return lost.some((name) => name.startsWith('apiserver ')) && !lost.includes('api-write');
+  });
+  if (!isAtRisk || otherNodes(record).length === 0) return [];
+  const neededMs = silenceShowsMs(record);
+  const needed = neededMs < Infinity ? `takes a fault of ${ms(neededMs)}` : 'takes an unknown time';
+  return [
+    { what: 'other nodes', why: `it ${needed} to show whether a node that lost its apiserver stays Ready` },
+  ];
+}

@@ -1,0 +1,62 @@
+// What the design promises the clients of one series in one phase.
+import type { ScenarioRecord } from '../../record/events.ts';
+import type { Prediction } from '../expectations/expectations.ts';
+import type { Series } from '../scenario-view.ts';
+import type { Span } from '../timelines/span.ts';
+import type { Phase } from './phases.ts';
+
+export type Promised = Limits | Loss | Unlimited;
+
+/** Until the deadline, anything may fail. The other limits apply afterwards. */
+export interface Limits {
+  readonly kind: 'limits';
+  readonly deadline?: Deadline | undefined;
+  readonly longestMs: number;
+  /** For the time that all failed requests stand for: their number × the interval. */
+  readonly totalMs: number;
+  readonly because: string;
+}
+
+/** No request can succeed. */
+export interface Loss {
+  readonly kind: 'loss';
+  readonly fromMs: number;
+  readonly because: string;
+}
+
+export interface Unlimited {
+  readonly kind: 'not judged';
+  readonly because: string;
+}
+
+export interface Deadline {
+  readonly after: 'fault' | 'healing';
+  /** When that happened. */
+  readonly since: Span;
+  readonly withinMs: number;
+  readonly because: string;
+}
+
+/** An outage that may happen at any time of the phase. */
+export interface Allowance {
+  readonly ms: number;
+  readonly times: number;
+  /** It breaks connections, so of new ones, only requests that are under way count for the sum. */
+  readonly isHandover?: true;
+  readonly because: string;
+}
+
+/** What a promise is made for. */
+export interface Subject {
+  readonly record: ScenarioRecord;
+  readonly series: Series;
+  readonly phase: Phase;
+  /** For the faults in force. */
+  readonly prediction: Prediction;
+  /** From when that fault was injected. */
+  readonly predictionUnder: (fault: Phase['inForce'][number]) => Prediction | undefined;
+}
+
+export function dueMs({ since, withinMs }: Deadline): number {
+  return since.toMs + withinMs;
+}

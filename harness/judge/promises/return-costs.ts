@@ -1,0 +1,171 @@
+// What it may cost clients when a host comes back, and takes the VIP or joins etcd. Each is allowed only if the record shows that it happened.
+import { balancerOf, hasVipHolder, hasVrrp } from '../../design/facts.ts';
+import { hostsWithRole } from '../../design/topology.ts';
+import { THROUGH_VIP } from '../../record/capabilities.ts';
+import { damageBy } from '../expectations/damage.ts';
+import { predictorAt } from '../expectations/fault-spans.ts';
+import { etcdQuorum } from '../expectations/quorum.ts';
+import { etcdElectionMs } from '../expectations/timers.ts';
+import { GENEROUS_MS, handoverMs, limitOf } from '../expectations/worst-case.ts';
+import { eventsOfType, injectedFaults } from '../scenario-view.ts';
+import { clipped, type Span, totalMs } from '../timelines/span.ts';
+import { arpTimelineOf } from '../timelines/vip-view.ts';
+import { healingOf, readyTimes, reconnectMs } from './coming-back.ts';
+import type { Allowance, Subject } from './promise.ts';
+
+/** An outage and what caused it can be on both sides of the edge of a phase. */
+const NEARBY_MS = 1_500;
+/** kube-vip repeats its gratuitous ARP (kube-vip, pkg/vip: arpBroadcastRate). */
+const KUBE_VIP_ARP_MS = 3_000;
+
+export function allowancesOfReturn(subject: Subject): readonly Allowance[] {
+  if (!THROUGH_VIP.has(subject.series.definition.capability)) return [];
+  return [vipReturn, endOfSplit, reconnection, election, rejoiningApiserver].flatMap(
+    (of) => of(subject) ?? [],
+  );
+}
+
+function around({ phase }: Subject): Span {
+  return { fromMs: phase.fromMs - NEARBY_MS, toMs: phase.untilMs + NEARBY_MS };
+}
+
+function isWithin(atMs: number, { fromMs, toMs }: Span): boolean {
+  return atMs >= fromMs && atMs <= toMs;
+}
+
+/** How often the VIP went to the target of an earlier fault. */
+export function returnsOfVip(subject: Subject): number {
+  const { record } = subject;
+  return eventsOfType(record.events, 'vip.address').filter(
+    ({ host, present, source, atMs }) =>
+      present &&
+      source === 'event' &&
+      isWithin(atMs, around(subject)) &&
+      injectedFaults(record).some(
+        ({ prepared, injected }) => injected.toMs < atMs && prepared.target.split(',').includes(host),
+      ),
+  ).length;
+}
+
+/** When the target of a healed fault took the VIP, or another host gave it up. */
+function changesOfHolder({ record, phase }: Subject): readonly number[] {
+  return eventsOfType(record.events, 'vip.address')
+    .filter(({ source, atMs }) => source === 'event' && atMs >= phase.fromMs && atMs <= phase.untilMs)
+    .filter(
+      ({ host, present }) => present === phase.recovering.some(({ prepared }) => prepared.target === host),
+    )
+    .map(({ atMs }) => atMs);
+}
+
+/** How often clients were sent to another host. @param isSplit both hosts keep announcing the VIP */
+export function handovers(subject: Subject, isSplit: boolean): number {
+  const time = around(subject);
+  const taken = eventsOfType(subject.record.events, 'vip.address').filter(
+    ({ present, source, atMs }) => present && source === 'event' && isWithin(atMs, time),
+  );
+  const entries = eventsOfType(subject.record.events, 'arp.entry').filter(({ host }) => host !== undefined);
+  if (entries.length === 0) {
+    return taken.length + (isSplit ? Math.ceil((2 * (time.toMs - time.fromMs)) / announcedMs(subject)) : 0);
+  }
+  const changes = entries.filter(
+    ({ host, atMs }, index) => index > 0 && host !== entries[index - 1]?.host && isWithin(atMs, time),
+  );
+  return Math.max(changes.length, isSplit ? taken.length : returnsOfVip(subject));
+}
+
+/** Longest time between two gratuitous ARPs of a holder; Infinity: it does not repeat them. */
+function announcedMs({ record, phase }: Subject): number {
+  if (!hasVrrp(record.run.topology)) return KUBE_VIP_ARP_MS;
+  return (
+    1000 * Math.max(...phase.instances.map(({ garpMasterRefreshS = 0 }) => garpMasterRefreshS)) || Infinity
+  );
+}
+
+/** Whether a fault that is healed may have left two holders. */
+function wasSplit({ record, phase }: Subject): boolean {
+  return phase.recovering.some(({ effect, beganMs }) =>
+    predictorAt(
+      record,
+      phase.instances,
+      beganMs,
+    )(effect ? [effect] : []).some(
+      ({ capability, expected }) => capability === 'vip-unique' && expected !== 'must-not-fail',
+    ),
+  );
+}
+
+function vipReturn(subject: Subject): Allowance | undefined {
+  const { record, phase, prediction } = subject;
+  const because = 'connections break when the VIP returns';
+  if (phase.recovering.length > 0 && (hasVrrp(record.run.topology) || wasSplit(subject))) {
+    const times = handovers(subject, false) || Number(wasSplit(subject) && !arpTimelineOf(record));
+    return { ms: handoverMs(phase.instances), times, because, isHandover: true };
+  }
+  if (!hasVrrp(record.run.topology)) return undefined;
+  // kubeadm may still be at work on that host (fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz).
+  const stepMs = phase.fault?.prepared.changes ? prediction.transitionMs : 0;
+  const times = returnsOfVip(subject);
+  const ms = handoverMs(phase.instances);
+  return stepMs > ms ? { ms: stepMs, times, because } : { ms, times, because, isHandover: true };
+}
+
+/**
+ * The holder that remains has no reason to announce it, so clients of the other one wait for its next gratuitous ARP
+ * (fixtures/runs/cases/clients-after-a-split.jsonl.gz).
+ */
+function endOfSplit(subject: Subject): Allowance | undefined {
+  const longestMs = announcedMs(subject);
+  if (longestMs === Infinity || !wasSplit(subject)) return undefined;
+  const arp = arpTimelineOf(subject.record);
+  const stale = arp?.stretches.filter(({ state }) => state !== 'fresh') ?? [];
+  const { fromMs, untilMs: toMs } = subject.phase;
+  const ms = Math.min(longestMs, arp ? totalMs(clipped(stale, { fromMs, toMs })) : Infinity);
+  const because = 'clients learn the remaining holder of the VIP from its next gratuitous ARP';
+  return ms > handoverMs(subject.phase.instances) ? { ms, times: 1, because } : undefined;
+}
+
+/** Clients are back on a host that was cut off. */
+function reconnection(subject: Subject): Allowance | undefined {
+  const { record, phase, series } = subject;
+  const isDirect = hasVipHolder(record.run.topology) && !balancerOf(record.run.topology);
+  if (series.definition.capability === 'api') return undefined;
+  const backMs = isDirect ? changesOfHolder(subject)[0] : phase.fromMs;
+  const cutOff = phase.recovering.filter(({ effect }) => effect?.cuts !== undefined);
+  const ms = Math.max(
+    0,
+    ...cutOff.map((one) => healingOf(one).toMs + reconnectMs(one) - (backMs ?? Infinity)),
+  );
+  const because = 'an apiserver that was cut off may need as long again to reach etcd';
+  return ms > 0 ? { ms, times: 1, because } : undefined;
+}
+
+/** Without pre-vote, the default before etcd 3.5, a member that returns forces an election (etcd, --pre-vote). */
+function election(subject: Subject): Allowance | undefined {
+  const { record, phase } = subject;
+  const { topology } = record.run;
+  const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
+  const { state, serving } = etcdQuorum(members, damageBy(...phase.recovering));
+  if (state === 'lost' || serving.length === members.length) return undefined;
+  const reports = eventsOfType(record.events, 'etcd.member');
+  const termBy = (untilMs: number): number =>
+    Math.max(...reports.filter(({ atMs }) => atMs <= untilMs).map(({ term }) => term));
+  if (reports.length > 0 && termBy(around(subject).toMs) === termBy(phase.fromMs)) return undefined;
+  const ms = Math.min(etcdElectionMs(topology), GENEROUS_MS);
+  return { ms, times: 1, because: 'etcd may elect a leader when a member returns' };
+}
+
+/** A balancer may use an apiserver as soon as it listens. That may cost as much as its loss, until it is ready. */
+function rejoiningApiserver({ record, phase, predictionUnder }: Subject): Allowance | undefined {
+  const { topology } = record.run;
+  if (hasVipHolder(topology) && !balancerOf(topology)) return undefined;
+  const costsMs = phase.recovering.map((fault) => {
+    const readyMs = [...readyTimes(record, 'apiserver', healingOf(fault)).values()];
+    const startingMs = readyMs.length === 0 ? Infinity : Math.max(...readyMs) - phase.fromMs;
+    const lost = predictionUnder(fault);
+    return Math.min(startingMs, (lost && limitOf(lost)) ?? 0);
+  });
+  const ms = Math.max(0, ...costsMs);
+  return ms > 0
+    ? { ms, times: 1, because: 'a balancer may use an apiserver that is not ready yet' }
+    : undefined;
+}

@@ -1,0 +1,29 @@
+// What the design promises for the loss of each single host, whichever scenarios ran.
+import { hasVipHolder, hasVrrp } from '../../design/facts.ts';
+import { hostsWithRole, type Topology } from '../../design/topology.ts';
+import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
+import { expectationsOf } from '../expectations/expectations.ts';
+import type { Designed } from '../result.ts';
+
+/** Without losses whose outcome is uncertain. undefined if keepalived's configuration was not read. */
+export function designResult(topology: Topology, instances: readonly VrrpInstance[]): Designed[] | undefined {
+  if (hasVrrp(topology) && instances.length === 0) return undefined;
+  const [first] = hostsWithRole(topology, 'master');
+  const holder = hasVipHolder(topology) ? (electMaster(instances)?.host ?? first?.name) : first?.name;
+  const hosts = topology.hosts.filter(({ roles }) => roles.some((role) => role !== 'node'));
+  const losses = [
+    ...hosts.map(({ name: host }) => ({ lost: 'host', host }) as const),
+    ...(holder === undefined ? [] : [{ lost: 'apiserver', host: holder } as const]),
+  ];
+  return losses.flatMap(({ lost, host }) => {
+    const effect =
+      lost === 'host'
+        ? { hostsDown: [host] }
+        : ({ processesDown: [{ host, process: 'kube-apiserver' }] } as const);
+    const writes = expectationsOf(topology, instances, [effect]).find(
+      ({ capability }) => capability === 'api-write',
+    );
+    if (writes?.settled === undefined) return [];
+    return { lost, host, withinMs: writes.settled ? writes.transitionMs : undefined, reason: writes.because };
+  });
+}

@@ -1,0 +1,69 @@
+// When a fault took effect. Its command can take seconds, which is too rough for limits below a second, so the measurements narrow that span.
+import type {
+  FaultInjected,
+  FaultPrepared,
+  ProbeDefinition,
+  Sample,
+  VipAddress,
+} from '../../record/events.ts';
+
+interface Seen {
+  readonly observer: string;
+  readonly series: readonly { readonly definition: ProbeDefinition; readonly samples: readonly Sample[] }[];
+  readonly addresses: readonly VipAddress[];
+}
+
+/** keepalived sends its last advert, and then removes the address. */
+const RELEASE_MS = 50;
+
+/** Samples are no finer than this. */
+const EXACT_MS = 100;
+
+/** Never outside the span of the command. */
+export function timedByEvidence(command: FaultInjected, prepared: FaultPrepared, seen: Seen): FaultInjected {
+  if (command.toMs - command.fromMs <= EXACT_MS) return command;
+  const [earliestMs = -Infinity, latestMs = Infinity] = spanByEvidence(command, prepared, seen);
+  const fromMs = Math.min(command.toMs, Math.max(command.fromMs, earliestMs));
+  return { ...command, fromMs, toMs: Math.max(fromMs, Math.min(command.toMs, latestMs)) };
+}
+
+function spanByEvidence(
+  { fromMs, toMs }: FaultInjected,
+  { target: host, effect = {} }: FaultPrepared,
+  { observer, series, addresses }: Seen,
+): readonly [earliestMs?: number | undefined, latestMs?: number | undefined] {
+  const { hostsDown = [], hostsComeBack = [], processesDown = [], cuts = [] } = effect;
+  // A clean shutdown takes effect step by step.
+  if (hostsComeBack.length > 0) return [];
+  const isDuring = ({ atMs }: { readonly atMs: number }): boolean => atMs >= fromMs && atMs <= toMs;
+  const isOnly = (name: string): boolean =>
+    processesDown.length === 1 && processesDown[0]?.process === name && hostsDown.length === 0;
+  if (isOnly('keepalived') && processesDown[0]?.how === 'stopped') {
+    const release = addresses.find(
+      (one) => one.host === host && !one.present && one.source === 'event' && isDuring(one),
+    );
+    if (!release) return [];
+    const { atMs, uncertaintyMs = 0 } = release;
+    return [atMs - uncertaintyMs - RELEASE_MS, atMs + uncertaintyMs];
+  }
+  const isOff = hostsDown.includes(host);
+  const isCutOff = cuts.some(
+    ({ from, to, traffic }) => from === host && to === observer && traffic === 'all',
+  );
+  if (!isOff && !isCutOff && !isOnly('kube-apiserver')) return [];
+  const own = series
+    .filter(({ definition }) => definition.capability === 'apiserver' && definition.host === host)
+    .flatMap(({ samples }) => samples.filter(isDuring));
+  const ofClients = series
+    .filter(({ definition }) => definition.capability === 'api')
+    .flatMap(({ samples }) => samples.filter((one) => one.answeredBy === host && isDuring(one)));
+  const answersMs = [...own, ...ofClients].flatMap(({ ok, atMs, uncertaintyMs = 0 }) =>
+    ok ? atMs - uncertaintyMs : [],
+  );
+  const lastAnswerMs = Math.max(...answersMs);
+  const silencesMs = own.flatMap(({ ok, atMs, durationMs, uncertaintyMs = 0 }) =>
+    !ok && atMs > lastAnswerMs ? atMs + durationMs + uncertaintyMs : [],
+  );
+  // Only a power cut ends everything on a host at once.
+  return [lastAnswerMs, isOff ? Math.min(...silencesMs) : undefined];
+}
