@@ -6,12 +6,8 @@ const TO_RECORD = 'not recorded yet';
 export const NOT_RECORDED: Readonly<Record<string, string>> = {
   'clock-step-on-standby': 'needs hosts with clocks of their own, which containers lack',
   'delay-on-etcd-leader': 'needs a kernel with netem',
-  'etcd-snapshot-restore': TO_RECORD,
-  'expired-certificates': TO_RECORD,
   'hang-kube-vip-on-vip-holder': TO_RECORD,
   'reboot-all-in-turn': TO_RECORD,
-  'renew-certificates': TO_RECORD,
-  'replace-control-plane-node': TO_RECORD,
   'upgrade-after-moving-vip': TO_RECORD,
   'upgrade-control-plane': TO_RECORD,
   'upgrade-interrupted': TO_RECORD,

@@ -49,7 +49,8 @@ function dueAfter(subject: Subject, fault: InjectedFault, before: Promised): Due
   const [readyMs, because] = wasServed
     ? [healing.toMs, 'the fault ends with its healing']
     : apiReady(subject, healing);
-  const waitMs = capability === 'api' ? 0 : reconnectMs(fault);
+  const keptConnections = wasServed && !fault.effect?.cuts && !fault.effect?.impaired;
+  const waitMs = capability === 'api' || keptConnections ? 0 : reconnectMs(fault);
   const reconnects =
     waitMs > 0 ? '; apiservers may need as long as the fault lasted to reach etcd again' : '';
   return readyMs + waitMs < backMs ? [readyMs + waitMs, `${because}${reconnects}`] : [backMs, back];

@@ -39,15 +39,16 @@ export const judgedPromises = memoize(
 );
 
 /** No fault is to blame for what did not work before the first one. */
-function withoutEarlierCauses(kept: Kept, index: number, [baseline]: readonly Part[]): Kept {
-  if (!baseline || index > 1 || kept.verdict === undefined || kept.verdict === 'pass') return kept;
+function withoutEarlierCauses(kept: Kept, index: number, parts: readonly Part[]): Kept {
+  const [baseline] = parts;
+  if (!baseline || kept.verdict === undefined || kept.verdict === 'pass') return kept;
   const { definition, phase, open } = baseline;
-  if (index === 0) {
-    // Pods and services may still suffer from the previous scenario, or from what this one does to them.
-    if (!THROUGH_VIP.has(definition.capability)) return { ...kept, verdict: undefined };
-    return kept.verdict === 'fail' ? { ...kept, verdict: 'invalid' } : kept;
+  // Pods and services may suffer from what the scenario does to them before a fault, or from the previous scenario.
+  if (parts[index]?.phase.kind === 'baseline' && !THROUGH_VIP.has(definition.capability)) {
+    return { ...kept, verdict: undefined };
   }
-  if (!open) return kept;
+  if (index === 0 && kept.verdict === 'fail') return { ...kept, verdict: 'invalid' };
+  if (index !== 1 || !open) return kept;
   const text = `${definition.name} was already down ${ms(phase.untilMs - open.startMs)} before the fault`;
   return { ...kept, verdict: 'invalid', text };
 }

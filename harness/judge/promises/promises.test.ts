@@ -171,6 +171,15 @@ describe('behind a balancer whose timers are unknown', () => {
     expect(promiseIn(behindBalancer(downMs, faultMs), 'fault').verdict).toBe(verdict);
   });
 
+  test('the generous limit ends with a fault that clients did not notice', () => {
+    const record = behindBalancer(0, 30_000);
+    const isDown = (event: JournalEvent): boolean => isBetween(event, FAULT_MS + 30_500, FAULT_MS + 34_000);
+    const events = record.events.map((one) =>
+      one.type === 'sample' && one.probe === API && isDown(one) ? failed(one) : one,
+    );
+    expect(promiseIn({ ...record, events }, 'return').verdict).toBe('fail');
+  });
+
   test('the result names the limit that would judge the speed', () => {
     expect(scenarioResult(behindBalancer(44_000, 50_000)).notJudged).toContainEqual(
       expect.objectContaining({ what: 'speed of the failover', limit: 'api outage 10s' }),

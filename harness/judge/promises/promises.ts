@@ -12,6 +12,9 @@ import { allowancesOfReturn, handovers, returnsOfVip } from './return-costs.ts';
 /** Beside one outage that is shorter than the timeout, so many requests may fail at any time: clients that retry do not notice that. */
 const TOLERATED_SHARE = 0.02;
 
+/** If API clients have not noticed a fault for this long, they will not once it is healed. */
+const UNNOTICED_MS = 3_000;
+
 /** One for each phase. */
 export function promisesOf(
   record: ScenarioRecord,
@@ -31,8 +34,7 @@ export function promisesOf(
       continue;
     }
     const subject = { record, series, phase, prediction, predictionUnder };
-    const pending =
-      before && promised?.kind === 'limits' ? pendingDeadline(subject, before, promised) : undefined;
+    const pending = promised?.kind === 'limits' ? pendingDeadline(subject, promised) : undefined;
     const wasLost = promised !== undefined && predictionIn(before)?.settled !== true;
     const back = phase.kind === 'return' && wasLost ? deadlineOfReturn(subject, promised) : undefined;
     promises.push(promiseOf(subject, [pending, back]));
@@ -116,15 +118,15 @@ function limitsOf(
   };
 }
 
-/** A deadline outlasts its phase, except for API clients that have had their outage and recovered. */
-function pendingDeadline(
-  { series, phase }: Subject,
-  before: Phase,
-  { deadline }: Limits,
-): Deadline | undefined {
+/** A deadline outlasts its phase, except for API clients that have recovered, or did not notice the fault. */
+function pendingDeadline({ series, phase }: Subject, { deadline }: Limits): Deadline | undefined {
   if (!deadline || dueMs(deadline) <= phase.fromMs) return undefined;
   if (!THROUGH_VIP.has(series.definition.capability) || deadline.after === 'healing') return deadline;
   const last = series.outages.findLast(({ startMs }) => startMs < phase.fromMs);
-  const { endMs = Infinity } = last ?? {};
-  return endMs > before.fromMs && endMs < phase.fromMs - MERGE_GAP_MS ? undefined : deadline;
+  const endMs = last ? (last.endMs ?? Infinity) : -Infinity;
+  const isOver =
+    endMs > deadline.since.fromMs
+      ? endMs < phase.fromMs - MERGE_GAP_MS
+      : phase.kind === 'return' && phase.fromMs - deadline.since.toMs > UNNOTICED_MS;
+  return isOver ? undefined : deadline;
 }
