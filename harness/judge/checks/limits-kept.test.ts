@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { changed } from '../../../fixtures/runs/altered.ts';
+import { changed, failed, isBetween } from '../../../fixtures/runs/altered.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
 import { parseLimit } from '../limits.ts';
 import { seriesOf } from '../scenario-view.ts';
@@ -30,6 +30,20 @@ test.each([
     verdict,
     explanation: expect.stringContaining(words) as string,
   });
+});
+
+test.each([
+  ['api outage 5s', 'fail'],
+  ['api outage 8s', 'pass'],
+  ['api availability 80%', 'fail'],
+])('if every other request fails for 14 s, "%s" is judged %s', (limit, verdict) => {
+  const record = withLimits(limit);
+  const samples = seriesOf(record).find(({ definition }) => definition.name === 'api-vip-new')?.samples ?? [];
+  const failing = samples.filter((sample, index) => isBetween(sample, 76_000, 90_000) && index % 2 === 0);
+  const events = record.events.map((one) =>
+    one.type === 'sample' && failing.includes(one) ? failed(one) : one,
+  );
+  expect(limitsKept.judge({ ...record, events }).verdict).toBe(verdict);
 });
 
 test('the worst of several limits determines the verdict', () => {

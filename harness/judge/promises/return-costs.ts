@@ -2,12 +2,14 @@
 import { balancerOf, hasVipHolder, hasVrrp } from '../../design/facts.ts';
 import { hostsWithRole } from '../../design/topology.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
+import { memoize } from '../../util/remembered.ts';
 import { damageBy } from '../expectations/damage.ts';
 import { predictorAt } from '../expectations/fault-spans.ts';
 import { etcdQuorum } from '../expectations/quorum.ts';
 import { etcdElectionMs } from '../expectations/timers.ts';
 import { GENEROUS_MS, handoverMs, limitOf } from '../expectations/worst-case.ts';
-import { eventsOfType, injectedFaults } from '../scenario-view.ts';
+import { eventsOfType, type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
 import { clipped, type Span, totalMs } from '../timelines/span.ts';
 import { arpTimelineOf } from '../timelines/vip-view.ts';
 import { healingOf, readyTimes, reconnectMs } from './coming-back.ts';
@@ -81,17 +83,20 @@ function announcedMs({ record, phase }: Subject): number {
   );
 }
 
-/** Whether a fault that is healed may have left two holders. */
+/** Faults under which two hosts may have held the VIP. */
+const splitsOf = memoize(
+  (record: ScenarioRecord): readonly InjectedFault[] =>
+    injectedFaults(record).filter(({ effect, beganMs }) => {
+      const expecting = predictorAt(record, vrrpInstancesAt(record, beganMs) ?? [], beganMs);
+      return expecting(effect ? [effect] : []).some(
+        ({ capability, expected }) => capability === 'vip-unique' && expected !== 'must-not-fail',
+      );
+    }),
+  ({ events }) => events.length,
+);
+
 function wasSplit({ record, phase }: Subject): boolean {
-  return phase.recovering.some(({ effect, beganMs }) =>
-    predictorAt(
-      record,
-      phase.instances,
-      beganMs,
-    )(effect ? [effect] : []).some(
-      ({ capability, expected }) => capability === 'vip-unique' && expected !== 'must-not-fail',
-    ),
-  );
+  return splitsOf(record).some((fault) => phase.recovering.includes(fault));
 }
 
 function vipReturn(subject: Subject): Allowance | undefined {
