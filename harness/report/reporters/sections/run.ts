@@ -13,7 +13,6 @@ import {
   isJudged,
   nameOf,
   notJudgedSummary,
-  notJudgedText,
   notStarted,
   recoveryWaits,
   reproduceCommand,
@@ -39,7 +38,7 @@ import { changeSection } from './change.ts';
 import { clusterSections } from './cluster.ts';
 import { linkTo, mainFacts, scenarioSection } from './scenario.ts';
 import { summaryOfMany } from './summary.ts';
-import { survivalBlocks } from './survival.ts';
+import { notJudgedFacts, survivalBlocks } from './survival.ts';
 import { watchedBlocks } from './watched.ts';
 
 const RESTORED = {
@@ -178,18 +177,6 @@ function reservations({ scenarios }: RunReport): readonly string[] {
 function whatItSurvives({ result, scenarios, topology }: RunReport): Block[] {
   const untried = untriedOf(result.design ?? [], topology, scenarios);
   return survivalBlocks(survivalOf(scenarios), untried, result.verdict === 'fail');
-}
-
-/** One line for each subject, with the reason in its first scenario. */
-function notJudgedFacts(results: readonly ScenarioResult[]): Block {
-  const all = results.flatMap((result) => (result.notJudged ?? []).map((one) => ({ ...one, result })));
-  const lines = [...groupedBy(all, ({ what }) => what).values()].flatMap(([first, ...others]) => {
-    if (!first) return [];
-    const more = others.length === 0 ? '' : ` and ${others.length} more`;
-    const where = results.length === 1 ? '' : ` in ${nameOf(first.result)}${more}`;
-    return notJudgedText({ ...first, what: `${first.what}${where}` });
-  });
-  return facts(['Not judged', ...lines]);
 }
 
 /** If it did not end as planned. */

@@ -1,9 +1,11 @@
 // What the cluster survives, in words: the first lines of every report.
+import type { ScenarioResult } from '../../../judge/result.ts';
+import { groupedBy } from '../../../util/grouped.ts';
 import { readableBounds, readableTime } from '../../../util/text.ts';
 import type { Outcome } from '../trial.ts';
-import { stretchText } from '../digest.ts';
+import { nameOf, notJudgedText, stretchText } from '../digest.ts';
 import type { Survival, Untried } from '../survival.ts';
-import { type Block, type MarkedText, plain, section, type Text } from './blocks.ts';
+import { type Block, facts, type MarkedText, plain, section, type Text } from './blocks.ts';
 
 const ANSWERS: Readonly<Record<Outcome, MarkedText>> = {
   lost: { text: 'Does not survive', badge: 'fail' },
@@ -116,4 +118,16 @@ function costInWords({ client, lowerMs, upperMs, repair }: Survival): string {
   return lowerMs < 1 && upperMs !== undefined
     ? `${client} back within ${readableTime(upperMs)}${ofRepair}`
     : `${client} back after ${readableBounds(lowerMs, upperMs)}${ofRepair}`;
+}
+
+/** One line for each subject, with the reason in its first scenario. */
+export function notJudgedFacts(results: readonly ScenarioResult[]): Block {
+  const all = results.flatMap((result) => (result.notJudged ?? []).map((one) => ({ ...one, result })));
+  const lines = [...groupedBy(all, ({ what }) => what).values()].flatMap(([first, ...others]) => {
+    if (!first) return [];
+    const more = others.length === 0 ? '' : ` and ${others.length} more`;
+    const where = results.length === 1 ? '' : ` in ${nameOf(first.result)}${more}`;
+    return notJudgedText({ ...first, what: `${first.what}${where}` });
+  });
+  return facts(['Not judged', ...lines]);
 }
