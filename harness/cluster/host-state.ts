@@ -3,6 +3,7 @@
 import { MANIFEST_FOLDERS, PARENT_UNITS } from '../design/distributions.ts';
 import { hasVrrp, keepalivedConf, supervisorOf } from '../design/facts.ts';
 import { type ProcessName, PROCESSES, type Topology } from '../design/topology.ts';
+import { YIELD } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { BOOT, OOM_KILLS, SINCE } from '../record/lives.ts';
 import { TICKS_PER_SECOND } from '../util/cpu-time.ts';
@@ -42,6 +43,7 @@ const NAME_LENGTH = 15;
 export function hostStateScript(topology: Topology): string {
   const names = withoutUnit(topology).map((name) => name.slice(0, NAME_LENGTH));
   return `exec 2> /dev/null
+${YIELD}
 ${vipViewScript(topology.vip.address)}
 ${hasVrrp(topology) ? `${KEEPALIVED_CONF}\necho '@@ keepalived.conf'; keepalived_conf ${keepalivedConf(topology)}; echo` : ''}
 ${HOST_NETWORK_SCRIPT}

@@ -1,5 +1,5 @@
 // Evidence for lost packets: the counters of the rules, and pings between hosts that stay unanswered.
-import { ANY_EXIT_CODE, type Host, shellQuote } from '../hosts/host.ts';
+import { ANY_EXIT_CODE, type Host, shellQuote, YIELD } from '../hosts/host.ts';
 import type { Evidence } from '../record/events.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import type { FaultCall } from './fault.ts';
@@ -149,7 +149,7 @@ async function tryOnHosts(
   const refusals = await Promise.all(
     hosts.map(async (host) => {
       const found = `${lookForDevice(addressOf(topology, host))}\n${FIND_OWN_CONNECTION}`;
-      const argv = ['sh', '-eu', '-c', `exec 2>&1\n${found}\n${script}`];
+      const argv = ['sh', '-eu', '-c', `exec 2>&1\n${YIELD}\n${found}\n${script}`];
       const { exitCode, stdout } = await lab
         .host(host)
         .run(argv, { acceptExitCodes: ANY_EXIT_CODE, timeoutMs: TIMEOUT_MS });

@@ -3,7 +3,7 @@
 // - holdfast, over a path that no fault cuts;
 // - a systemd timer, at the fault's time limit;
 // - a systemd unit, at boot, before any part of the cluster starts.
-import type { Host } from '../hosts/host.ts';
+import { type Host, YIELD } from '../hosts/host.ts';
 import { asError, CommandError, HoldfastError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import type { Fault, FaultCall, HostAction, InjectionTime } from './fault.ts';
@@ -104,5 +104,5 @@ done`;
 async function arm({ lab, id, limitMs }: FaultCall, { host: name, undo }: HostAction): Promise<void> {
   const host = lab.host(name);
   await host.upload(undoPath(id), undoScript(id, undo), { mode: 0o700 });
-  await host.run(['sh', '-eu', '-s'], { stdin: armUndo(id, limitMs), timeoutMs: TIMEOUT_MS });
+  await host.run(['sh', '-eu', '-s'], { stdin: `${YIELD}${armUndo(id, limitMs)}`, timeoutMs: TIMEOUT_MS });
 }

@@ -12,6 +12,9 @@ export interface RunOptions {
 
 export const ANY_EXIT_CODE: readonly number[] = Array.from({ length: 256 }, (_, code) => code);
 
+/** Shell: the rest of the script yields to the cluster, whose clients would otherwise wait for it on a busy host. */
+export const YIELD = 'renice 10 $$ > /dev/null 2>&1 || true';
+
 export interface RunResult {
   readonly exitCode: number;
   readonly stdout: string;

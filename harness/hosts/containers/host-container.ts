@@ -22,10 +22,10 @@ export interface Address {
 const NAMES_FROM_FILES = `printf 'passwd: files\\ngroup: files\\nshadow: files\\nhosts: files\\n' > /etc/nsswitch.conf`;
 
 /**
- * Twice the default. The same for all hosts: a request needs an apiserver and etcd, and is late if either waits for a CPU. With much more,
+ * Four times the default. The same for all hosts: a request needs an apiserver and etcd, and is late if either waits for a CPU. With much more,
  * holdfast's own commands would time out.
  */
-const HOST_CPU_SHARES = 2_048;
+const HOST_CPU_SHARES = 4_096;
 const OBSERVER_CPU_SHARES = 10 * HOST_CPU_SHARES;
 
 /** A host of the cluster, which runs systemd with all privileges that the machine allows. */

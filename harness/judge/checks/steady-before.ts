@@ -1,6 +1,8 @@
 // Requires a healthy cluster before the fault; otherwise later failures cannot be attributed to it.
+import type { Sample } from '../../record/events.ts';
 import { count, sentences } from '../../util/text.ts';
-import { type Check, invalid, pass } from '../check.ts';
+import { type Check, inconclusive, invalid, pass } from '../check.ts';
+import { type Starved, starvedRemark, starvedTimes } from '../measurement/machine.ts';
 import { beginningMs, eventsOfType, type Series, seriesOf } from '../scenario-view.ts';
 
 export const steadyBefore = {
@@ -12,17 +14,36 @@ export const steadyBefore = {
     if (!steady) return invalid('The steady state was not checked before the fault.');
     const found = steady.findings.join('; ');
     if (!steady.ok) return invalid(`The cluster was not steady before the fault: ${found}.`);
+    const faultMs = beginningMs(record) ?? Infinity;
     const doubts = seriesOf(record)
       .filter(({ definition }) => definition.capability === 'api')
-      .flatMap((series) => doubtAboutBaseline(series, beginningMs(record) ?? Infinity));
-    return doubts.length > 0 ? invalid(sentences(doubts)) : pass(`Steady state before the fault: ${found}.`);
+      .flatMap((series) => doubtAboutBaseline(series, faultMs));
+    if (doubts.length === 0) return pass(`Steady state before the fault: ${found}.`);
+    const text = sentences(doubts.map((doubt) => doubt.text));
+    // Without CPU time, a healthy apiserver answers too late.
+    const starved = starvedTimes(record);
+    const remarks = doubts.flatMap(({ failed }) =>
+      failed.length === 0 ? '' : failed.map((one) => remarkOn(one, starved)),
+    );
+    return remarks.includes('') ? invalid(text) : inconclusive(`${text}${remarks[0] ?? ''}`);
   },
 } as const satisfies Check;
 
-function doubtAboutBaseline({ definition, samples }: Series, faultMs: number): string[] {
+function remarkOn({ failure, atMs, durationMs }: Sample, starved: readonly Starved[]): string {
+  return failure === 'timeout' ? starvedRemark(starved, { fromMs: atMs, toMs: atMs + durationMs }) : '';
+}
+
+interface Doubt {
+  readonly text: string;
+  readonly failed: readonly Sample[];
+}
+
+function doubtAboutBaseline({ definition: { name }, samples }: Series, faultMs: number): Doubt[] {
   const baseline = samples.filter(({ atMs, durationMs }) => atMs + durationMs < faultMs);
-  const failures = baseline.filter(({ ok }) => !ok).length;
-  if (baseline.length === 0) return [`${definition.name} has no sample from before the fault`];
-  if (failures === 0) return [];
-  return [`${definition.name} failed in ${failures} of ${count(baseline.length, 'sample')} before the fault`];
+  const failed = baseline.filter(({ ok }) => !ok);
+  if (baseline.length === 0) return [{ text: `${name} has no sample from before the fault`, failed }];
+  if (failed.length === 0) return [];
+  const kinds = [...new Set(failed.map(({ failure = 'other', status }) => status ?? failure))].join(', ');
+  const share = `${failed.length} of ${count(baseline.length, 'sample')}`;
+  return [{ text: `${name} failed in ${share} before the fault (${kinds})`, failed }];
 }
