@@ -10,6 +10,7 @@ import { createObject, deleteObject, kubectl, whyNoObjects } from './api-objects
 import { type FaultCall, type FaultPlan, firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
 import { startHog, stopHog } from './resources.ts';
+import { independently } from './own-undo.ts';
 
 /** It does not exist. The API needs only its name. */
 const ACCOUNT = { namespace: 'default', name: 'holdfast-flood' };
@@ -52,7 +53,7 @@ ${floodScript(plan)}
 FLOOD
 ${createObject(plan, host, { kind: 'binding', roleRef: VIEW, subjects: [{ kind: 'ServiceAccount', ...ACCOUNT }] })}
 ${startHog(plan.id, `sh ${folder}/flood.sh`)}`,
-        undo: `${stopHog(plan.id)}\nrm -rf ${folder}\n${deleteObject(plan, host, 'binding')}`,
+        undo: independently(`${stopHog(plan.id)}\nrm -rf ${folder}`, deleteObject(plan, host, 'binding')),
       };
     }),
   evidence: async (call) => [

@@ -82,7 +82,9 @@ export async function whyNoObjects(
   command -v $program > /dev/null || { echo "it has no $program"; exit; }
 done
 ${kubectl(topology)} get ${type} -o name > /dev/null 2>&1 || { echo "its kubeconfig cannot read ${type}"; exit; }
-[ "$(${kubectl(topology)} auth can-i create ${type} 2> /dev/null)" != no ] || echo "its kubeconfig may not create ${type}"`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 2_500 * TIMEOUT_S });
+for verb in create delete; do
+  [ "$(${kubectl(topology)} auth can-i $verb ${type} 2> /dev/null)" != no ] || { echo "its kubeconfig may not $verb ${type}"; exit; }
+done`;
+  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 3_500 * TIMEOUT_S });
   return stdout.trim() === '' ? undefined : `${target}: ${stdout.trim()}`;
 }

@@ -4,9 +4,10 @@ import type { Evidence } from '../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
 import { IN_CONTAINER } from './resources.ts';
+import { independently } from './own-undo.ts';
 
-/** Covers the normal clock difference between two hosts and the time to query both. */
-const TOLERANCE_S = 2;
+/** Covers the normal clock difference between two hosts, the time to query both, and their whole seconds. */
+const TOLERANCE_S = 3;
 /** Shell: wall-clock time of the boot, in seconds. */
 const WALL_AT_BOOT = 'awk -v now=$(date +%s.%N) \'{ printf "%.3f", now - $1 }\' /proc/uptime';
 
@@ -45,23 +46,25 @@ for unit in $(cat ${stopped(id)}); do systemctl stop $unit; done
 ${WALL_AT_BOOT} > ${kept(id)}
 date -s "@$(awk -v now=$(date +%s.%N) 'BEGIN { printf "%.3f", now + ${String(params['seconds'])} }')"`,
       // After a reboot, the hardware clock has already set the time.
-      undo: `if [ -s ${kept(id)} ]; then
+      undo: independently(
+        `if [ -s ${kept(id)} ]; then
   date -s "@$(awk -v boot=$(cat ${kept(id)}) '{ printf "%.3f", boot + $1 }' /proc/uptime)"
 fi
-for unit in $(cat ${stopped(id)} 2> /dev/null); do systemctl start --no-block $unit; done
-rm -f ${kept(id)} ${stopped(id)}`,
+rm -f ${kept(id)}`,
+        `[ ! -s ${stopped(id)} ] || systemctl start --no-block $(cat ${stopped(id)})\nrm -f ${stopped(id)}`,
+      ),
     })),
   evidence: onEachTarget(checkClock),
 });
 
 async function checkClock({ lab, params }: FaultCall, target: string): Promise<Evidence> {
   const [here, there] = await Promise.all(
-    [lab.host(target), lab.observer].map((host) => host.run(['date', '+%s.%N'], { timeoutMs: 10_000 })),
+    [lab.host(target), lab.observer].map((host) => host.run(['date', '+%s'], { timeoutMs: 10_000 })),
   );
   const offS = Number(here?.stdout) - Number(there?.stdout);
   return {
     witness: 'clock of the observer',
     holds: Math.abs(offS - Number(params['seconds'])) <= TOLERANCE_S,
-    detail: `the clock of ${target} differs by ${offS.toFixed(1)} s`,
+    detail: `the clock of ${target} differs by ${offS} s`,
   };
 }

@@ -2,9 +2,9 @@
 import type { Evidence } from '../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
+import { independently } from './own-undo.ts';
 import {
   cannotLimit,
-  CPU_PERIOD,
   CPU_QUOTA,
   hogPids,
   IN_CONTAINER,
@@ -42,11 +42,10 @@ export const cpuHog = onHosts({
     return targets.map((host) => ({
       host,
       inject: `if ${IN_CONTAINER}; then
-  ${limitItself(CPU_PERIOD, String(PERIOD_US), id).replaceAll('\n', '\n  ')}
   ${limitItself(CPU_QUOTA, String(quotaUs), id).replaceAll('\n', '\n  ')}
 fi
 ${startHog(id, loops)}`,
-      undo: `${liftLimit(CPU_PERIOD, id)}\n${liftLimit(CPU_QUOTA, id)}\n${stopHog(id)}\n${reviveUnits(id)}`,
+      undo: independently(liftLimit(CPU_QUOTA, id), stopHog(id), reviveUnits(id)),
     }));
   },
   evidence: onEachTarget(checkLoops),

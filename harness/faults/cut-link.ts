@@ -1,10 +1,14 @@
 // Cuts the links between two groups of hosts, or only some TCP ports on them: for example control-plane nodes from etcd.
+import { inUrl } from '../design/facts.ts';
 import type { Evidence } from '../record/events.ts';
 import { UsageError } from '../util/errors.ts';
 import { type FaultCall, type FaultPlan, impaired } from './fault.ts';
 import { type Cut, cutFault, cutsBetween, cutsInEffect, DIRECTION_PARAMETER } from './network-cuts.ts';
 import { runningHosts } from './network-evidence.ts';
 import { addressOf, hostsMeant, ownTargets } from './network-hosts.ts';
+
+const NEEDS_CURL =
+  'command -v curl > /dev/null || { echo "it has no curl to try the ports with" >&2; exit 127; }';
 
 export const cutLink = cutFault({
   name: 'cut-link',
@@ -64,12 +68,15 @@ async function checkConnectionsFrom(call: FaultCall, host: string): Promise<Evid
   const others = [...new Set(cutsOf(call).flatMap(({ from, to }) => (from === host ? [to] : [])))];
   const ends = others.flatMap((other) => portsOf(call).map((port) => ({ other, port })));
   const tries = ends.map(({ other, port }) => {
-    const connect = `socat -u OPEN:/dev/null TCP4:${addressOf(topology, other)}:${port},connect-timeout=1`;
-    return `{ ${connect} 2> /dev/null && echo ${other}:${port}; } &`;
+    const url = `http://${inUrl(addressOf(topology, other))}:${port}`;
+    return `echo "${other}:${port} $(curl -s --noproxy '*' -m 1 -o /dev/null -w '%{time_connect}' ${url})" &`;
   });
-  const argv = ['sh', '-c', [...tries, 'wait'].join('\n')];
+  const argv = ['sh', '-c', [NEEDS_CURL, ...tries, 'wait'].join('\n')];
   const { stdout } = await lab.host(host).run(argv, { timeoutMs: 10_000 });
-  const connected = stdout.split('\n').filter((line) => line !== '');
+  // Without a connection, its time is zero.
+  const connected = [...stdout.matchAll(/^(\S+) (.*)$/gm)].flatMap(([, end = '', time = '']) =>
+    /^0[.,]?0*$/.test(time) ? [] : end,
+  );
   const tried = ends.map(({ other, port }) => `${other}:${port}`).join(', ');
   return {
     witness: `connections from ${host}`,

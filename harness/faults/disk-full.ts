@@ -4,6 +4,7 @@ import type { Evidence } from '../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
 import { IN_CONTAINER, reviveUnits } from './resources.ts';
+import { independently } from './own-undo.ts';
 
 const PATH = '/var';
 /** Major number of loop devices in Linux. */
@@ -25,7 +26,7 @@ offset=0
 while [ $step -ge 4096 ]; do
   if fallocate -o $offset -l $step ${filler(id)} 2> /dev/null; then offset=$(( offset + step )); else step=$(( step / 2 )); fi
 done`,
-      undo: `rm -f ${filler(id)}\n${reviveUnits(id)}`,
+      undo: independently(`rm -f ${filler(id)}`, reviveUnits(id)),
     })),
   evidence: onEachTarget(checkFreeSpace, checkWriteFails),
 });

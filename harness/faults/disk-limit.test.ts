@@ -60,7 +60,7 @@ test.each([
   expect(read()).toBe(groups.limited);
   // Twice, because an undo may be repeated.
   for (let round = 0; round < 2; round += 1) {
-    expect(shell(here(unlimitDisk('fault-1', DEVICE))).status).toBe(0);
+    expect(shell(here(unlimitDisk('fault-1'))).status).toBe(0);
     expect(read()).toBe(groups.after);
   }
 });

@@ -1,13 +1,10 @@
 // Limits the disk writes of a process in the control group that it already has, in both versions of control groups. Static pods have a
 // group of their own, and in version 2 units have one too.
 import { UNDO_FOLDER } from './own-undo.ts';
-import { startHog, stopHog } from './resources.ts';
+import { HAS_CGROUP_V2, startHog, stopHog } from './resources.ts';
 
 const ROOT = '/sys/fs/cgroup';
 const EVERY_S = 1;
-
-/** Shell: whether the host uses version 2 of control groups for its resources. */
-export const HAS_CGROUP_V2 = `[ -e ${ROOT}/cgroup.controllers ]`;
 
 /**
  * Shell: defines `io_group <pid>`, which prints the folder of the control group that limits the disk of a process
@@ -21,7 +18,7 @@ export const IO_GROUP = `io_group() {
 function paths(id: string): Readonly<Record<'worker' | 'limited' | 'enabled', string>> {
   return {
     worker: `${UNDO_FOLDER}/${id}.limit`,
-    /** "<group> <limit before>" on each line. */
+    /** "<group> <device> <limit before>" on each line. */
     limited: `${UNDO_FOLDER}/${id}.limited`,
     /** Groups whose children did not have the controller before. */
     enabled: `${UNDO_FOLDER}/${id}.enabled`,
@@ -58,12 +55,12 @@ limit() {
   if ${HAS_CGROUP_V2}; then
     [ -e "$1/io.max" ] || enable "$1"
     before=$(sed -n "s/^$dev .*wiops=\\([^ ]*\\).*/\\1/p" "$1/io.max")
-    grep -qF "$1 " ${limited} || echo "$1 \${before:-max}" >> ${limited}
+    grep -qF "$1 " ${limited} || echo "$1 $dev \${before:-max}" >> ${limited}
     echo "$dev wiops=${writesPerS}" > "$1/io.max"
   else
     file=$1/blkio.throttle.write_iops_device
     before=$(sed -n "s/^$dev //p" "$file")
-    grep -qF "$1 " ${limited} || echo "$1 \${before:-0}" >> ${limited}
+    grep -qF "$1 " ${limited} || echo "$1 $dev \${before:-0}" >> ${limited}
     echo "$dev ${writesPerS}" > "$file"
   fi
 }
@@ -79,19 +76,20 @@ for tenth in $(seq 50); do [ -s ${limited} ] && break || sleep 0.1; done
 }
 
 /** Shell, idempotent: restores the limits. Groups of pods that have ended are gone. */
-export function unlimitDisk(id: string, device: string): string {
+export function unlimitDisk(id: string): string {
   const { worker, limited, enabled } = paths(id);
   return `${stopHog(id)}
+lifted=true
 if [ -e ${limited} ]; then
-  dev=${device}
-  while read -r group before; do
-    if [ -e "$group/io.max" ]; then echo "$dev wiops=$before" > "$group/io.max"
-    elif [ -e "$group/blkio.throttle.write_iops_device" ]; then echo "$dev $before" > "$group/blkio.throttle.write_iops_device"; fi
+  while read -r group dev before; do
+    if [ -e "$group/io.max" ]; then echo "$dev wiops=$before" > "$group/io.max" || lifted=false
+    elif [ -e "$group/blkio.throttle.write_iops_device" ]; then echo "$dev $before" > "$group/blkio.throttle.write_iops_device" || lifted=false; fi
   done < ${limited}
 fi
 if [ -e ${enabled} ]; then
   # The deepest group first.
   sort -r ${enabled} | while read -r group; do echo -io > "$group/cgroup.subtree_control" || true; done
 fi
+$lifted
 rm -f ${worker} ${limited} ${enabled}`;
 }

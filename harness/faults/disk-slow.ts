@@ -11,11 +11,11 @@ import {
   impaired,
   onEachTarget,
 } from './fault.ts';
-import { type DiskLimit, HAS_CGROUP_V2, IO_GROUP, limitDisk, unlimitDisk } from './disk-limit.ts';
+import { type DiskLimit, IO_GROUP, limitDisk, unlimitDisk } from './disk-limit.ts';
 import { onHosts } from './on-host.ts';
-import { UNDO_FOLDER } from './own-undo.ts';
+import { independently, UNDO_FOLDER } from './own-undo.ts';
 import { pidsOf } from './processes.ts';
-import { ownGroup, removeGroup, reviveUnits, startHog, stopHog } from './resources.ts';
+import { HAS_CGROUP_V2, ownGroup, removeGroup, reviveUnits, startHog, stopHog } from './resources.ts';
 
 const TRIAL_WRITES = 4;
 const METRICS_S = 4;
@@ -48,7 +48,7 @@ function scriptsFor(
   const device = `$(${deviceOf(dataDirOf(plan, host))})`;
   const limit = { id, pids, device, writesPerS };
   const isRunning = `[ -n "$({ ${pids}; } | head -n 1)" ] || { echo "no etcd runs here" >&2; exit 1; }`;
-  const inPlace = { inject: limitDisk(limit), undo: unlimitDisk(id, device) };
+  const inPlace = { inject: limitDisk(limit), undo: unlimitDisk(id) };
   const isPod = supervisorOf('etcd', topology) === 'static-pod';
   const choose = (moved: string, limited: string): string =>
     isPod ? limited : `if ${HAS_CGROUP_V2}; then\n${limited}\nelse\n${moved}\nfi`;
@@ -57,7 +57,7 @@ ${removeGroup('blkio', id, `$(cat ${groupBefore(id)} 2> /dev/null || true)`)}
 rm -f ${groupBefore(id)}`;
   return {
     inject: `${isRunning}\n${choose(moveToOwnGroup(limit), inPlace.inject)}`,
-    undo: `${choose(moveBack, inPlace.undo)}\n${reviveUnits(id)}`,
+    undo: independently(choose(moveBack, inPlace.undo), reviveUnits(id)),
   };
 }
 
@@ -84,7 +84,7 @@ function dataDirOf({ topology }: FaultPlan, host: string): string {
 
 /** Shell: the disk that holds a folder, as "major:minor". Only whole disks can be throttled, not partitions. */
 function deviceOf(folder: string): string {
-  return `dev=$(findmnt -n -o MAJ:MIN -T ${folder} | tr -d " "); [ ! -e /sys/dev/block/$dev/partition ] || dev=$(cat /sys/dev/block/$dev/../dev); echo $dev`;
+  return `dev=$(findmnt -n -o MAJ:MIN -T ${folder} | tail -n 1 | tr -d " "); [ ! -e /sys/dev/block/$dev/partition ] || dev=$(cat /sys/dev/block/$dev/../dev); echo $dev`;
 }
 
 async function cannotThrottle(call: FaultCall, target: string): Promise<string | undefined> {
@@ -98,8 +98,9 @@ else
   [ -e /sys/fs/cgroup/blkio/holdfast-look/blkio.throttle.write_iops_device ] || echo "its kernel has no throttle for block devices"
   rmdir /sys/fs/cgroup/blkio/holdfast-look
 fi
+[ -d ${folder} ] || echo "it has no ${folder}, where etcd keeps its data"
 dev=$(${deviceOf(folder)})
-[ -e /sys/dev/block/$dev ] || echo "${folder} is on no block device ($dev)"`;
+[ -n "$dev" ] && [ -e /sys/dev/block/$dev ] || echo "${folder} is on no block device ($dev)"`;
   const { stdout } = await call.lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
   const reason = stdout.trim().split('\n')[0] ?? '';
   return reason === '' ? undefined : `${target}: ${reason}`;

@@ -5,7 +5,7 @@ import { groupedBy } from '../util/grouped.ts';
 import { throughAnyApiserver } from './api-objects.ts';
 import { firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
-import { UNDO_FOLDER, writeDurably } from './own-undo.ts';
+import { independently, UNDO_FOLDER, writeDurably } from './own-undo.ts';
 
 /** Pods take their grace period, and after a move of the VIP, kubelets may notice the eviction 45 s late. */
 const DRAIN_TIMEOUT_S = 120;
@@ -45,7 +45,7 @@ rm -f ${cordoned(node)}`;
     return [...groupedBy(targets, (target) => drainedBy(target, topology))].map(([host, nodes]) => ({
       host,
       inject: nodes.map(inject).join('\n'),
-      undo: nodes.map(undo).join('\n'),
+      undo: independently(...nodes.map(undo)),
       timeoutMs: nodes.length * (DRAIN_TIMEOUT_S + 10) * 1000,
     }));
   },

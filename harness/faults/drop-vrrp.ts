@@ -6,7 +6,7 @@ import { cutsBetween, DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
 import { checkDropCounters, refusalOf } from './network-evidence.ts';
 import { addressOf, machinesOf, ownTargets } from './network-hosts.ts';
 import { dropsOnInterface } from './network-isolation.ts';
-import { clearDrops, findDevice, layDrops } from './network-rules.ts';
+import { clearDrops, findDevice, layDrops, tryClearing } from './network-rules.ts';
 import { onHosts } from './on-host.ts';
 
 /** RFC 3768, section 5.2.4. */
@@ -44,6 +44,7 @@ export const dropVrrp = onHosts({
       host,
       inject: `${findDevice(addressOf(plan.topology, host))}\n${layDrops(plan.id, drops)}`,
       undo: clearDrops(plan.id),
+      trial: tryClearing(plan.id),
     }));
   },
   evidence: async (call) => {

@@ -52,12 +52,15 @@ function whyIrreplaceable(topology: Topology, targets: readonly string[]): strin
 
 function scriptsFor({ topology, id }: FaultPlan & { readonly id: string }, target: string): HostAction {
   const plan = memberPlan(topology, target);
-  const { member, lost, dropIn } = pathsOf(plan, id);
+  const { member, lost, dropIn, environment } = pathsOf(plan, id);
   return {
     host: target,
-    // The condition also holds across a reboot: started without its data, etcd would begin a new cluster.
+    // The condition also holds across a reboot: started without its data, etcd would begin a new cluster. The files with which
+    // it rejoins are written now, because the disk may be full by then.
     inject: `[ -d ${member} ] || { echo "no data of etcd in ${member}" >&2; exit 1; }
 mkdir -p ${DROP_INS}
+printf 'ETCD_INITIAL_CLUSTER_STATE="existing"\\n' | ${writeDurably(environment)}
+printf '[Service]\\nEnvironmentFile=-${environment}\\nExecStartPost=-+/bin/sh -c "rm -f ${dropIn} ${environment}; systemctl daemon-reload"\\n' | ${writeDurably(`${dropIn}.next`)}
 printf '[Unit]\\nConditionPathExists=!${lost}\\n' | ${writeDurably(dropIn)}
 systemctl daemon-reload
 ${writeDurably(lost)} < /dev/null
@@ -65,12 +68,12 @@ systemctl kill --kill-who=all --signal=KILL etcd
 for tenth in $(seq 100); do { ${pidsOf('etcd', {})}; } 2> /dev/null | grep -q . || break; sleep 0.1; done
 mv ${member} ${member}.${id}
 rm -rf ${member}.${id}`,
-    undo: `rm -rf ${member}.${id}
+    undo: `rm -rf ${member}.${id} || true
 if [ -e ${lost} ] && [ ! -e ${member} ]; then
 ${rejoin(topology, plan, id)}
 else
-  rm -f ${lost} ${dropIn}
-  systemctl daemon-reload
+  if [ -e ${dropIn}.next ] || [ -e ${member} ]; then rm -f ${lost} ${dropIn} ${dropIn}.next ${environment}; fi
+  systemctl daemon-reload || true
   ${startUnit('etcd').replaceAll('\n', '\n  ')}
 fi`,
   };
@@ -78,11 +81,10 @@ fi`,
 
 /** Shell, idempotent: makes an empty host a member again. */
 function rejoin(topology: Topology, plan: HostPlan, id: string): string {
-  const { lost, dropIn, environment } = pathsOf(plan, id);
+  const { lost, dropIn } = pathsOf(plan, id);
   const hasOthers = hostsWithRole(topology, 'etcd').length > 2;
   return `${hasOthers ? replaceMember(topology, plan) : ''}
-printf 'ETCD_INITIAL_CLUSTER_STATE="existing"\\n' > ${environment}
-printf '[Service]\\nEnvironmentFile=-${environment}\\nExecStartPost=-+/bin/sh -c "rm -f ${dropIn} ${environment}; systemctl daemon-reload"\\n' > ${dropIn}
+[ ! -e ${dropIn}.next ] || mv ${dropIn}.next ${dropIn}
 systemctl daemon-reload
 rm -f ${lost}
 ${startUnit('etcd')}`;

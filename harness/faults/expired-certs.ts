@@ -35,6 +35,9 @@ const EXPIRE = `expire() {
     openssl x509 -req -CA ${PKI}/$3.crt -CAkey ${PKI}/$3.key -copy_extensions copyall -set_serial $(date +%s) -days -1 2> /dev/null
 }`;
 
+/** Shell: sets $place to where the cluster has a file like $file. */
+const PLACE = `case $file in *.crt) place=${PKI}/\${file##*/} ;; *) place=/etc/kubernetes/\${file##*/} ;; esac`;
+
 export const expiredCerts = onHosts({
   name: 'expired-certs',
   summary: 'Replaces the certificates of a control-plane node, as kubeadm makes them, by expired ones.',
@@ -47,6 +50,8 @@ openssl version | grep -q '^OpenSSL [3-9]' || echo 'needs OpenSSL 3'`;
   }),
   scripts: ({ targets, id }) => {
     const kept = `${UNDO_FOLDER}/${id}.certificates`;
+    // A second name in the same folder, because a copy back would need space.
+    const original = `$place.holdfast-${id}`;
     return targets.map((host) => ({
       host,
       inject: `${EXPIRE}
@@ -66,23 +71,24 @@ for name in ${KUBECONFIGS.join(' ')}; do
 done
 rm certificate key expired
 for file in is/*; do [ -s $file ]; done
-for file in is/*.crt; do cat $file > ${PKI}/$(basename $file); done
-for file in is/*.conf; do cat $file > /etc/kubernetes/$(basename $file); done
+for file in is/*; do
+  ${PLACE}
+  cp -p $place $place.holdfast-new
+  dd if=$file of=$place.holdfast-new conv=fsync status=none
+  ln -f $place ${original}
+  mv $place.holdfast-new $place
+done
 ${restartStaticPods(['kube-controller-manager', 'kube-scheduler'])}`,
       // Certificates that were renewed meanwhile stay.
-      undo: `changed=
+      undo: `changed='' restored=true
 for file in ${kept}/is/*; do
-  name=$(basename $file)
-  place=/etc/kubernetes/$name
-  [ "\${name%.crt}" = "$name" ] || place=${PKI}/$name
-  if cmp -s $file $place; then
-    cat ${kept}/was/$name > $place
-    changed=yes
-  fi
+  ${PLACE}
+  if cmp -s $file $place; then mv ${original} $place && changed=yes || restored=false; else rm -f ${original} $place.holdfast-new; fi
 done
 if [ -n "$changed" ]; then
 ${restartStaticPods(CONTROL_PLANE)}
 fi
+$restored
 rm -rf ${kept}`,
     }));
   },

@@ -34,8 +34,10 @@ export interface HostAction {
   /** Runs before `inject`, for up to 60 s, for example until the target has recovered from an earlier fault. */
   readonly ready?: string;
   readonly inject: string;
-  /** Idempotent; does nothing where `inject` never ran. It is retried if it fails. */
+  /** Idempotent, and retried if it fails. It needs no free disk space, and runs its steps `independently`. */
   readonly undo: string;
+  /** Tries what the undo needs on the host itself, without any effect on the cluster. Fails with a reason. */
+  readonly trial?: string;
   /** Of `inject`. Default: 30 s. */
   readonly timeoutMs?: number;
 }

@@ -4,10 +4,11 @@ import { type FaultCall, type FaultPlan, impaired, onEachTarget } from './fault.
 import { checkPingsMissed, PING_INTERVAL_MS, refusalOf } from './network-evidence.ts';
 import { addressOf, ownTargets } from './network-hosts.ts';
 import { findInterface, isolation, isolationRehearsal } from './network-isolation.ts';
-import type { Way } from './network-rules.ts';
+import { tryClearing, type Way } from './network-rules.ts';
 import { onHosts } from './on-host.ts';
 import { OWN_CONNECTION_AS_FOUND } from './own-connection.ts';
 import { checkLoop } from './process-evidence.ts';
+import { independently } from './own-undo.ts';
 
 const PINGS_MOST = 10;
 const BOTH_WAYS: readonly Way[] = ['in', 'out'];
@@ -23,7 +24,7 @@ export const flapLink = onHosts({
     const by = `its link is down for ${secondsOf(plan).offS} s out of every ${secondsOf(plan).offS + secondsOf(plan).onS} s`;
     return impaired(ownTargets(plan), by);
   },
-  unavailable: (call) => refusalOf(call, call.targets, isolationRehearsal(BOTH_WAYS)),
+  unavailable: (call) => refusalOf(call, call.targets, isolationRehearsal(call, BOTH_WAYS)),
   scripts: (plan) => {
     const { lay, clear } = isolation(plan.id, BOTH_WAYS);
     const { onS, offS } = secondsOf(plan);
@@ -44,10 +45,13 @@ LOOP
 } > ${loopFile(plan.id)}
 systemd-run --quiet --unit=${loopUnit(plan.id)} sh -eu ${loopFile(plan.id)}`,
       // Stops the loop first, because it would add the rules again.
-      undo: `if systemctl is-active --quiet ${loopUnit(plan.id)}; then systemctl stop ${loopUnit(plan.id)}; fi
+      undo: independently(
+        `if systemctl is-active --quiet ${loopUnit(plan.id)}; then systemctl stop ${loopUnit(plan.id)}; fi
 systemctl reset-failed ${loopUnit(plan.id)} 2> /dev/null || true
-${clear}
 rm -f ${loopFile(plan.id)}`,
+        clear,
+      ),
+      trial: tryClearing(plan.id),
     }));
   },
   evidence: onEachTarget((call, target) => checkLoop(call, target, loopUnit(call.id)), checkInterrupted),

@@ -64,7 +64,7 @@ describe('a process', () => {
     const { inject, undo } = actionOf(stopProcess, STACKED, { process });
     expect(inject).toContain('mv "$manifest"');
     expect(inject).not.toContain('systemctl');
-    expect(undo).toContain(`mv /var/lib/holdfast/undo/fault-1.${process}.manifest "$(cat `);
+    expect(undo).toContain('/.holdfast-fault-1" "$manifest"');
     expect(undo).not.toContain('systemctl');
   });
 

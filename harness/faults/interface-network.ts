@@ -68,10 +68,9 @@ export function restoreNetwork(id: string): string {
   ${LIST_NETWORK}
   devices=$(sed -n 's/^devices //p' ${file})
   ip link set dev "$(sed -n 's/^device //p' ${file})" up
-  for vlan in $(sed -n 's/^down //p' ${file}); do ip link set dev "$vlan" down; done
+  for vlan in $(sed -n 's/^down //p' ${file}); do ip link set dev "$vlan" down || true; done
   for fifth in $(seq 60); do
-    list_network > ${file}.now
-    missing=$(sed -n 's/^ip //p' ${file} | grep -vxFf ${file}.now | while read -r words; do
+    missing=$(sed -n 's/^ip //p' ${file} | grep -vxF -e "$(list_network)" | while read -r words; do
       from=$(echo "$words" | sed -n 's/.* src \\([^ ]*\\).*/\\1/p')
       if [ -z "$from" ] || [ -n "$(ip -o address show to "$from")" ]; then echo "$words"; fi
     done)
@@ -79,7 +78,6 @@ export function restoreNetwork(id: string): string {
     echo "$missing" | while read -r words; do ip $words 2> /dev/null || true; done
     sleep 0.2
   done
-  rm -f ${file}.now
   # Routing daemons put back their own routes.
   missing=$(echo "$missing" | awk '$0 != "" && (!/ proto / || / proto (kernel|boot|static|dhcp) /)')
   [ -z "$missing" ] || { echo "cannot restore the network: $missing" >&2; exit 1; }

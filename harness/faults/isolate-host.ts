@@ -11,6 +11,7 @@ import {
 import { checkDropCounters, refusalOf } from './network-evidence.ts';
 import { machinesOf, ownTargets } from './network-hosts.ts';
 import { findInterface, isolation, isolationRehearsal } from './network-isolation.ts';
+import { tryClearing } from './network-rules.ts';
 import { onHosts } from './on-host.ts';
 
 export const isolateHost = onHosts({
@@ -18,13 +19,14 @@ export const isolateHost = onHosts({
   summary: 'Cuts a running host off from all other hosts and from the observer.',
   parameters: { direction: DIRECTION_PARAMETER },
   effect: (plan) => cutsInEffect(cutsOf(plan)),
-  unavailable: (call) => refusalOf(call, call.targets, isolationRehearsal(waysOf(call))),
+  unavailable: (call) => refusalOf(call, call.targets, isolationRehearsal(call, waysOf(call))),
   scripts: (plan) => {
     const { lay, clear } = isolation(plan.id, waysOf(plan));
     return plan.targets.map((host) => ({
       host,
       inject: `${findInterface(plan, host)}\n${lay}`,
       undo: clear,
+      trial: tryClearing(plan.id),
     }));
   },
   evidence: async (call) => {

@@ -11,6 +11,7 @@ import {
   startLoop,
   startUnit,
 } from './processes.ts';
+import { independently } from './own-undo.ts';
 
 export const killProcess = processFault({
   name: 'kill-process',
@@ -34,7 +35,7 @@ export const killProcess = processFault({
     return unit
       ? {
           inject: `${stays ? forbidRestart(unit, id) : ''}\n${killed}\n`,
-          undo: `${allowRestart(unit, id)}\n${startUnit(unit)}\n${forget}`,
+          undo: independently(allowRestart(unit, id), startUnit(unit), forget),
         }
       : {
           inject: `\n${killed}\n${stays ? withdraw(shell, id, releaseOf(topology).manifestIntervalMs) : ''}`,

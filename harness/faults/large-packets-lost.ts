@@ -6,7 +6,7 @@ import { DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
 import { checkDropCounters, ping, refusalOf } from './network-evidence.ts';
 import { ownTargets } from './network-hosts.ts';
 import { dropsOnInterface, findInterface } from './network-isolation.ts';
-import { clearDrops, layDrops } from './network-rules.ts';
+import { clearDrops, layDrops, tryClearing } from './network-rules.ts';
 import { onHosts } from './on-host.ts';
 
 /** The largest length in IPv4. Packets are this large before the interface divides them. */
@@ -31,6 +31,7 @@ export const largePacketsLost = onHosts({
       host,
       inject: `${findInterface(plan, host)}\n${layDrops(plan.id, dropsOnInterface(waysOf(plan), ` ${tooLarge(plan)}`))}`,
       undo: clearDrops(plan.id),
+      trial: tryClearing(plan.id),
     })),
   evidence: async (call) => [
     // Before the counters, which count the large ones.

@@ -3,7 +3,7 @@
 import { hostsWithRole } from '../design/topology.ts';
 import { firstReason, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
-import { UNDO_FOLDER } from './own-undo.ts';
+import { independently } from './own-undo.ts';
 import { startUnit } from './processes.ts';
 
 const IDENTITY = ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/pki/ca.crt', '/var/lib/kubelet/pki'];
@@ -25,22 +25,18 @@ export const leaveCluster = onHosts({
     return stdout === '' ? undefined : `${target} has no ${stdout.trim().replaceAll('\n', ', ')}`;
   }),
   scripts: ({ targets, id }) => {
-    const kept = `${UNDO_FOLDER}/${id}.identity`;
+    // In the same folder, because a copy needs space.
+    const kept = `$path.holdfast-${id}`;
+    // kubelet.conf is the last to return: it shows that the host is a member.
+    const restore = `if [ ! -e ${KUBELET_CONF} ]; then
+  systemctl stop --no-block kubelet || true
+  for path in ${IDENTITY.toReversed().join(' ')}; do [ ! -e ${kept} ] || { rm -rf $path; mv ${kept} $path; }; done
+fi
+for path in ${IDENTITY.join(' ')}; do rm -rf ${kept}; done`;
     return targets.map((host) => ({
       host,
-      inject: `systemctl stop kubelet
-mkdir -p ${kept}
-for path in ${IDENTITY.join(' ')}; do mv $path ${kept}/$(basename $path); done`,
-      undo: `if [ -d ${kept} ]; then
-  if [ ! -e ${KUBELET_CONF} ]; then
-    systemctl stop --no-block kubelet
-    for path in ${IDENTITY.join(' ')}; do
-      [ ! -e ${kept}/$(basename $path) ] || { rm -rf $path; mv ${kept}/$(basename $path) $path; }
-    done
-  fi
-  rm -rf ${kept}
-fi
-${startUnit('kubelet')}`,
+      inject: `systemctl stop kubelet\nfor path in ${IDENTITY.join(' ')}; do mv $path ${kept}; done`,
+      undo: independently(restore, startUnit('kubelet')),
     }));
   },
   evidence: onEachTarget(async ({ lab }, target) => {

@@ -5,8 +5,12 @@ import type { Host } from '../hosts/host.ts';
 import type { Evidence } from '../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
+import { independently } from './own-undo.ts';
 import {
   cannotLimit,
+  fileOf,
+  HAS_CGROUP_V2,
+  hogGroup,
   IN_CONTAINER,
   liftLimit,
   limitItself,
@@ -27,14 +31,16 @@ const KILLED_WITHIN_S = 15;
 /** Shell: makes the hog the first process to be killed. Raising the score needs no capability. */
 const FIRST_VICTIM = 'echo 1000 > /proc/self/oom_score_adj';
 
+/** In version 1, the sum for all groups comes last. */
+const INACTIVE = `awk '$1 ~ /^(total_)?inactive_file$/ { bytes = $2 } END { print bytes }' ${fileOf({ v1: 'memory/memory.stat', v2: 'memory.stat' })}`;
 /** Shell: memory in use that the kernel cannot reclaim. */
-const IN_USE = `$(( $(cat ${GROUP}/memory.usage_in_bytes) - $(awk '$1 == "total_inactive_file" { print $2 }' ${GROUP}/memory.stat) ))`;
+const IN_USE = `$(( $(cat ${fileOf({ v1: 'memory/memory.usage_in_bytes', v2: 'memory.current' })}) - $(${INACTIVE}) ))`;
 /** Shell: memory in KiB that a machine could give to processes (proc_meminfo(5)). */
 const AVAILABLE_KIB = 'sed -n "s/^MemAvailable: *//p" /proc/meminfo | tr -dc 0-9';
 /** On a machine, several processes take the memory, because one would need too long. */
 const HOGS = 8;
-/** Shell: one line per control group with killed processes, and their number; on a machine a single line. */
-const OOM_KILLS = `${IN_CONTAINER} || grep "^oom_kill " /proc/vmstat; find ${GROUP} -name memory.oom_control -exec grep -H "^oom_kill " {} + 2> /dev/null | grep -v " 0$"`;
+/** Shell: one line per control group with killed processes, and their number; in version 2 and on a machine a single line. */
+const OOM_KILLS = `${IN_CONTAINER} || grep "^oom_kill " /proc/vmstat; { grep -H "^oom_kill " ${GROUP}.events; find ${GROUP} -name memory.oom_control -exec grep -H "^oom_kill " {} +; } 2> /dev/null | grep -v " 0$"`;
 
 export const memoryPressure = onHosts({
   name: 'memory-pressure',
@@ -77,24 +83,24 @@ export const memoryPressure = onHosts({
     const limit = `$(( ${IN_USE} + ${kills ? left : left + held} ))`;
     const isVictim = params['kills'] === 'hog';
     // tail buffers its input until the end of a line, which never comes in a stream of zeros.
-    const hog = `${isVictim ? `${FIRST_VICTIM}\n` : ''}echo $$ > ${ownGroup('memory', id)}/cgroup.procs
+    const hog = `${isVictim ? `${FIRST_VICTIM}\n` : ''}${HAS_CGROUP_V2} || echo $$ > ${ownGroup('memory', id)}/cgroup.procs
 ${kills ? 'while :; do tail /dev/zero; sleep 1; done' : `head -c ${held} /dev/zero | tail | sleep infinity`}`;
     return targets.map((host) => ({
       host,
       inject: `{ ${OOM_KILLS}; } > ${killsBefore(id)} || true
 if ${IN_CONTAINER}; then
-mkdir -p ${ownGroup('memory', id)}
+${HAS_CGROUP_V2} || mkdir -p ${ownGroup('memory', id)}
 ${limitItself(MEMORY_LIMIT, limit, id)}
 ${startHog(id, hog)}
 else
 ${startHog(id, hogOfMachine(kills, left, isVictim))}
 fi
 for tenth in $(seq ${FILLED_WITHIN_S}0); do ${isFull(kills, held, left, id)} && break || sleep 0.1; done`,
-      undo: `${liftLimit(MEMORY_LIMIT, id)}
-${stopHog(id)}
-${removeGroup('memory', id)}
-rm -f ${killsBefore(id)}
-${reviveUnits(id)}`,
+      undo: independently(
+        liftLimit(MEMORY_LIMIT, id),
+        `${stopHog(id)}\n${removeGroup('memory', id)}\nrm -f ${killsBefore(id)}`,
+        reviveUnits(id),
+      ),
     }));
   },
   evidence: onEachTarget((call, target) =>
@@ -131,7 +137,7 @@ function killsSince(id: string): string {
 /** Shell: whether the fault has taken effect. */
 function isFull(kills: boolean, held: number, left: number, id: string): string {
   if (kills) return `{ ${killsSince(id)} > /dev/null; }`;
-  const usage = `cat ${ownGroup('memory', id)}/memory.usage_in_bytes`;
+  const usage = `cat ${fileOf({ v1: `memory/holdfast-${id}/memory.usage_in_bytes`, v2: `${hogGroup(id)}/memory.current` })}`;
   return `if ${IN_CONTAINER}; then [ $(${usage}) -ge ${Math.round(0.95 * held)} ]; else [ $(${AVAILABLE_KIB}) -le ${Math.round((1.5 * left) / 1024)} ]; fi`;
 }
 
@@ -142,7 +148,12 @@ async function checkKills({ lab, id }: FaultCall, target: string): Promise<Evide
   const groups = stdout
     .split('\n')
     .filter(Boolean)
-    .map((line) => line.replace(`${GROUP}/`, '').replace('/memory.oom_control:', ': '));
+    .map((line) =>
+      line
+        .replace(`${GROUP}.events:`, 'the host: ')
+        .replace(`${GROUP}/`, '')
+        .replace('/memory.oom_control:', ': '),
+    );
   return {
     witness: `kernel of ${target}`,
     holds: groups.length > 0,
@@ -152,7 +163,7 @@ async function checkKills({ lab, id }: FaultCall, target: string): Promise<Evide
 
 /** Accepts up to twice the requested amount, because processes that end in the meantime free memory. */
 async function checkFreeMemory({ lab, params }: FaultCall, target: string): Promise<Evidence> {
-  const script = `if ${IN_CONTAINER}; then cat ${GROUP}/memory.limit_in_bytes; echo ${IN_USE}
+  const script = `if ${IN_CONTAINER}; then cat ${fileOf(MEMORY_LIMIT)}; echo ${IN_USE}
 else total=$(sed -n 's/^MemTotal: *//p' /proc/meminfo | tr -dc 0-9); echo $(( total * 1024 )); echo $(( (total - $(${AVAILABLE_KIB})) * 1024 )); fi`;
   const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 20_000 });
   const [limit = NaN, used = NaN] = stdout.trim().split('\n').map(Number);

@@ -1,5 +1,6 @@
 // Cuts links between hosts, one direction at a time. Packets are dropped where they arrive: there the sender is recognised by
 // its link address whatever IP address it uses, and its gratuitous ARP can be dropped, which no rule on the sender would stop.
+import { hasVipHolder } from '../design/facts.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 import type { Fault, FaultCall, FaultPlan, HostAction, Parameter } from './fault.ts';
 import { checkDropCounters, checkNoAnswers, pingEach, refusalOf, runningHosts } from './network-evidence.ts';
@@ -11,10 +12,13 @@ import {
   layArpDrops,
   layDrops,
   RULE_FUNCTIONS,
+  REQUIRE_ARP_TABLES,
+  tryClearing,
   type Way,
 } from './network-rules.ts';
 import { onHosts } from './on-host.ts';
 import { FIND_OWN_CONNECTION } from './own-connection.ts';
+import { independently } from './own-undo.ts';
 
 /** Packets of `from` do not reach `to`. */
 export interface Cut {
@@ -76,7 +80,8 @@ export function cutFault<Name extends string, ParameterName extends string>({
     },
     unavailable: (call) => {
       const hosts = rulesFor(call, cuts(call)).map(({ host }) => host);
-      return refusalOf(call, hosts, REHEARSAL);
+      const arp = only?.(call) === undefined && hasVipHolder(call.topology) ? REQUIRE_ARP_TABLES : '';
+      return refusalOf(call, hosts, { look: '', attempt: `${REHEARSAL}\n${arp}` });
     },
     scripts: (plan) => rulesFor(plan, cuts(plan)).map((rules) => scriptsFor(plan, rules, only?.(plan))),
     evidence: async (call) => {
@@ -92,13 +97,8 @@ export function cutFault<Name extends string, ParameterName extends string>({
   });
 }
 
-const REHEARSAL = {
-  look: '',
-  attempt: `iptables -t mangle -A INPUT -m mac --mac-source 02:00:00:00:00:01 -p tcp -m multiport --ports 1 -j DROP
-arptables -A INPUT --source-mac 02:00:00:00:00:01 -j DROP
-iptables-save -c -t mangle > /dev/null
-arptables-save -c > /dev/null`,
-};
+const REHEARSAL =
+  'iptables -t mangle -A INPUT -m mac --mac-source 02:00:00:00:00:01 -p tcp -m multiport --ports 1 -j DROP';
 
 interface HostRules {
   readonly host: string;
@@ -145,7 +145,8 @@ function scriptsFor(
     // The rules need link addresses, which cannot be resolved after the cut.
     ready: pingEach(peers),
     inject: [FIND_OWN_CONNECTION, RULE_FUNCTIONS, ...arp, layDrops(id, drops)].join('\n'),
-    undo: [clearDrops(id), clearArpDrops(id)].join('\n'),
+    undo: independently(clearDrops(id), clearArpDrops(id)),
+    trial: tryClearing(id),
   };
 }
 

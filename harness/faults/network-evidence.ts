@@ -18,6 +18,9 @@ const PINGS_TIMEOUT_MS = 20_000;
 export const PING_INTERVAL_MS = 200;
 const PING = ['ping', '-n', '-q', '-i', (PING_INTERVAL_MS / 1000).toFixed(1)];
 
+/** Shell: how long ping waits for an answer. That of macOS counts in milliseconds. */
+const WAIT_A_SECOND = '-W $([ "$(uname)" = Darwin ] && echo 1000 || echo 1)';
+
 /** Every direction must have dropped at least one packet. */
 export async function checkDropCounters(
   { lab, id }: FaultCall,
@@ -53,7 +56,7 @@ export async function ping(
   ...options: readonly string[]
 ): Promise<{ readonly leastMs: number; readonly meanMs: number }> {
   const argv = [...PING, '-c', String(count), ...options, address];
-  const { stdout } = await from.run(argv, { acceptExitCodes: [0, 1], timeoutMs: PINGS_TIMEOUT_MS });
+  const { stdout } = await from.run(argv, { acceptExitCodes: [0, 1, 2], timeoutMs: PINGS_TIMEOUT_MS });
   const [leastMs = NaN, meanMs = NaN] = (/= ([\d.]+)\/([\d.]+)\//.exec(stdout) ?? []).slice(1).map(Number);
   return { leastMs, meanMs };
 }
@@ -65,7 +68,7 @@ export async function checkPingsMissed(
   count: number,
   atOnce = 1,
 ): Promise<Evidence> {
-  const ping = shellQuote([...PING, '-c', String(count), '-W', '1', to.address]);
+  const ping = `${shellQuote(PING)} -c ${count} ${WAIT_A_SECOND} ${to.address}`;
   // "10 packets transmitted, 8 received, 20% packet loss, time 1840ms"
   const script = `{ for one in $(seq ${atOnce}); do ${ping} & done; wait; } |
   awk '/ packets transmitted/ { sent += $1; received += $4 } END { print sent + 0, received + 0 }'`;
@@ -84,7 +87,8 @@ export async function checkNoAnswers(
   host: string,
   others: readonly string[],
 ): Promise<Evidence> {
-  const script = pingEach(others.map((other) => lab.host(other)));
+  // Otherwise a missing program would look like a cut.
+  const script = `command -v ping > /dev/null || { echo "it has no ping" >&2; exit 127; }\n${pingEach(others.map((other) => lab.host(other)))}`;
   const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
   const answered = stdout.split('\n').filter((line) => line !== '');
   return {
@@ -100,7 +104,10 @@ export function pingEach(hosts: readonly Pick<Host, 'name' | 'address'>[]): stri
   // Older records have the loopback address for an observer that is this machine. Every host answers that itself.
   const pings = hosts
     .filter(({ address }) => address !== '127.0.0.1')
-    .map(({ name, address }) => `{ ping -n -q -c 1 -W 1 ${address} > /dev/null 2>&1 && echo ${name}; } &`);
+    .map(
+      ({ name, address }) =>
+        `{ ping -n -q -c 1 ${WAIT_A_SECOND} ${address} > /dev/null 2>&1 && echo ${name}; } &`,
+    );
   return [...pings, 'wait'].join('\n');
 }
 

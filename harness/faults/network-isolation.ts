@@ -1,4 +1,5 @@
 // Drops everything that passes a host's interface, in one direction or both. The host does not notice.
+import { hasVipHolder } from '../design/facts.ts';
 import type { FaultPlan } from './fault.ts';
 import type { Rehearsal } from './network-evidence.ts';
 import { addressOf } from './network-hosts.ts';
@@ -10,9 +11,11 @@ import {
   findDevice,
   layArpDrops,
   layDrops,
+  REQUIRE_ARP_TABLES,
   type Way,
 } from './network-rules.ts';
 import { FIND_OWN_CONNECTION } from './own-connection.ts';
+import { independently } from './own-undo.ts';
 
 /** Shell: finds the host's interface and the connection that must be let through on it. Rules and queues need both. */
 export function findInterface({ topology }: FaultPlan, host: string): string {
@@ -40,21 +43,18 @@ export function isolation(
       layArpDrops(id, drops),
       layDrops(id, drops),
     ].join('\n'),
-    clear: [clearDrops(id), clearArpDrops(id), clearQueue(id)].join('\n'),
+    clear: independently(clearQueue(id), clearDrops(id), clearArpDrops(id)),
   };
 }
 
 const DROPS_ALL = 'pfifo limit 0';
 
-/** Shell for `refusalOf`. */
-export function isolationRehearsal(ways: readonly Way[]): Rehearsal {
+/** Shell for `refusalOf`. The queue stops outgoing ARP even without ARP tables. */
+export function isolationRehearsal({ topology }: FaultPlan, ways: readonly Way[]): Rehearsal {
   const queue = ways.includes('out') ? queueRehearsal(DROPS_ALL) : undefined;
   return {
     look: queue?.look ?? '',
-    attempt: `arptables -A INPUT -i lo -j DROP
-iptables -t mangle -A INPUT -i lo -j DROP
-iptables-save -c -t mangle > /dev/null
-arptables-save -c > /dev/null
-${queue?.attempt ?? ''}`,
+    attempt: `iptables -t mangle -A INPUT -i lo -j DROP
+${queue?.attempt ?? (hasVipHolder(topology) ? REQUIRE_ARP_TABLES : '')}`,
   };
 }

@@ -55,14 +55,12 @@ ${chooseBySshDevice({
   };
 }
 
-/** Shell, idempotent. The kernel's default discipline comes back by itself. */
+/** Shell, idempotent. The kernel's default discipline comes back by itself. The kernel removes none that has another handle. */
 export function clearQueue(id: string): string {
   return restoreQueues(
     id,
-    `queues=$(tc qdisc show)
-for queued in $(printf '%s\\n' "$queues" | awk '$3 == "${handleOf(id)}:" && /root/ { print $5 }'); do
-  tc qdisc del dev "$queued" root
-done`,
+    `tc qdisc del dev "$device" root handle ${handleOf(id)}: 2> /dev/null ||
+      if tc qdisc show dev "$device" | grep ' ${handleOf(id)}: root' >&2; then exit 1; fi`,
   );
 }
 

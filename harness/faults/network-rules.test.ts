@@ -1,22 +1,11 @@
+// test/hosts/hostile.test.ts adds, counts and removes real rules.
 import { describe, expect, test } from 'vitest';
-import {
-  chainOf,
-  clearArpDrops,
-  clearDrops,
-  countDrops,
-  droppedIn,
-  findDevice,
-  layArpDrops,
-  layDrops,
-  RULE_FUNCTIONS,
-} from './network-rules.ts';
+import { chainOf, clearDrops, findDevice, layDrops, RULE_FUNCTIONS } from './network-rules.ts';
 import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
 
 const ID = 'isolate-host-0a1b2c3d';
 const IN = chainOf(ID, 'in');
 const OUT = chainOf(ID, 'out');
-
-const KUBERNETES = ['-P INPUT ACCEPT', '-N KUBE-FIREWALL', '-A INPUT -j KUBE-FIREWALL'];
 
 describe('the chains of a fault', () => {
   test('have valid, unique names', () => {
@@ -58,71 +47,17 @@ describe('the chains of a fault', () => {
     expect(asked).toContain(`-A ${IN} -s 10.10.102.93 -j DROP`);
   });
 
-  test('are removed together with the jumps to them, and nothing else', () => {
+  test('make the undo fail if they cannot be removed, after it has tried everything', () => {
     const { program, shell } = workbench();
-    const laid = [`-N ${IN}`, `-A INPUT -j ${IN}`, `-A FORWARD -j ${IN}`, `-A ${IN} -i eth0 -j DROP`];
-    program('iptables', `case $* in *-S) printf '%s\\n' '${[...KUBERNETES, ...laid].join("' '")}' ;; esac`);
+    program('iptables', 'echo "Permission denied"; exit 4');
     const { status, asked } = shell(clearDrops(ID));
-    expect(status).toBe(0);
-    expect(asked).toEqual([
-      'iptables -w -t mangle -S',
-      `iptables -w -t mangle -D INPUT -j ${IN}`,
-      `iptables -w -t mangle -D FORWARD -j ${IN}`,
-      `iptables -w -t mangle -F ${IN}`,
-      `iptables -w -t mangle -X ${IN}`,
-    ]);
-  });
-
-  test('make the undo fail if they cannot be listed', () => {
-    const { program, shell } = workbench();
-    program('iptables', 'exit 4');
-    expect(shell(clearDrops(ID)).status).not.toBe(0);
-  });
-
-  test('are not touched if they are already gone', () => {
-    const { program, shell } = workbench();
-    program('iptables', `printf '%s\\n' '${KUBERNETES.join("' '")}'`);
-    program('arptables-save', `printf '%s\\n' '*filter' ':INPUT ACCEPT'`);
-    program('arptables', '');
-    const { status, asked } = shell(`${clearDrops(ID)}\n${clearArpDrops(ID)}`);
-    expect(status).toBe(0);
-    expect(asked).toEqual(['iptables -w -t mangle -S', 'arptables-save ']);
-  });
-
-  test('work the same for ARP', () => {
-    const { program, shell } = workbench();
-    program('arptables', '');
-    program(
-      'arptables-save',
-      `printf '%s\\n' '*filter' ':${IN} -' '-A INPUT -j ${IN}' '-A ${IN} -j DROP -i eth0'`,
+    expect(status).not.toBe(0);
+    expect(asked).toEqual(
+      expect.arrayContaining(
+        [`-D INPUT -j ${IN}`, `-F ${OUT}`].map((words) => `iptables -w -t mangle ${words}`),
+      ),
     );
-    expect(shell(layArpDrops(ID, [{ way: 'in', match: '-i eth0' }])).asked).toEqual([
-      `arptables -N ${IN}`,
-      `arptables -A ${IN} -i eth0 -j DROP`,
-      `arptables -I INPUT -j ${IN}`,
-    ]);
-    expect(shell(clearArpDrops(ID)).asked).toEqual([
-      'arptables-save ',
-      `arptables -D INPUT -j ${IN}`,
-      `arptables -F ${IN}`,
-      `arptables -X ${IN}`,
-    ]);
   });
-});
-
-test("drops are counted from the fault's own rules, for packets and ARP", () => {
-  const { program, shell } = workbench();
-  program(
-    'iptables-save',
-    `printf '%s\\n' '[9:540] -A INPUT -j ${IN}' '[50:90] -A ${IN} -s 10.10.102.5/32 -p tcp -m tcp --dport 22 -j RETURN' '[3:252] -A ${IN} -s 10.10.102.91/32 -j DROP' '[2:168] -A ${OUT} -j DROP' '[7:1] -A KUBE-FIREWALL -j DROP'`,
-  );
-  program(
-    'arptables-save',
-    `printf '%s\\n' '[8:224] -A ${IN} -j RETURN -s 10.10.102.5 -d 10.10.102.91' '[1:28] -A ${IN} -j DROP -i eth0'`,
-  );
-  const { stdout } = shell(countDrops(ID));
-  expect(droppedIn(stdout, 'in')).toBe(4);
-  expect(droppedIn(stdout, 'out')).toBe(2);
 });
 
 test('findDevice fails if no interface has the address', () => {

@@ -1,7 +1,9 @@
-// Packet and ARP rules of a fault, in chains of its own that are added atomically and removed by name. They are in the mangle
-// table, which comes before the filter table: there, kube-proxy accepts packets of known connections before any rule of ours.
+// Packet and ARP rules of a fault, in chains of its own that are added atomically and removed by name. One native rule of
+// nftables makes a table unreadable for iptables, so tables are never listed. The chains are in the mangle table, which comes before the
+// filter table: there, kube-proxy accepts packets of known connections before any rule of ours.
 import { createHash } from 'node:crypto';
 import { allowInArp, allowInRules } from './own-connection.ts';
+import { independently } from './own-undo.ts';
 
 /** Seen from the host on which the rule stands. */
 export type Way = 'in' | 'out';
@@ -15,7 +17,8 @@ export interface Drop {
 const WAYS: readonly Way[] = ['in', 'out'];
 /** Forwarded packets belong to pods. */
 const HOOKS = { in: ['INPUT', 'FORWARD'], out: ['OUTPUT', 'FORWARD'] } as const;
-const ARP_HOOK = { in: 'INPUT', out: 'OUTPUT' } as const;
+const ARP_HOOKS = { in: ['INPUT'], out: ['OUTPUT'] } as const;
+const IPTABLES = 'iptables -w -t mangle';
 
 /** At most 28 characters, the limit of iptables. */
 export function chainOf(id: string, way: Way): string {
@@ -65,53 +68,67 @@ export function layDrops(id: string, drops: readonly Drop[]): string {
   ].join('\n');
 }
 
-/** Shell: stops an isolated host from exchanging ARP, which announces the VIP. */
+/** Shell: stops a host from exchanging ARP, which announces the VIP. Does nothing without ARP tables; see `REQUIRE_ARP_TABLES`. */
 export function layArpDrops(id: string, drops: readonly Drop[]): string {
   const ways = WAYS.filter((way) => drops.some((drop) => drop.way === way));
-  return [
-    ...ways.map((way) => `arptables -N ${chainOf(id, way)}`),
-    ...ways.map((way) => allowInArp(chainOf(id, way), way)),
-    ...drops.map(({ way, match }) => `arptables -A ${chainOf(id, way)} ${match} -j DROP`),
-    ...ways.map((way) => `arptables -I ${ARP_HOOK[way]} -j ${chainOf(id, way)}`),
-  ].join('\n');
+  const chains = ways.map((way) => {
+    const chain = chainOf(id, way);
+    return [
+      `if arptables -N ${chain} 2> /dev/null; then`,
+      allowInArp(chain, way),
+      ...drops
+        .filter((drop) => drop.way === way)
+        .map(({ match }) => `arptables -A ${chain} ${match} -j DROP`),
+      `arptables -I ${ARP_HOOKS[way][0]} -j ${chain}`,
+      'fi',
+    ];
+  });
+  return chains.flat().join('\n');
 }
+
+/** Shell, for a temporary network namespace. */
+export const REQUIRE_ARP_TABLES = `arptables -A INPUT --source-mac 02:00:00:00:00:01 -j DROP 2> /dev/null || {
+  echo "it has no ARP tables (arptables), so announcements of the VIP would pass the cut"
+  exit 1
+}`;
 
 /** Shell, idempotent: removes the fault's chains and the jumps to them, and nothing else. */
 export function clearDrops(id: string): string {
-  return clear(id, 'iptables -w -t mangle', 'iptables -w -t mangle -S', HOOKS);
+  return independently(...WAYS.map((way) => clear(IPTABLES, chainOf(id, way), HOOKS[way])));
 }
 
 /** Shell, idempotent. */
 export function clearArpDrops(id: string): string {
-  return clear(id, 'arptables', 'arptables-save', { in: [ARP_HOOK.in], out: [ARP_HOOK.out] });
+  const chains = WAYS.map((way) => clear('arptables', chainOf(id, way), ARP_HOOKS[way]));
+  return `if command -v arptables > /dev/null; then\n${independently(...chains)}\nfi`;
 }
 
-/** If the rules cannot be listed, the undo must fail and be retried, not mistake that for an empty list. */
-function clear(
-  id: string,
-  command: string,
-  listing: string,
-  hooks: Readonly<Record<Way, readonly string[]>>,
-): string {
-  const removals = WAYS.flatMap((way) => {
-    const chain = chainOf(id, way);
-    const jumps = hooks[way].map((hook) =>
-      when(`-A ${hook} -j ${chain} `, `${command} -D ${hook} -j ${chain}`),
-    );
-    return [...jumps, when(`${chain} `, `${command} -F ${chain}; ${command} -X ${chain}`)];
-  });
-  const listed = `rules=$(${listing})\nrules=$(printf '%s\\n' "$rules" | sed 's/$/ /')`;
-  return [listed, ...removals].join('\n');
+/**
+ * An empty chain ends the fault, and so does one without jumps. A reloaded firewall may have removed the chain, or doubled the jumps. Any
+ * other error must not be taken for a chain that is gone.
+ */
+function clear(command: string, chain: string, hooks: readonly string[]): string {
+  return `said=$(${command} -F ${chain} 2>&1) || case $said in *'No chain'* | *'not exist'* | *'not supported'*) exit 0 ;; esac
+for hook in ${hooks.join(' ')}; do for _ in 1 2 3; do ${command} -D $hook -j ${chain} 2> /dev/null || break; done; done
+${command} -X ${chain}`;
+}
 
-  function when(line: string, removal: string): string {
-    return `case $rules in *'${line}'*) ${removal} ;; esac`;
-  }
+/** For `HostAction.trial`: adds and removes chains that drop nothing. */
+export function tryClearing(id: string): string {
+  const trial = `${id}-trial`;
+  const chain = chainOf(trial, 'in');
+  return `${IPTABLES} -N ${chain}
+${IPTABLES} -I INPUT -j ${chain} || true
+${clearDrops(trial)}`;
 }
 
 /** Shell: prints one line per drop rule of the fault, such as "in 12" for twelve incoming packets dropped. */
 export function countDrops(id: string): string {
-  const counted = `sed -n 's/^\\[\\([0-9]*\\):[0-9]*\\] -A ${chainPrefix(id)}-\\([a-z]*\\) .*-j DROP.*/\\2 \\1/p'`;
-  return `{ iptables-save -c -t mangle; arptables-save -c; } 2> /dev/null | ${counted}`;
+  const counts = WAYS.map(
+    (way) => `${IPTABLES} -v -S ${chainOf(id, way)} | sed -n '/-j DROP/s/.* -c \\([0-9]*\\) .*/${way} \\1/p'
+arptables -L ${chainOf(id, way)} -v -n -x | sed -n '/-j DROP/s/.*pcnt=\\([0-9]*\\).*/${way} \\1/p'`,
+  );
+  return `exec 2> /dev/null\n${counts.join('\n')}`;
 }
 
 /** @param counts as printed by `countDrops` */

@@ -60,17 +60,24 @@ async function undoOnHosts({ lab, id, limitMs }: FaultCall, scripts: readonly Ho
     [...new Set(scripts.map(({ host }) => host))].map(async (host) => {
       const failure = await waitFor(`undo of ${id} on ${host}`, limit, async () => {
         try {
-          const argv = ['sh', '-c', `[ ! -e ${path} ] || sh ${path}`];
+          // The timer may remove it at the same moment.
+          const argv = ['sh', '-c', `[ ! -e ${path} ] || sh ${path} || [ ! -e ${path} ]`];
           await lab.host(host).run(argv, { timeoutMs: TIMEOUT_MS });
           return { done: undefined };
         } catch (thrown) {
           if (thrown instanceof CommandError && thrown.failure.exitCode === undefined) throw thrown;
           return { done: asError(thrown) };
         }
-      });
-      if (failure) throw failure;
+      }).catch(asError);
+      if (failure)
+        throw new HoldfastError(`cannot undo ${id} on ${host}: ${failure.message}`, byHand(host, [id]));
     }),
   );
+}
+
+function byHand(host: string, ids: readonly string[]): { readonly hint: string } {
+  const commands = ids.map((id) => `sh -x ${undoPath(id)}`).join('; ');
+  return { hint: `the host keeps trying; to see where it stops, run there as root (${host}): ${commands}` };
 }
 
 /** Ids of all faults in force on a host, from any run. */
@@ -96,7 +103,8 @@ done`;
       .flatMap((line) => (line.startsWith(`${outcome} `) ? line.slice(outcome.length + 1) : []));
   const failed = ids('failed');
   if (failed.length > 0) {
-    throw new HoldfastError(`${host.name}: cannot undo ${failed.join(', ')}: ${stderr.trim()}`);
+    const text = `${host.name}: cannot undo ${failed.join(', ')}: ${stderr.trim()}`;
+    throw new HoldfastError(text, byHand(host.name, failed));
   }
   return ids('undone');
 }

@@ -16,7 +16,7 @@ function host(route: string): Workbench {
   bench.program('ip', `case $* in *'route get'*) echo '${route}'; echo '    cache' ;; esac`);
   for (const name of ['tc', 'arptables']) bench.program(name, '');
   bench.program('iptables-restore', `cat >> ${bench.folder}/asked`);
-  return bench;
+  return { ...bench, shell: (script) => bench.shell(script.replaceAll('/run/', `${bench.folder}/`)) };
 }
 
 /** Like a command under sudo: only a parent process has SSH_CONNECTION in its environment. */
@@ -76,8 +76,8 @@ describe('the exception for the SSH connection', () => {
   test('precedes all drop rules and covers only this connection and its ARP', () => {
     expect(rulesFor(['in', 'out'])).toEqual([
       `arptables -A ${IN} -s 10.0.0.5 -d 10.0.0.11 -j RETURN`,
-      `arptables -A ${OUT} -s 10.0.0.11 -d 10.0.0.5 -j RETURN`,
       `arptables -A ${IN} -i eth0 -j DROP`,
+      `arptables -A ${OUT} -s 10.0.0.11 -d 10.0.0.5 -j RETURN`,
       `arptables -A ${OUT} -i eth0 -j DROP`,
       `-A ${IN} -s 10.0.0.5 -d 10.0.0.11 -p tcp --dport 22 -j RETURN`,
       `-A ${OUT} -s 10.0.0.11 -d 10.0.0.5 -p tcp --sport 22 -j RETURN`,
@@ -106,7 +106,7 @@ describe('the queue of an interface', () => {
     );
   const changesIn = (asked: readonly string[]): readonly string[] =>
     asked.filter((line) => /^tc (?!qdisc show)/.test(line));
-  const handle = /\$3 == "([0-9a-f]+):"/.exec(clearQueue(ID))?.[1] ?? '';
+  const handle = /handle ([0-9a-f]+):/.exec(clearQueue(ID))?.[1] ?? '';
 
   test('exempts only the SSH connection and its ARP', () => {
     const { asked, status } = queue('10.0.0.5 40000 10.0.0.11 22', NEIGHBOUR);

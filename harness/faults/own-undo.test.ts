@@ -7,7 +7,7 @@ import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
 import { OPTIONS_OF_219, systemd219 } from '../../test/support/hosts/systemd-219.ts';
 import { SUBJECTS } from '../../test/undo/subjects.ts';
 import { faultNamed } from './index.ts';
-import { armUndo, beginInjection, UNDO_REHEARSAL, undoPath, undoScript } from './own-undo.ts';
+import { armUndo, beginInjection, independently, UNDO_REHEARSAL, undoPath, undoScript } from './own-undo.ts';
 import { completeParams } from './parameters.ts';
 
 const ID = 'drain-1';
@@ -87,4 +87,11 @@ describe('the undo script', () => {
   test('must exist when the fault is injected: its timer may have run already', () => {
     expect(bench().run(`${beginInjection(ID)}\necho injected`)).toMatchObject({ status: 1, stdout: '' });
   });
+});
+
+test('independent steps all run, each until its first error', () => {
+  const { shell } = workbench();
+  const script = `${independently('echo a; false; echo b', independently('exit 3', 'echo c'), 'echo d')}\necho e`;
+  expect(shell(script)).toMatchObject({ status: 3, stdout: 'a\nc\nd\n' });
+  expect(shell(`${independently('true', '')}\necho e`)).toMatchObject({ status: 0, stdout: 'e\n' });
 });

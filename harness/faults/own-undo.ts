@@ -14,7 +14,15 @@ const UNIT_FOLDER = '/etc/systemd/system';
 const BOOT_LINK = `${UNIT_FOLDER}/multi-user.target.wants/${BOOT_UNIT}`;
 const RETRY_S = 3;
 
-const CLUSTER_UNITS = ['containerd', 'docker', 'crio', 'kubelet', 'etcd', 'keepalived', ...PARENT_UNITS];
+export const CLUSTER_UNITS = [
+  'containerd',
+  'docker',
+  'crio',
+  'kubelet',
+  'etcd',
+  'keepalived',
+  ...PARENT_UNITS,
+];
 
 /**
  * The units of the cluster wait until every undo has run once. Undos that fail are retried in the background, because some need the
@@ -34,7 +42,7 @@ export function undoPath(id: string): string {
   return `${UNDO_FOLDER}/${id}.sh`;
 }
 
-/** Exists since the injection began. Contains the units that had failed before. */
+/** Exists since the injection began. Contains its PATH, and the units that had failed before. */
 export function begunPath(id: string): string {
   return `${UNDO_FOLDER}/${id}.begun`;
 }
@@ -50,20 +58,35 @@ export function writeDurably(path: string): string {
 /** Shell, to run before a fault is injected: without this, the undo changes nothing. */
 export function beginInjection(id: string): string {
   return `[ -e ${undoPath(id)} ] || { echo "its time limit passed before it was injected" >&2; exit 1; }
-systemctl list-units --failed --no-legend --plain | awk '{ print $1 }' | ${writeDurably(begunPath(id))}`;
+{ echo "$PATH"; systemctl list-units --failed --no-legend --plain | awk '{ print $1 }'; } | ${writeDurably(begunPath(id))}`;
+}
+
+/**
+ * Shell: runs every step, each until its first error, and fails if one of them did. A shell ignores `set -e` in conditions and before `||`, so
+ * this must not stand there.
+ */
+export function independently(...steps: readonly string[]): string {
+  const each = steps
+    .filter((step) => step !== '')
+    .map((step) => `(set -e\n${step}\n); failed=$((failed | $?))`);
+  return `(set +e; failed=0\n${each.join('\n')}\nexit $failed)`;
 }
 
 function timerOf(id: string): string {
   return `holdfast-undo-${id}`;
 }
 
-/** Safe to run concurrently: the second run waits for the first and then has nothing to do. The last undo removes the boot unit. */
+/**
+ * Needs no disk space, and waits for no other fault. A second run waits for the first, and then has nothing to do. Timers have another PATH
+ * than logins, so it uses that of the injection. The last undo removes the boot unit.
+ */
 export function undoScript(id: string, undo: string): string {
   return `#!/bin/sh
 # Undoes the fault ${id}, which holdfast injected. Written before it was, run by holdfast, by a timer, or at boot.
 set -eu
-exec 9> /run/holdfast-undo.lock
-flock 9
+[ ! -s ${begunPath(id)} ] || { read -r path < ${begunPath(id)} && PATH=$path:$PATH; } || true
+exec 9< ${undoPath(id)}
+flock 9 || true
 [ -e ${undoPath(id)} ] || exit 0
 if [ -e ${begunPath(id)} ]; then
 ${undo}
@@ -73,7 +96,7 @@ systemctl stop ${timerOf(id)}.timer 2> /dev/null || true
 if ! ls ${UNDO_FOLDER}/*.sh > /dev/null 2>&1; then
   rm -f ${BOOT_LINK} ${UNIT_FOLDER}/${BOOT_UNIT}
   # While it runs, the boot unit reloads systemd itself.
-  case $(systemctl is-active ${BOOT_UNIT}) in activating | active) ;; *) systemctl daemon-reload ;; esac
+  case $(systemctl is-active ${BOOT_UNIT}) in activating | active) ;; *) systemctl daemon-reload || true ;; esac
 fi
 `;
 }

@@ -4,7 +4,7 @@ import { DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
 import { checkDropCounters, checkPingsMissed, refusalOf } from './network-evidence.ts';
 import { ownTargets } from './network-hosts.ts';
 import { dropsOnInterface, findInterface } from './network-isolation.ts';
-import { clearDrops, layDrops } from './network-rules.ts';
+import { clearDrops, layDrops, tryClearing } from './network-rules.ts';
 import { onHosts } from './on-host.ts';
 
 const PINGS_AT_ONCE = 20;
@@ -28,6 +28,7 @@ export const packetLoss = onHosts({
       host,
       inject: `${findInterface(plan, host)}\n${layDrops(plan.id, drops)}`,
       undo: clearDrops(plan.id),
+      trial: tryClearing(plan.id),
     }));
   },
   evidence: async (call) => {

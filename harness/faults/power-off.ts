@@ -8,6 +8,7 @@ import {
   injectOutOfBand,
   unsupportedByPower,
 } from './out-of-band.ts';
+import { checkNoAnswers } from './network-evidence.ts';
 
 export const powerOff = {
   name: 'power-off',
@@ -30,12 +31,11 @@ export const powerOff = {
   heal: (call) => healOutOfBand(call, (power) => power.on()),
 } as const satisfies Fault;
 
-async function checkPing({ lab }: FaultCall, target: string): Promise<Evidence> {
-  const argv = ['ping', '-c', '1', '-W', '1', lab.host(target).address];
-  const { exitCode } = await lab.observer.run(argv, { acceptExitCodes: [0, 1], timeoutMs: 5_000 });
+async function checkPing(call: FaultCall, target: string): Promise<Evidence> {
+  const { holds } = await checkNoAnswers(call, call.lab.observer.name, [target]);
   return {
     witness: 'ping from the observer',
-    holds: exitCode !== 0,
-    detail: `${target} ${exitCode === 0 ? 'answers' : 'does not answer'}`,
+    holds,
+    detail: `${target} ${holds ? 'does not answer' : 'answers'}`,
   };
 }

@@ -91,7 +91,7 @@ export interface ProcessShell {
   readonly states: string;
   /** Whether kubelet has a manifest for the pod. */
   readonly hasManifest: string;
-  /** Moves the manifest away, so that kubelet stops the pod. Its path is kept under the fault's id. */
+  /** Gives the manifest a name that kubelet ignores, so that it stops the pod. In the same folder, because a copy needs space. */
   readonly withdrawManifest: string;
   /** Idempotent. */
   readonly restoreManifest: string;
@@ -107,7 +107,8 @@ export function processShell(
   const isChild = supervisor === 'parent';
   const pids = pidsOf(process, topology, host);
   const file = `/run/holdfast-${id}.pids`;
-  const kept = `${UNDO_FOLDER}/${id}.${process}.manifest`;
+  const from = `${UNDO_FOLDER}/${id}.${process}.manifest`;
+  const hidden = `"\${manifest%/*}/.holdfast-${id}"`;
   const hasManifest = `[ -n "$(${manifestOf(process)})" ]`;
   const isWanted = unit
     ? `systemctl show -p ActiveState ${unit} | grep -Eqx 'ActiveState=(active|activating|reloading)'`
@@ -134,10 +135,13 @@ exit 1`,
     hasManifest,
     withdrawManifest: `manifest=$(${manifestOf(process)})
 [ -n "$manifest" ] || { echo "no manifest of ${process} here" >&2; exit 1; }
-echo "$manifest" | ${writeDurably(`${kept}.from`)}
-mv "$manifest" ${kept}`,
-    restoreManifest: `[ ! -e ${kept} ] || mv ${kept} "$(cat ${kept}.from)"
-rm -f ${kept}.from`,
+echo "$manifest" | ${writeDurably(from)}
+mv "$manifest" ${hidden}`,
+    restoreManifest: `if [ -s ${from} ]; then
+  read -r manifest < ${from}
+  [ ! -e ${hidden} ] || mv ${hidden} "$manifest"
+fi
+rm -f ${from}`,
   };
 }
 

@@ -24,7 +24,7 @@ export const FIND_QUEUES = `${LIST_QUEUES}
 queues_before=$(list_queues)
 if echo "$queues_before" | awk '$3 != "0:" { own = 1 } END { exit own }'; then queues_before=''; fi
 for handle in $(echo "$queues_before" | awk '$4 == "root" { print $3 }'); do
-  ! grep -qsF '"'$handle'" && /root/' ${UNDO_FOLDER}/*.sh || { echo "$device has the queueing discipline of another fault" >&2; exit 1; }
+  ! grep -qsF "root handle $handle" ${UNDO_FOLDER}/*.sh || { echo "$device has the queueing discipline of another fault" >&2; exit 1; }
 done`;
 
 /** In /run, because a reboot sets up the interface anyway. */
@@ -35,17 +35,20 @@ function keptQueues(id: string): string {
 /** Shell; needs FIND_QUEUES. The file is renamed into place, so it is never incomplete. */
 export function keepQueues(id: string): string {
   const file = keptQueues(id);
-  return `[ -z "$queues_before" ] || { printf '%s\\n' "$device" "$queues_before" > ${file}.new; mv ${file}.new ${file}; }`;
+  return `printf '%s\\n' "$device" "$queues_before" > ${file}.new; mv ${file}.new ${file}`;
 }
 
-/** Shell, idempotent. @param otherwise runs if the interface had the kernel's default */
-export function restoreQueues(id: string, otherwise: string): string {
+/** Shell, idempotent. @param remove ends the fault on $device; runs unless the former disciplines have replaced it */
+export function restoreQueues(id: string, remove: string): string {
   const file = keptQueues(id);
   return `if [ -e ${file} ]; then
-${LAY_QUEUES}
-{ read -r device; lay_queues; } < ${file}
-else
-${otherwise}
+  ${LAY_QUEUES}
+  read -r device < ${file}
+  before=$(sed 1d ${file})
+  if [ -z "$before" ] || ! echo "$before" | lay_queues; then
+    ${remove}
+    [ -z "$before" ]
+  fi
 fi
 rm -f ${file} ${file}.new`;
 }

@@ -85,9 +85,9 @@ describe('a member that lost its data', () => {
 
   // One of two members has no quorum, so it cannot remove the other.
   test('in a cluster of two rejoins under its old identity', () => {
-    const [, undo] = scriptsOf(etcdDataLost);
+    const [inject, undo] = scriptsOf(etcdDataLost);
     expect(undo).not.toContain('etcdctl');
-    expect(undo).toContain('ETCD_INITIAL_CLUSTER_STATE="existing"');
+    expect(inject).toContain('ETCD_INITIAL_CLUSTER_STATE="existing"');
   });
 
   test.each<[string, readonly string[], Topology]>([
@@ -127,7 +127,7 @@ test('an etcd that is full has its alarm disarmed, until that succeeds', () => {
 
 test('memory-pressure escapes dollar signs for systemd', () => {
   const [action] = scriptsOf(memoryPressure);
-  expect(action).toContain("sh -c 'echo $$$$ > /sys/fs/cgroup/memory/holdfast-fault-1/cgroup.procs");
+  expect(action).toContain('|| echo $$$$ > /sys/fs/cgroup/memory/holdfast-fault-1/cgroup.procs');
 });
 
 test('memory-pressure on a machine takes what is available, except for the rest', LIMIT, () => {

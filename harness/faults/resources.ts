@@ -1,55 +1,66 @@
 // Shared by the resource faults: transient units that use up a resource ("hogs"), and limits that a host sets on itself.
 //
 // A host that is a container sees the cores and memory of the whole machine. Using them up would also affect every other host
-// and the measurements. So such a host first limits its own root control group, and then fills that. Only version 1 of control
-// groups allows this: in version 2, the root of a control group namespace belongs to its creator (cgroups(7), "nsdelegate").
-import { posix } from 'node:path';
+// and the measurements. So such a host first limits its own root control group, and then fills that.
+import { setOwnLimit } from '../hosts/containers/own-limits.ts';
 import type { Host } from '../hosts/host.ts';
 import { IN_STAYING_POD } from '../hosts/pod-access/host-access.ts';
-import { begunPath, UNDO_FOLDER } from './own-undo.ts';
+import { begunPath, CLUSTER_UNITS, UNDO_FOLDER } from './own-undo.ts';
 
 /** Shell: whether the host is a container (systemd, container interface). */
 export const IN_CONTAINER = '[ -e /run/systemd/container ]';
 
 const GROUPS = '/sys/fs/cgroup';
 
-/** Settings of the host's root control group. */
-export const CPU_PERIOD = `${GROUPS}/cpu/cpu.cfs_period_us`;
-export const CPU_QUOTA = `${GROUPS}/cpu/cpu.cfs_quota_us`;
-export const MEMORY_LIMIT = `${GROUPS}/memory/memory.limit_in_bytes`;
+/** Shell: whether the host uses version 2 of control groups for its resources. */
+export const HAS_CGROUP_V2 = `[ -e ${GROUPS}/cgroup.controllers ]`;
 
-/**
- * The reason why a host that is a container cannot limit itself, or undefined. Tries it by writing the current limit.
- * @param onMachine the reason for hosts that are machines; default: they need no limit
- */
-export async function cannotLimit(host: Host, setting: string, onMachine = ''): Promise<string | undefined> {
-  const others = 'so the other hosts on the same machine would be affected too';
-  const script = `if ${IN_STAYING_POD}; then echo "its commands run in a pod, which is kept apart from the other programs"
-elif ! ${IN_CONTAINER}; then echo "${onMachine}"
-elif [ -e ${GROUPS}/cgroup.controllers ]; then echo "with cgroup v2 a container cannot limit itself, ${others}"
-else { [ -e ${setting} ] && cat ${setting} > ${setting}; } 2> /dev/null || echo "it cannot change ${setting}, ${others}"; fi`;
+/** A setting of the host's root control group: its file in each version. */
+export interface Limit {
+  readonly v1: string;
+  readonly v2: string;
+}
+
+/** Microseconds in each period, whose default of 100 ms is kept. */
+export const CPU_QUOTA: Limit = { v1: 'cpu/cpu.cfs_quota_us', v2: 'cpu.max' };
+export const MEMORY_LIMIT: Limit = { v1: 'memory/memory.limit_in_bytes', v2: 'memory.max' };
+
+/** A shell word. */
+export function fileOf({ v1, v2 }: Limit): string {
+  return `${GROUPS}/$(${HAS_CGROUP_V2} && echo ${v2} || echo ${v1})`;
+}
+
+/** The reason why a host that is a container cannot limit itself, or undefined. Tries it by writing the current limit. */
+export async function cannotLimit(host: Host, limit: Limit): Promise<string | undefined> {
+  const script = `file=${fileOf(limit)}
+if ${IN_STAYING_POD}; then echo "its commands run in a pod, which is kept apart from the other programs"
+elif ${IN_CONTAINER}; then
+  { now=$(cat "$file") && { ${setOwnLimit('"$file"', '"$now"')}; }; } 2> /dev/null ||
+    echo "it cannot change $file, so the other hosts on the same machine would be affected too"
+fi`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
   const reason = stdout.trim();
   return reason === '' ? undefined : `${host.name}: ${reason}`;
 }
 
 /** Shell: saves the current limit and sets a new one. @param value a shell word */
-export function limitItself(setting: string, value: string, id: string): string {
-  return `cat ${setting} > ${keptLimit(setting, id)}
-echo ${value} > ${setting}`;
+export function limitItself(limit: Limit, value: string, id: string): string {
+  return `file=${fileOf(limit)} value=${value}
+cat "$file" > ${keptLimit(id)}
+${setOwnLimit('"$file"', '"$value"')}`;
 }
 
 /** Shell, idempotent: restores the saved limit. */
-export function liftLimit(setting: string, id: string): string {
-  const kept = keptLimit(setting, id);
-  return `if [ -e ${kept} ]; then
-  [ ! -s ${kept} ] || cat ${kept} > ${setting}
-  rm -f ${kept}
-fi`;
+export function liftLimit(limit: Limit, id: string): string {
+  return `if [ -s ${keptLimit(id)} ]; then
+  file=${fileOf(limit)} value=$(cat ${keptLimit(id)})
+  ${setOwnLimit('"$file"', '"$value"')}
+fi
+rm -f ${keptLimit(id)}`;
 }
 
-function keptLimit(setting: string, id: string): string {
-  return `${UNDO_FOLDER}/${id}.${posix.basename(setting)}`;
+function keptLimit(id: string): string {
+  return `${UNDO_FOLDER}/${id}.former-limit`;
 }
 
 /** The fault's own control group, below the host's root. */
@@ -83,8 +94,12 @@ systemctl reset-failed ${hogUnit(id)} 2> /dev/null || true`;
 
 /** Shell: prints the process ids of the hog, one per line. */
 export function hogPids(id: string): string {
-  const group = `system.slice/${hogUnit(id)}.service/cgroup.procs`;
+  const group = `${hogGroup(id)}/cgroup.procs`;
   return `cat ${GROUPS}/systemd/${group} 2> /dev/null || cat ${GROUPS}/${group}`;
+}
+
+export function hogGroup(id: string): string {
+  return `system.slice/${hogUnit(id)}.service`;
 }
 
 function hogUnit(id: string): string {
@@ -96,10 +111,12 @@ function hogUnit(id: string): string {
  * had failed before the fault.
  */
 export function reviveUnits(id: string): string {
-  return `for unit in containerd docker crio etcd kubelet keepalived; do
+  return `revived=true
+for unit in ${CLUSTER_UNITS.join(' ')}; do
   if systemctl is-failed --quiet $unit && ! grep -qx $unit.service ${begunPath(id)}; then
-    systemctl reset-failed $unit
-    systemctl start --no-block $unit
+    systemctl reset-failed $unit || true
+    systemctl start --no-block $unit || revived=false
   fi
-done`;
+done
+$revived`;
 }

@@ -8,8 +8,9 @@ import { createObject, deleteObject, kubectl, whyNoObjects } from './api-objects
 import { type FaultCall, firstReason, onEachTarget } from './fault.ts';
 import { checkDropCounters, refusalOf } from './network-evidence.ts';
 import { addressOf } from './network-hosts.ts';
-import { clearDrops, layDrops } from './network-rules.ts';
+import { clearDrops, layDrops, tryClearing } from './network-rules.ts';
 import { onHosts } from './on-host.ts';
+import { independently } from './own-undo.ts';
 
 /** "discard" (RFC 863). */
 const PORT = 9;
@@ -32,7 +33,8 @@ export const webhookSilent = onHosts({
       host,
       inject: `${layDrops(plan.id, [{ way: 'in', match: TO_SERVER }])}
 ${createObject(plan, host, { kind: 'webhook', webhooks: [webhookAt(addressOf(plan.topology, host))] })}`,
-      undo: `${deleteObject(plan, host, 'webhook')}\n${clearDrops(plan.id)}`,
+      undo: independently(deleteObject(plan, host, 'webhook'), clearDrops(plan.id)),
+      trial: tryClearing(plan.id),
     })),
   evidence: async (call) => [
     await checkNewPod(call),

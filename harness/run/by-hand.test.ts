@@ -21,12 +21,11 @@ const [ANSWERS, SILENT] = [0, 1];
 function labWith(ping: number): FakeLab {
   const lab = fakeLab(topology);
   lab.observer
-    .when('sh -c', {})
+    .when('sh -c', ({ argv }) => ({ stdout: argv.join().includes('ping') && ping === 0 ? 'answer\n' : '' }))
     .when('rm -f', ({ argv }) => {
       lab.observer.files.delete(argv[2] ?? '');
       return {};
-    })
-    .when('ping', { exitCode: ping });
+    });
   return lab;
 }
 

@@ -40,7 +40,7 @@ describe('a fault', () => {
 
   it('whose healing fails is recorded with the start of that attempt, and stays to be healed', async () => {
     const lab = fakeLab(topology);
-    lab.observer.when('ping', { exitCode: 1 });
+    lab.observer.when('sh -c', {});
     const on = (): Promise<void> => Promise.reject(new Error('the BMC does not answer'));
     const { events, injections } = injecting({ ...lab, power: (name) => ({ ...lab.power(name), on }) });
     const injection = await injections.inject(POWER_OFF);

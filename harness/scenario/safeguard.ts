@@ -6,6 +6,7 @@ import { UNDO_REHEARSAL } from '../faults/own-undo.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { asError, EnvironmentError, UsageError } from '../util/errors.ts';
+import { groupedBy } from '../util/grouped.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
 import { affectedHosts, type Circumstances, type PlannedFault, refusalsOf } from './safety/refusals.ts';
 
@@ -25,7 +26,7 @@ export function requireAllowed(intended: PlannedFault, circumstances: Circumstan
 }
 
 /**
- * On attached clusters, checks on the hosts that no other fault is in force and that timers for the automatic undo work.
+ * On attached clusters, checks on the hosts that no other fault is in force, and that the undo and its timer work.
  * @param standing faults of this run that are already in force
  * @throws EnvironmentError
  */
@@ -38,8 +39,12 @@ export async function requireUndoable(
   const affected = new Set(standing.flatMap(affectedHosts));
   // Only before the first fault: later ones are our own, and hosts may be unreachable.
   const others = standing.length > 0 ? [] : await Promise.all(lab.hosts.map(findFaultsInForce));
-  const armed = (intended.actions ?? []).map(({ host }) => host).filter((host) => !affected.has(host));
-  const timers = await Promise.all([...new Set(armed)].map((host) => checkTimer(lab.host(host))));
+  const timers = await Promise.all(
+    [...groupedBy(intended.actions ?? [], ({ host }) => host)].map(([host, actions]) => {
+      const trials = actions.flatMap(({ trial = [] }) => trial);
+      return checkUndo(lab.host(host), [...trials, ...(affected.has(host) ? [] : [UNDO_REHEARSAL])]);
+    }),
+  );
   const reasons = [...others, ...timers].flat();
   if (reasons.length === 0) return;
   throw new EnvironmentError(
@@ -70,10 +75,11 @@ async function findFaultsInForce(host: Host): Promise<string[]> {
   }
 }
 
-async function checkTimer(host: Host): Promise<string[]> {
+async function checkUndo(host: Host, scripts: readonly string[]): Promise<string[]> {
+  if (scripts.length === 0) return [];
   const because = (why: string): string[] => [`${host.name} could not undo the fault by itself: ${why}`];
   try {
-    const { exitCode, stdout } = await host.run(['sh', '-eu', '-c', UNDO_REHEARSAL], {
+    const { exitCode, stdout } = await host.run(['sh', '-eu', '-c', `exec 2>&1\n${scripts.join('\n')}`], {
       acceptExitCodes: ANY_EXIT_CODE,
       timeoutMs: TIMER_TIMEOUT_MS,
     });

@@ -11,7 +11,7 @@ find /etc -xdev -type f ! -name hosts ! -name resolv.conf ! -name hostname -exec
 ls -d /var/lib/containerd /run/containerd 2> /dev/null`,
   'files of the cluster': `for path in /var/lib/kubelet /var/lib/etcd /var/lib/cni /var/lib/holdfast /var/log/pods /var/log/containers \\
   /var/log/keepalived.log /opt/cni /usr/libexec/kubernetes /run/kubeadm.yaml /run/cni-addresses; do find $path -printf '%p %y %m %u\\n' 2> /dev/null; done | sort
-find /run -maxdepth 1 -name 'holdfast*' ! -name holdfast-undo.lock; find /tmp -maxdepth 1 -name '*holdfast*'`,
+find /run -maxdepth 1 -name 'holdfast*'; find /tmp -maxdepth 1 -name '*holdfast*'`,
   units: "systemctl list-unit-files --no-legend | awk '{ print $1, $2 }' | sort",
   'active units':
     "systemctl list-units --no-legend --plain --state=active,failed,activating | awk '{ print $1, $3, $4 }' | grep -v '\\.scope\\|^session\\|^user' | sort",

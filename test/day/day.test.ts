@@ -108,7 +108,6 @@ describe("a user's day", () => {
 
   describe('as a stranger, with the npm package and SSH, but without root or Docker', () => {
     const CLUSTER = ['--cluster', 'reference'];
-    const OF_FAULTS = /^\/(var\/lib\/holdfast|run\/holdfast-undo\.lock)$/;
     let stranger: Stranger;
     let unattached: Awaited<ReturnType<typeof stateOf>>;
 
@@ -156,10 +155,10 @@ describe("a user's day", () => {
 
     test('down detaches, and leaves the cluster as it was', async () => {
       await succeed(stranger.holdfast('down', ...CLUSTER));
-      // The empty folder and the lock of the lab's own faults are removed too.
+      // The empty folder of the lab's own faults is removed too.
       const former = Object.entries(unattached).map(([place, lines]) => [
         place,
-        lines.filter((line) => !OF_FAULTS.test(line)),
+        lines.filter((line) => line !== '/var/lib/holdfast'),
       ]);
       expect(await stateOf(lab)).toEqual(Object.fromEntries(former));
     });

@@ -84,7 +84,7 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
     }
     expect(await state()).toEqual(before);
     expect(await shell('ls /run/holdfast-* /var/lib/holdfast/undo 2> /dev/null || true')).toBe(
-      '/run/holdfast-undo.lock\n\n/var/lib/holdfast/undo:\n',
+      '/var/lib/holdfast/undo:\n',
     );
   });
 
@@ -96,7 +96,7 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
     await fault.inject(call);
     await shell(`: > /run/holdfast-${call.id}.${saved}.new`);
     await fault.heal(call);
-    expect(await shell('ls /run/holdfast-*')).toBe('/run/holdfast-undo.lock\n');
+    expect(await shell('find /run -name "holdfast-*"')).toBe('');
   });
 
   test('is refused faults that would lose its classes', async () => {

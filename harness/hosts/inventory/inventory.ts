@@ -136,6 +136,7 @@ export class InventoryProvider implements Provider {
   async #forget(descriptor: LabDescriptor): Promise<void> {
     const lab = this.#lab(descriptor);
     const tidy =
+      // Earlier versions left that lock.
       'rmdir /var/lib/holdfast/undo /var/lib/holdfast 2> /dev/null; [ -e /var/lib/holdfast ] || rm -f /run/holdfast-undo.lock';
     const tidied = lab.hosts.map((host) => host.run(['sh', '-c', tidy], { timeoutMs: TIDY_TIMEOUT_MS }));
     await Promise.allSettled([

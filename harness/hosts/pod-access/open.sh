@@ -15,7 +15,7 @@ systemctl disable --quiet $unit.service
 rm -f /etc/systemd/system/$unit.service
 systemctl daemon-reload
 rm -r $folder
-{ rmdir /var/lib/holdfast && rm -f /run/holdfast-undo.lock; } 2> /dev/null || true
+rmdir /var/lib/holdfast 2> /dev/null || true
 END
 # It has lasted since an earlier "holdfast attach".
 systemctl is-enabled --quiet $unit.service 2> /dev/null || {
@@ -52,5 +52,10 @@ chmod 644 /etc/systemd/system/$unit.service
 systemctl daemon-reload
 systemctl restart $unit.service
 sleep 1
-systemctl is-active --quiet $unit.service || { journalctl --unit=$unit.service --lines=5 --output=cat; exit 1; }
+systemctl is-active --quiet $unit.service || {
+  journalctl --unit=$unit.service --lines=5 --output=cat
+  [ "$(cat /sys/fs/selinux/enforce 2> /dev/null)" != 1 ] ||
+    echo "SELinux is enforcing, and keeps sshd from port $port and from keys in $folder: attach with an inventory and the host's own sshd"
+  exit 1
+}
 cat $folder/host_key.pub

@@ -12,6 +12,13 @@ import { isSudoRefusal, sudoError } from './errors.ts';
 import { sshCommand } from './target.ts';
 
 const DIAL_LIMIT_MS = 15_000;
+/** The PATH of sudo lacks /usr/local/bin on Red Hat's systems, and that of a login may lack /usr/sbin. */
+const WITH_USUAL_PATH = [
+  'sh',
+  '-c',
+  'PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin; exec "$@"',
+  'sh',
+];
 
 export interface SshHostOptions {
   /** Address on the cluster network. SSH may use a different one. */
@@ -61,7 +68,7 @@ export class SshHost extends SessionHost {
 
   protected override async openSession({ argv, stdin, tag, signal }: SessionRequest): Promise<Session> {
     // Set with env(1): sshd drops variables that are not in AcceptEnv, and sudo drops all of them.
-    const opening = this.#exec(tag === undefined ? argv : ['env', tag, ...argv]);
+    const opening = this.#exec(['env', ...(tag === undefined ? [] : [tag]), ...WITH_USUAL_PATH, ...argv]);
     const channel = await unlessAborted(signal, opening, (late) => {
       drop(late);
       if (tag !== undefined) this.signalTagged(tag, 'KILL').catch(() => undefined);

@@ -43,7 +43,9 @@ function doubtAboutBaseline({ definition: { name }, samples }: Series, faultMs: 
   const failed = baseline.filter(({ ok }) => !ok);
   if (baseline.length === 0) return [{ text: `${name} has no sample from before the fault`, failed }];
   if (failed.length === 0) return [];
-  const kinds = [...new Set(failed.map(({ failure = 'other', status }) => status ?? failure))].join(', ');
+  const kinds = [
+    ...new Set(failed.map(({ failure, status }) => (failure === 'status' ? status : failure))),
+  ].join(', ');
   const share = `${failed.length} of ${count(baseline.length, 'sample')}`;
   return [{ text: `${name} failed in ${share} before the fault (${kinds})`, failed }];
 }
