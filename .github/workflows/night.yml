@@ -25,6 +25,16 @@ jobs:
             reports/tests/**/*.log
             reports/tests/**/*.jsonl
 
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 22 }
+      - run: npm ci
+      - run: npx vitest run test/unit/macos.test.ts test/unit/watch.test.ts harness/hosts/leases.test.ts
+
   night:
     runs-on: ubuntu-24.04
     timeout-minutes: 240

@@ -11,6 +11,11 @@ exec nsenter --target "$pid" --mount --net --pid -- /usr/bin/"$@"`;
   return ['sh', '-c', script, 'sh', ...argv];
 }
 
+/** Runs a program of the host with the network of its probe pod. */
+export function inProbePodNetwork(argv: readonly string[]): readonly string[] {
+  return ['sh', '-c', `exec nsenter --target "$(${PROCESS})" --net -- "$@"`, 'sh', ...argv];
+}
+
 export async function hasProbePod(host: Host): Promise<boolean> {
   const { exitCode } = await host.run(['sh', '-c', PROCESS], { acceptExitCodes: [0, 1], timeoutMs: 5_000 });
   return exitCode === 0;

@@ -62,7 +62,9 @@ export async function findMisled({ hosts, observer, descriptor }: Lab): Promise<
 }
 
 export async function askForVip(host: Host, vip: string): Promise<readonly [host: string, VipView]> {
-  const { stdout } = await host.run(['sh', '-c', vipViewScript(vip)], { timeoutMs: TIMEOUT_MS });
+  // An observer may lack ip(8), as macOS does. Then its entry is unknown.
+  const options = { timeoutMs: TIMEOUT_MS, acceptExitCodes: [0, 127] };
+  const { stdout } = await host.run(['sh', '-c', vipViewScript(vip)], options);
   return [host.name, readVipView(sectionsOf(stdout), host.address, vip)];
 }
 

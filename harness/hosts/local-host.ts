@@ -5,8 +5,10 @@ import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 import { asError, HoldfastError } from '../util/errors.ts';
+import { signalProcess } from '../util/own-process.ts';
 import { withTimeout } from '../util/wait.ts';
 import { shellQuote } from './host.ts';
+import { familyOf } from './processes.ts';
 import { SessionHost } from './session-host.ts';
 import { exitCodeOf, type Session, type SessionEnd, type SessionRequest } from './session.ts';
 
@@ -21,6 +23,8 @@ export interface LocalCommandOptions {
 
 export class LocalHost extends SessionHost {
   readonly #options: LocalCommandOptions;
+  /** Of running commands, by tag. */
+  readonly #pids = new Map<string | undefined, number | undefined>();
 
   constructor(name: string, address: string, options: LocalCommandOptions = {}) {
     super(name, address);
@@ -44,6 +48,8 @@ export class LocalHost extends SessionHost {
     const marked = tag === undefined ? {} : { [name]: value };
     const [file = '', ...rest] = argv;
     const child = spawn(file, rest, { env: { ...process.env, ...env, ...marked }, stdio: 'pipe' });
+    this.#pids.set(tag, child.pid);
+    child.once('exit', () => this.#pids.delete(tag));
     const ended = new Promise<SessionEnd>((resolve) => {
       child.once('close', (code, signal) => resolve({ exitCode: exitCodeOf(code, signal) }));
     });
@@ -62,6 +68,13 @@ export class LocalHost extends SessionHost {
         for (const stream of [child.stdin, child.stdout, child.stderr]) stream.destroy();
       },
     };
+  }
+
+  /** Only Linux shows the variables of all processes. */
+  protected override async signalTagged(tag: string, name: 'TERM' | 'KILL'): Promise<void> {
+    if (process.platform === 'linux') return super.signalTagged(tag, name);
+    const pid = this.#pids.get(tag);
+    for (const one of pid === undefined ? [] : await familyOf(pid)) signalProcess(one, `SIG${name}`);
   }
 
   protected override pasteable(argv: readonly string[]): string {

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { pathToFileURL } from 'node:url';
 import { imageLabels } from '../hosts/containers/labels.ts';
 import { bundleProgram } from '../util/bundle.ts';
+import { proxyVariables } from '../util/proxy.ts';
 import type { BuildRecipe } from './catalogue.ts';
 import { type ContextFile, contextFolder, packContext } from './context.ts';
 import { followEngine, type Making } from './engine.ts';
@@ -20,7 +21,8 @@ export async function buildImage(options: BuildImageOptions): Promise<void> {
   const answer = await docker.buildImage(Readable.from([context]), {
     t: image.tag,
     labels: imageLabels(image.spec.name),
-    buildargs: { ...options.parents, ...recipe.args },
+    // The engine keeps the variables of a proxy out of the image and its history.
+    buildargs: { ...proxyVariables(), ...options.parents, ...recipe.args },
     // For apt: the default bridge has no internet access on some machines.
     networkmode: 'host',
     rm: true,

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { hasProgram, runLocal } from '../hosts/local.ts';
 import { asError, EnvironmentError } from '../util/errors.ts';
+import { proxyVariables } from '../util/proxy.ts';
 import type { DebianRecipe } from './catalogue.ts';
 import { imageExists, importArchive, type Making, pullImage } from './engine.ts';
 
@@ -39,6 +40,7 @@ async function bootstrap(options: DebianOptions): Promise<void> {
   await ensureMmdebstrap(options);
   const child = spawn('mmdebstrap', ['--variant=minbase', '--format=tar', recipe.suite, '-'], {
     stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, ...proxyVariables() },
     signal,
   });
   child.stderr.setEncoding('utf8').on('data', (text: string) => log.write(text));
@@ -62,7 +64,11 @@ async function ensureMmdebstrap({ recipe, log, signal }: DebianOptions): Promise
     );
   }
   log.write('installing mmdebstrap\n');
-  const options = { timeoutMs: INSTALL_TIMEOUT_MS, signal, env: { DEBIAN_FRONTEND: 'noninteractive' } };
+  const options = {
+    timeoutMs: INSTALL_TIMEOUT_MS,
+    signal,
+    env: { ...proxyVariables(), DEBIAN_FRONTEND: 'noninteractive' },
+  };
   const install = ['apt-get', 'install', '-y', '--no-install-recommends', ...PACKAGES];
   try {
     await runLocal(['apt-get', 'update'], options);

@@ -6,19 +6,21 @@ import { startStreamWatch, type Watch, type VipWatchOptions, type WatchedStream 
 
 /**
  * Resolves when the first snapshot of every host is recorded.
- * @param options with the hosts that may hold the VIP
+ * @param options with the hosts that may hold the VIP, and what to do when one answers again
  * @throws HoldfastError on timeout, with the last error of each host
  */
 export function startVipWatch(
-  options: VipWatchOptions & { readonly hosts: readonly Host[] },
+  options: VipWatchOptions & { readonly hosts: readonly Host[]; readonly onReturn?: (host: Host) => void },
 ): Promise<Watch> {
-  const { hosts, vip, journal } = options;
+  const { hosts, vip, journal, onReturn } = options;
+  const lost = new Set<Host>();
   const argv = monitorCommand('address', '-o', '-4', 'address', 'show');
   const watched = (host: Host): WatchedStream => ({
     host,
     what: 'address monitor',
     argv,
     open: (stamp) => {
+      if (lost.delete(host)) onReturn?.(host);
       const view = addressView(vip);
       return {
         read: (line) => {
@@ -30,6 +32,7 @@ export function startVipWatch(
         finish: (atMs, end) => {
           if (!end) return;
           if (end.exitCode === undefined) {
+            lost.add(host);
             journal.append({ type: 'vip.address', atMs, host: host.name, present: false, source: 'lost' });
           } else {
             // The host is still up and may hold the VIP; the next snapshot will show.

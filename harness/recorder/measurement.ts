@@ -1,8 +1,10 @@
 // Measures a cluster: the VIP on its hosts, on the wire and in the observer's ARP entry, and the probes.
 import { readLinkAddresses } from '../cluster/link-addresses.ts';
 import { hasVipHolder } from '../design/facts.ts';
+import type { Topology } from '../design/topology.ts';
+import type { Host } from '../hosts/host.ts';
 import { type ArpWatchOptions, startArpWatch } from '../probes/arp-watch.ts';
-import { type HostClocks, MeasuredClocks } from '../probes/clock/host-clocks.ts';
+import { type HostClocks, MeasuredClocks, sharedClock } from '../probes/clock/host-clocks.ts';
 import type { Watch } from '../probes/stream-watch.ts';
 import { startVipWatch } from '../probes/vip-watch.ts';
 import { startWireWatch } from '../probes/wire-watch.ts';
@@ -24,8 +26,14 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
   const scope = new Scope();
   const keep: Keep = (name, watch) =>
     scope.push({ name: `stopping ${name}`, timeoutMs: STOP_TIMEOUT_MS, undo: () => watch.stop() });
-  const clocks = new MeasuredClocks({ journal: windows, clock });
-  keep('the clock measurement', clocks);
+  const measuredClocks = new MeasuredClocks({ journal: windows, clock });
+  keep('the clock measurement', measuredClocks);
+  const clocks: HostClocks = {
+    of: (host) =>
+      host === measured.lab.observer && isWithoutLinux(cluster.topology)
+        ? Promise.resolve(sharedClock(clock))
+        : measuredClocks.of(host),
+  };
   try {
     const watching = hasVipHolder(cluster.topology) ? startVipWatches(measured, clocks, keep) : undefined;
     const probing = startAllProbes(measured, clocks, keep);
@@ -48,27 +56,37 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
   }
 }
 
+function isWithoutLinux({ observer }: Topology): boolean {
+  return observer.local === true && process.platform !== 'linux';
+}
+
 /** Watches the VIP from three sides: the kernels of its hosts, the wire, and the ARP entry of a client. */
 async function startVipWatches(
   { lab, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
   clocks: HostClocks,
   keep: Keep,
 ): Promise<Capture | undefined> {
-  const addresses = await readLinkAddresses(masters);
-  windows.append({ type: 'link.addresses', atMs: clock.now(), addresses });
-  const options: ArpWatchOptions = {
-    host: lab.observer,
-    vip: topology.vip.address,
-    owners: new Map(
-      masters.flatMap(({ name: host, address }) =>
-        [address, addresses[host] ?? address].map((one) => [one, { host }] as const),
-      ),
-    ),
-    journal: windows,
-    clock,
-    clocks,
+  const owners = new Map(masters.map(({ name: host, address }) => [address, { host }]));
+  let addresses: Readonly<Record<string, string>> = {};
+  const readOwners = async (hosts: readonly Host[]): Promise<void> => {
+    const found = Object.entries(await readLinkAddresses(hosts));
+    if (found.every(([host, address]) => addresses[host] === address)) return;
+    addresses = { ...addresses, ...Object.fromEntries(found) };
+    for (const [host, address] of found) owners.set(address, { host });
+    windows.append({ type: 'link.addresses', atMs: clock.now(), addresses });
   };
-  keep("the watch of the VIP's addresses", await startVipWatch({ ...options, hosts: masters }));
+  await readOwners(masters);
+  const vip = topology.vip.address;
+  const options: ArpWatchOptions = { host: lab.observer, vip, owners, journal: windows, clock, clocks };
+  // Some hosts have another link address after each boot.
+  const onReturn = (host: Host): void => void readOwners([host]).catch(() => undefined);
+  keep("the watch of the VIP's addresses", await startVipWatch({ ...options, hosts: masters, onReturn }));
+  if (isWithoutLinux(topology)) {
+    const text =
+      "cannot watch VRRP and ARP packets, or the observer's ARP entry: the observer does not run Linux";
+    windows.append({ type: 'note', atMs: clock.now(), text });
+    return undefined;
+  }
   const fromObserver = async <W extends Watch>(
     what: string,
     starting: Promise<W>,

@@ -1,6 +1,5 @@
 // Whether this machine can run another lab.
-import { readFile } from 'node:fs/promises';
-import { availableParallelism } from 'node:os';
+import { availableParallelism, freemem } from 'node:os';
 import type { LabDescriptor, Topology } from '../design/topology.ts';
 import { providerKind, type ProviderKind } from '../hosts/providers.ts';
 import { idleSeconds } from '../util/cpu-time.ts';
@@ -30,16 +29,13 @@ export interface Machine {
  */
 export async function requireCapacity(kind: ProviderKind, topology: Topology): Promise<void> {
   if (!kind.isLocal) return;
-  refuseBeyondCapacity(topology, await runningLabs(), await thisMachine());
+  refuseBeyondCapacity(topology, await runningLabs(), thisMachine());
 }
 
 /** How many labs of this topology this machine can run beside those that are running; at least one. */
 export async function labsThatFit({ hosts }: Topology): Promise<number> {
-  const [running, { cores, availableBytes }, idleCores] = await Promise.all([
-    runningLabs(),
-    thisMachine(),
-    measureIdleCores(),
-  ]);
+  const [running, idleCores] = await Promise.all([runningLabs(), measureIdleCores()]);
+  const { cores, availableBytes } = thisMachine();
   // A running lab needs more as soon as a suite starts on it.
   const freeCores = Math.min(cores - coresFor(hostsOf(running)), idleCores + cores * BACKGROUND_SHARE);
   const fitting = Math.min(freeCores / coresFor(hosts.length), availableBytes / bytesFor(hosts.length));
@@ -67,8 +63,8 @@ function bytesFor(hosts: number): number {
   return (hosts * REFERENCE.memoryBytes) / REFERENCE.hosts;
 }
 
-async function thisMachine(): Promise<Machine> {
-  return { cores: availableParallelism(), availableBytes: await availableMemoryBytes() };
+function thisMachine(): Machine {
+  return { cores: availableParallelism(), availableBytes: freemem() };
 }
 
 /** On this machine. */
@@ -82,7 +78,7 @@ async function runningLabs(): Promise<readonly LabDescriptor[]> {
   return running.flat();
 }
 
-/** The first lab is never refused: `holdfast doctor` checks its requirements. */
+/** The first lab is never refused here, only by `requireLabMachine`. */
 export function refuseBeyondCapacity(
   { hosts }: Topology,
   running: readonly LabDescriptor[],
@@ -122,11 +118,6 @@ async function isRunning(found: FoundLab): Promise<boolean> {
   } catch {
     return true;
   }
-}
-
-export async function availableMemoryBytes(): Promise<number> {
-  const text = await readFile('/proc/meminfo', 'utf8');
-  return Number(/^MemAvailable:\s+(\d+) kB/m.exec(text)?.[1] ?? 0) * 1024;
 }
 
 export function gib(bytes: number): string {

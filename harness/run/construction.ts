@@ -6,6 +6,7 @@ import {
   type NewClusterOptions,
 } from '../cluster/make-cluster.ts';
 import { ensureEngine } from '../hosts/engine/engine.ts';
+import { requireLabMachine, requireLabSystem } from '../hosts/engine/requirements.ts';
 import type { Provider } from '../hosts/provider.ts';
 import type { ProviderKind } from '../hosts/providers.ts';
 import { imageRegistry, kubeVipArchive, workloadArchives } from '../images/index.ts';
@@ -38,6 +39,7 @@ export async function constructionFrom(
   kind: ProviderKind,
   isNeeded = true,
 ): Promise<Construction> {
+  if (kind.needsImages && isNeeded) requireLabSystem();
   if (choice.profile === SEED_PROFILE.name) {
     refuseReleaseFlags(choice);
     // Before anything is changed.
@@ -54,7 +56,10 @@ export async function constructionFrom(
     notes: notesOf(profile),
     openProvider: async (phase, signal) => {
       const { mirror } = choice;
-      if (kind.needsImages) return kind.open(await prepareImages(profile, phase, signal, { mirror }));
+      if (kind.needsImages) {
+        await requireLabMachine(signal);
+        return kind.open(await prepareImages(profile, phase, signal, { mirror }));
+      }
       const provider = await kind.open();
       if (!(await provider.needsBox?.())) return provider;
       return kind.open(undefined, await prepareBox(profile, phase, signal, mirror));
@@ -76,6 +81,7 @@ function fromBundle(choice: BuildChoice, kind: ProviderKind): Construction {
     notes: [],
     openProvider: async (phase, signal) => {
       if (!kind.needsImages) return kind.open();
+      await requireLabMachine(signal);
       const images = await prepareImages(DEFAULT_PROFILE, phase, signal, { host: 'rpm-host' });
       return kind.open({ ...images, host: choice.image ?? images.host });
     },

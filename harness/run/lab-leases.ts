@@ -2,7 +2,7 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LabDescriptor } from '../design/topology.ts';
-import { returnLease, takeLease, withLock } from '../hosts/engine/engine-leases.ts';
+import { returnLease, takeLease, withLock } from '../hosts/leases.ts';
 import { stateDirectory } from '../hosts/state-directory.ts';
 import { UsageError } from '../util/errors.ts';
 

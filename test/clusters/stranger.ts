@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { containerName } from '../../harness/hosts/containers/labels.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
+import { ESBUILD_FOR_LINUX, likeMacOsScript, likeMacOsVariables } from '../support/like-macos.ts';
 import { installPackage } from '../support/npm-package.ts';
 import type { Ended } from './holdfast-command.ts';
 
@@ -14,12 +15,17 @@ const HOME = `/home/${STRANGER}`;
 const FOLDER = `${HOME}/holdfast`;
 const KEY = `${HOME}/.ssh/id_ed25519`;
 const INVENTORY = `${HOME}/prod.yaml`;
+const HOLDFAST = 'node_modules/.bin/holdfast';
+const NODE = '/usr/local/bin/node';
+const MACOS = '/opt/macos';
 export const SUDOERS = '/etc/sudoers.d/holdfast';
 
 export interface Stranger {
   /** Path of the inventory on the observer. */
   readonly inventory: string;
   readonly holdfast: (...args: readonly string[]) => Promise<Ended>;
+  /** The same on a stand-in for macOS. Rejects if holdfast used something that only Linux has. */
+  readonly onMacOs: Stranger['holdfast'];
   /** Reads a report of the latest run. */
   readonly report: (file: string) => Promise<string>;
   /** The user's private key, for logins from other machines. */
@@ -33,7 +39,7 @@ export async function settleStranger(lab: Lab, access: string): Promise<Stranger
   await observer.run(['sh', '-euc', `useradd -m -s /bin/bash ${STRANGER}; mkdir -p ${FOLDER} ${HOME}/.ssh`]);
   await copyPackage(container);
   // Debian's Node is too old, so this machine's is copied, which is a single file.
-  await promisify(execFile)('docker', ['cp', process.execPath, `${container}:/usr/local/bin/node`]);
+  await promisify(execFile)('docker', ['cp', process.execPath, `${container}:${NODE}`]);
   await observer.run(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', KEY]);
   await observer.upload(INVENTORY, stringify(inventoryOf(lab)));
   await observer.run(['sh', '-euc', `cp /root/.ssh/known_hosts ${HOME}/.ssh/; chown -R ${STRANGER} ${HOME}`]);
@@ -51,7 +57,16 @@ export async function settleStranger(lab: Lab, access: string): Promise<Stranger
     key,
     inventory: INVENTORY,
     report: async (file) => (await observer.download(`${FOLDER}/reports/latest/${file}`)).toString(),
-    holdfast: (...args) => inContainer(container, ['node_modules/.bin/holdfast', ...args]),
+    holdfast: (...args) => inContainer(container, [HOLDFAST, ...args]),
+    onMacOs: async (...args) => {
+      await observer.run(['sh', '-euc', likeMacOsScript(MACOS, NODE)]);
+      const variables = likeMacOsVariables(MACOS, `${FOLDER}/node_modules/${ESBUILD_FOR_LINUX}`);
+      const words = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
+      const ended = await inContainer(container, ['env', ...words, HOLDFAST, ...args]);
+      const refused = (await observer.download(`${MACOS}/refused`)).toString();
+      if (refused !== '') throw new Error(`macOS would refuse: ${refused}`);
+      return ended;
+    },
   };
 }
 

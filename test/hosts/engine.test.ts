@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { takeLease } from '../../harness/hosts/engine/engine-leases.ts';
+import { takeLease } from '../../harness/hosts/leases.ts';
 import { cgroupArguments, type EngineMachine } from '../../harness/hosts/engine/engine-daemon.ts';
 import { ensureEngine, releaseEngine } from '../../harness/hosts/engine/engine.ts';
 import { silentProgress } from '../../harness/util/progress.ts';

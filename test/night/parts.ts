@@ -48,6 +48,8 @@ const onCluster = (name: string, minutes: number, ...files: readonly string[]): 
   argv: vitest('clusters', ...files.map((file) => `test/${file}.test.ts`)),
 });
 
+const OWN_KERNEL = ['user-mode-linux', 'e2fsprogs'];
+
 export const PARTS: readonly NightPart[] = [
   { name: 'random', minutes: 4, argv: vitest('unit'), env: { HOLDFAST_TEST_SEED: 'new' } },
   { name: 'diagrams', minutes: 4, argv: vitest('diagrams') },
@@ -58,12 +60,14 @@ export const PARTS: readonly NightPart[] = [
   onCluster('pods', 9, 'clusters/talos'),
   onCluster('workers', 5, 'clusters/distribution'),
   onCluster('change', 4, 'clusters/change'),
+  onCluster('macos', 4, 'clusters/macos'),
+  { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
   ...SCENARIOS,
   ...UNDO,
   ...DISTRIBUTIONS,
   { name: 'releases', minutes: 30, argv: program('test/compatibility/main.ts') },
   { name: 'v1.4.5', minutes: 15, argv: vitest('legacy') },
-  { name: 'power', minutes: 3, argv: vitest('power'), packages: ['user-mode-linux', 'e2fsprogs'] },
+  { name: 'power', minutes: 3, argv: vitest('power'), packages: OWN_KERNEL },
   {
     name: 'vagrant',
     minutes: 20,

@@ -10,22 +10,25 @@ import { withTimeout } from '../../harness/util/wait.ts';
 
 /** From Debian's package user-mode-linux. */
 const KERNEL = 'linux.uml';
-const DISK_MIB = 64;
-const MEMORY_MIB = 256;
-const BOOT_TIMEOUT_MS = 300_000;
 
 /** Where the machine mounts its disk. */
 export const DISK = '/mnt';
 
-/** Formats the disk. @throws EnvironmentError if this machine has no such kernel */
-export async function makeDisk(folder: string): Promise<void> {
+/**
+ * Formats the disk.
+ * @param content a folder with its files
+ * @throws EnvironmentError if this machine has no such kernel
+ */
+export async function makeDisk(folder: string, sizeMiB = 64, content?: string): Promise<void> {
   if (!(await hasProgram(KERNEL))) {
     throw new EnvironmentError(`${KERNEL} is missing`, { hint: 'apt-get install user-mode-linux' });
   }
   const disk = join(folder, 'disk');
   closeSync(openSync(disk, 'w'));
-  truncateSync(disk, DISK_MIB * 1024 * 1024);
-  await runLocal(['mkfs.ext4', '-q', disk]);
+  truncateSync(disk, sizeMiB * 1024 * 1024);
+  await runLocal(['mkfs.ext4', '-q', ...(content === undefined ? [] : ['-d', content]), disk], {
+    timeoutMs: 600_000,
+  });
 }
 
 /**
@@ -33,7 +36,11 @@ export async function makeDisk(folder: string): Promise<void> {
  * @param folder with the disk; programs in it take precedence
  * @returns the output of the script
  */
-export async function runUntilPowerCut(folder: string, script: string): Promise<string> {
+export async function runUntilPowerCut(
+  folder: string,
+  script: string,
+  { memoryMiB = 256, timeoutMs = 300_000 } = {},
+): Promise<string> {
   const [init, body] = [join(folder, 'init'), join(folder, 'body')];
   writeFileSync(body, script);
   const text = `#!/bin/sh
@@ -48,7 +55,7 @@ echo "END $?"
 sleep 1000
 `;
   writeFileSync(init, text, { mode: 0o755 });
-  const words = [`ubd0=${join(folder, 'disk')}`, `mem=${MEMORY_MIB}M`, 'root=/dev/root', 'rootfstype=hostfs'];
+  const words = [`ubd0=${join(folder, 'disk')}`, `mem=${memoryMiB}M`, 'root=/dev/root', 'rootfstype=hostfs'];
   const console = ['con=null', 'con0=null,fd:1', 'ssl=null', 'quiet'];
   // In a process group of its own, because each process of the machine is one of this machine too.
   const machine = spawn(KERNEL, [...words, ...console, `init=${init}`], {
@@ -66,7 +73,7 @@ sleep 1000
         if (/^END \d+/m.test(output)) resolve();
       });
     });
-    await withTimeout('the machine', BOOT_TIMEOUT_MS, ended);
+    await withTimeout('the machine', timeoutMs, ended);
   } finally {
     if (machine.pid !== undefined) signalProcess(-machine.pid, 'SIGKILL');
   }

@@ -1,6 +1,5 @@
 // Installs the packages of Debian that tests need.
 import { hasProgram, runLocal } from '../../harness/hosts/local.ts';
-import { canInstallEngine } from '../../harness/hosts/engine/engine.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
 
 const APT_TIMEOUT_MS = 600_000;
@@ -13,7 +12,7 @@ export async function ensurePackages(names: readonly string[]): Promise<void> {
   if (missing.length === 0) return;
   const install = ['install', '--no-install-recommends', ...missing];
   const hint = `as root on Debian: apt-get ${install.join(' ')}`;
-  if (!(await canInstallEngine()))
+  if (process.getuid?.() !== 0 || !(await hasProgram('apt-get')))
     throw new EnvironmentError(`${missing.join(', ')}: not installed`, { hint });
   console.error(`installing ${missing.join(' ')}`);
   try {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { identityOf, isAlive } from '../../harness/hosts/engine/engine-leases.ts';
+import { identityOf, isAlive } from '../../harness/hosts/processes.ts';
 import { killTree } from './process-tree.ts';
 
 /** Starts a child in the same process group, one in its own session, and a watchdog; prints their PIDs. */

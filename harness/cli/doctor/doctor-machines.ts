@@ -1,6 +1,6 @@
 // Doctor finding about virtual machines, which only the provider `vagrant` needs.
 import { chooseHypervisor, libvirtDriver } from '../../hosts/vagrant/available.ts';
-import type { Finding } from './doctor-finding.ts';
+import type { Finding } from '../../hosts/engine/finding.ts';
 
 export async function machinesFinding(): Promise<Finding> {
   const base = { requirement: 'Vagrant', required: false } as const;

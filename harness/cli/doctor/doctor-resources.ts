@@ -1,8 +1,9 @@
 // Doctor findings about Node.js, memory and disk.
 import { statfs } from 'node:fs/promises';
+import { freemem } from 'node:os';
 import { findEngine } from '../../hosts/engine/engine.ts';
-import { availableMemoryBytes, gib, LAB_MEMORY_BYTES } from '../../run/capacity.ts';
-import type { Finding, FindingState } from './doctor-finding.ts';
+import { gib, LAB_MEMORY_BYTES } from '../../run/capacity.ts';
+import type { Finding, FindingState } from '../../hosts/engine/finding.ts';
 
 const NODE_VERSION_MIN = [20, 19] as const;
 const GIB = 1024 ** 3;
@@ -25,7 +26,7 @@ export function nodeFinding(version: string): Finding {
 }
 
 export async function memoryFinding(): Promise<Finding> {
-  return amountFinding('memory', 'available', await availableMemoryBytes(), LAB_MEMORY_BYTES);
+  return amountFinding('memory', 'available', freemem(), LAB_MEMORY_BYTES);
 }
 
 export async function diskFinding(): Promise<Finding> {
@@ -38,7 +39,7 @@ export async function diskFinding(): Promise<Finding> {
   } catch {
     return {
       requirement: 'disk',
-      required: true,
+      required: false,
       state: 'limited',
       detail: `free space is unknown: this user cannot read ${folder}`,
     };
@@ -55,7 +56,8 @@ export function amountFinding(
   const detail = {
     ok: `${gib(bytes)} ${where}`,
     limited: `${gib(bytes)} ${where}: ${gib(limits.enough)} is recommended`,
-    missing: `${gib(bytes)} ${where}: at least ${gib(limits.least)} is required`,
+    missing: `${gib(bytes)} ${where}: a new lab needs ${gib(limits.least)}`,
   }[state];
-  return { requirement, required: true, state, detail };
+  // A lab or images that exist have taken their part already.
+  return { requirement, required: false, state, detail };
 }

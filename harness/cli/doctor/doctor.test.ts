@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Finding } from './doctor-finding.ts';
+import type { Finding } from '../../hosts/engine/finding.ts';
 import { amountFinding, nodeFinding } from './doctor-resources.ts';
 import { diagnose, doctorExitCode, renderFindings } from './doctor.ts';
 
@@ -29,7 +29,7 @@ test('findings are aligned, followed by their fixes and the verdict', () => {
 missing  Docker Engine  not running
                         → apt-get install docker.io
 
-Install the missing requirements, then run holdfast again.
+This machine cannot run labs until the missing requirements are met.
 `);
   expect(renderFindings([ok, noNetem])).toContain('This machine can run holdfast.');
 });
@@ -49,7 +49,7 @@ test('an amount is enough, tight or too little', () => {
   expect(amountFinding('memory', 'available', limits.enough - 1, limits)).toMatchObject({ state: 'limited' });
   expect(amountFinding('memory', 'available', limits.least - 1, limits)).toMatchObject({
     state: 'missing',
-    detail: '4.0 GiB available: at least 4.0 GiB is required',
+    detail: '4.0 GiB available: a new lab needs 4.0 GiB',
   });
 });
 
@@ -62,7 +62,7 @@ test('every requirement is listed once, including those added by other commands'
   for (const requirement of [
     'Node.js',
     'Docker Engine',
-    'iptables',
+    'system',
     'capabilities',
     'inotify limits',
     'images',

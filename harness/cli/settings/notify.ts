@@ -8,6 +8,7 @@ import { sectionsOf } from '../../report/reporters/sections/run.ts';
 import type { Notification } from '../../run/settings-file.ts';
 import { fromEnvironment } from '../../util/environment.ts';
 import { asError } from '../../util/errors.ts';
+import { fetchThroughProxy } from '../../util/proxy.ts';
 import { withReadableTimes } from '../../util/text.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -36,7 +37,7 @@ export async function sendNotifications(
 async function post(url: string, body: string): Promise<void> {
   const headers = { 'content-type': 'application/json' };
   const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const { ok, status } = await fetch(url, { method: 'POST', headers, body, signal }).catch(
+  const { ok, status } = await fetchThroughProxy(url, { method: 'POST', headers, body, signal }).catch(
     (thrown: unknown) => {
       const { message, cause } = asError(thrown);
       // p-retry does not retry after a TypeError, which fetch throws for network errors.

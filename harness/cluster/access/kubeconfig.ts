@@ -8,7 +8,7 @@ import { asError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
 import type { ExecPlugin } from './exec-plugin.ts';
 import type { KubeconfigChoice } from './kubeconfig-choice.ts';
-import { proxyFor } from './proxy.ts';
+import { proxyFor } from '../../util/proxy.ts';
 
 /** The API as the kubeconfig describes it, without credentials. */
 export interface ApiServer {

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { createServer as createProxy, type IncomingMessage } from 'node:http';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { openTunnel, proxyFor } from './proxy.ts';
+import { proxyFor } from '../../util/proxy.ts';
+import { openTunnel } from './proxy.ts';
 
 test.each([
   ['api.example.com', '', true],

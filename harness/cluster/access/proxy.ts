@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
-import { BlockList, createServer, isIP, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Duplex, pipeline } from 'node:stream';
@@ -13,31 +13,6 @@ import { withTimeout } from '../../util/wait.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 
 const TIMEOUT_MS = 10_000;
-
-/** The proxy that Go programs such as kubectl use for a server (golang.org/x/net/http/httpproxy). */
-export function proxyFor(server: URL, env: NodeJS.ProcessEnv): string | undefined {
-  const proxy = env.HTTPS_PROXY || env.https_proxy;
-  const exceptions = env.NO_PROXY || env.no_proxy || '';
-  const host = hostOf(server);
-  const isLocal = host === 'localhost' || host === '::1' || /^127\./.test(host);
-  if (!proxy || isLocal || exceptions.split(',').some((one) => isException(one.trim(), host, server.port)))
-    return undefined;
-  return proxy.includes('://') ? proxy : `http://${proxy}`;
-}
-
-function isException(text: string, host: string, port: string): boolean {
-  const [, name = text, onlyPort] = /^([^:]+):(\d+)$/.exec(text) ?? [];
-  if (name === '' || (onlyPort !== undefined && onlyPort !== (port || '443'))) return false;
-  if (name === '*') return true;
-  const [network = '', prefix] = name.split('/');
-  const family = isIP(host) === 6 ? 'ipv6' : 'ipv4';
-  if (prefix !== undefined && isIP(network) !== 0 && isIP(network) === isIP(host)) {
-    const list = new BlockList();
-    list.addSubnet(network, Number(prefix), family);
-    return list.check(host, family);
-  }
-  return name === host || host.endsWith(name.startsWith('.') ? name : `.${name}`);
-}
 
 export interface Tunnel {
   /** Of a Unix socket. Each connection to it is one to the API. */

@@ -3,9 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { LOGAPI_NODE_PORT } from '../../design/ports.ts';
 import { hostsWithRole } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
+import { EnvironmentError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
 import { type ClusterContext, initMaster, kubectl, onEach, otherMasters } from '../context.ts';
 import { controlPlaneEndpoint } from '../kubeadm.ts';
+import { inProbePodNetwork } from '../probe-pods.ts';
 import { vipHolders } from '../vip.ts';
 
 const MANIFESTS = new URL('../../../fixtures/manifests/', import.meta.url);
@@ -70,6 +72,42 @@ export async function verifyWorkload(context: ClusterContext): Promise<void> {
       answer: /Hello, World!/,
     }),
   );
+  await verifyServiceFromPod(context);
+}
+
+/** Enough requests that some go to a pod on the same node, whose answers pass only its bridge. */
+async function verifyServiceFromPod(context: ClusterContext): Promise<void> {
+  const { lab, topology, signal } = context;
+  const [node] = hostsWithRole(topology, 'node');
+  if (!node) return;
+  const { stdout: service } = await kubectl(context, [
+    'get',
+    'service/logapi',
+    '-o',
+    'jsonpath={.spec.clusterIP}:{.spec.ports[0].port}',
+  ]);
+  const urls = Array.from({ length: 12 }, () => `http://${service.trim()}/api/log/greeting`);
+  const argv = inProbePodNetwork([
+    'curl',
+    '-fsS',
+    '--fail-early',
+    '-m',
+    '2',
+    '-H',
+    'Connection: close',
+    ...urls,
+  ]);
+  await waitFor(
+    `logapi by its Service from a pod on ${node.name}`,
+    { timeoutMs: 30_000, signal },
+    async () => ({
+      done: await lab.host(node.name).run(argv, { signal }),
+    }),
+  ).catch((thrown: unknown) => {
+    signal.throwIfAborted();
+    const hint = 'the kernel of this machine needs the module br_netfilter; see holdfast doctor';
+    throw new EnvironmentError(`pods on ${node.name} do not reach a Service`, { cause: thrown, hint });
+  });
 }
 
 /** Checks that the API answers through the VIP. The probes verify its certificate with the cluster's CA. */

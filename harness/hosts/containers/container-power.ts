@@ -6,6 +6,7 @@ import { EnvironmentError } from '../../util/errors.ts';
 import { httpStatusOf } from '../../util/http-status.ts';
 import { GuestPower, type PowerCommand } from '../guest-power.ts';
 import type { Host, PowerState } from '../host.ts';
+import { setOwnLimit } from './own-limits.ts';
 
 export const BOOT_TIMEOUT_MS = 120_000;
 const SHUTDOWN_TIMEOUT_S = 60;
@@ -19,13 +20,14 @@ mkdir /run/holdfast-starting || exit 0
 trap 'rmdir /run/holdfast-starting' EXIT
 file=/sys/fs/cgroup/cpu/cpu.shares
 [ -e $file ] || file=/sys/fs/cgroup/cpu.weight
-share=$(cat $file) && echo $((share / 8 + 1)) > $file || exit 0
+share=$(cat $file) || exit 0
+${setOwnLimit('$file', '$((share / 8 + 1))')} || exit 0
 end=$(($(date +%s) + 60))
 while [ "$(date +%s)" -lt "$end" ]; do
   case $(curl -sk -m 1 -o /dev/null -w '%{http_code}' https://127.0.0.1:${API_PORT}/healthz) in 200 | 401) break ;; esac
   sleep 1
 done
-echo "$share" > $file`;
+${setOwnLimit('$file', '"$share"')}`;
 
 export class ContainerPower extends GuestPower {
   protected readonly boot = { timeoutMs: BOOT_TIMEOUT_MS };

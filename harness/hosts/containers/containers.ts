@@ -6,7 +6,8 @@ import { asError, EnvironmentError, HoldfastError, UsageError } from '../../util
 import { runSteps, type Step } from '../../util/steps.ts';
 import { DockerExecHost } from '../docker/docker-exec.ts';
 import { missingCapabilities } from '../engine/capabilities.ts';
-import { firewallUnavailable } from '../engine/firewall.ts';
+import { isUnmet } from '../engine/finding.ts';
+import { findingsOfEngine } from '../engine/requirements.ts';
 import type { Host, Power } from '../host.ts';
 import { hostNamed, removeAfterFailure } from '../lab-parts.ts';
 import type { Lab, Provider, ProvisionOptions } from '../provider.ts';
@@ -14,7 +15,7 @@ import { DetachedWatchdog, disarmAll } from '../watchdog/detached-watchdog.ts';
 import { BOOT_TIMEOUT_MS, ContainerPower } from './container-power.ts';
 import { type Address, hostContainer, type LabImage, observerContainer } from './host-container.ts';
 import type { startLabContainer } from './lab-container.ts';
-import { createLabNetwork } from './lab-network.ts';
+import { createLabNetwork, prepareMachine } from './lab-network.ts';
 import { removeLab } from './lab-remains.ts';
 import { containerName, descriptorOf, labelFilter } from './labels.ts';
 import { findSavedDisks, saveDisks } from './saved-disks.ts';
@@ -41,13 +42,8 @@ export class ContainersProvider implements Provider {
   }
 
   async unavailable(): Promise<string | undefined> {
-    const { host } = this.#docker.modem as { readonly host?: string };
-    if (host !== undefined) {
-      return `the Docker Engine runs on another machine (${host}), where holdfast cannot set firewall rules`;
-    }
-    const { OSType: kind } = (await this.#docker.info()) as { readonly OSType: string };
-    if (kind !== 'linux') return `the Docker Engine runs ${kind} containers; Linux containers are required`;
-    return firewallUnavailable();
+    const [unmet] = (await findingsOfEngine(this.#docker)).filter(isUnmet);
+    return unmet?.detail;
   }
 
   async provision(options: ProvisionOptions): Promise<Lab> {
@@ -69,6 +65,7 @@ export class ContainersProvider implements Provider {
       timeoutMs: NETWORK_TIMEOUT_MS,
       run: async () => {
         descriptor = await createLabNetwork(this.#docker, options);
+        await prepareMachine(this.#docker, images.observer.reference, options.runId);
       },
     };
     try {

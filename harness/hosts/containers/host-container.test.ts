@@ -17,11 +17,11 @@ test('a host is privileged', () => {
 });
 
 test('without a capability of the machine, a host gets the others that every engine knows', () => {
-  const host = privilegesWithout('SYS_RESOURCE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE');
+  const host = privilegesWithout('SYS_RESOURCE', 'AUDIT_WRITE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE');
   expect(host).toMatchObject({
     CapAdd: expect.arrayContaining(['SYS_ADMIN', 'NET_ADMIN']) as string[],
-    CapDrop: ['SYS_RESOURCE'],
+    CapDrop: ['AUDIT_WRITE'],
   });
   expect(host).not.toHaveProperty('Privileged');
-  expect(JSON.stringify(host)).not.toMatch(/PERFMON|ALL/);
+  expect(JSON.stringify(host)).not.toMatch(/PERFMON|ALL|SYS_RESOURCE/);
 });

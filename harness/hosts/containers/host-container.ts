@@ -1,8 +1,7 @@
 // Containers that act as whole machines.
-import { existsSync } from 'node:fs';
 import type { ContainerCreateOptions } from 'dockerode';
 import type { HostPlan, LabDescriptor } from '../../design/topology.ts';
-import { capabilitiesWithout } from '../engine/capabilities.ts';
+import { moduleBinds, privileges } from '../engine/capabilities.ts';
 import { containerName, networkName, runLabels } from './labels.ts';
 import { VAR_ON_VOLUME, VOLUME } from './var-disk.ts';
 
@@ -21,6 +20,22 @@ export interface Address {
 // name without an IPv6 address would hang for ten seconds.
 const NAMES_FROM_FILES = `printf 'passwd: files\\ngroup: files\\nshadow: files\\nhosts: files\\n' > /etc/nsswitch.conf`;
 
+/** kubelet sets these when it starts (pkg/kubelet/cm, setupKernelTunables), and they apply to the whole machine. So it gets copies. */
+export const KUBELET_SETTINGS = [
+  'kernel/panic',
+  'kernel/panic_on_oops',
+  'kernel/keys/root_maxkeys',
+  'kernel/keys/root_maxbytes',
+  'vm/overcommit_memory',
+  'vm/panic_on_oom',
+];
+const OWN_KERNEL_SETTINGS = `mkdir /run/kernel-settings
+for setting in ${KUBELET_SETTINGS.join(' ')}; do
+  [ -e /proc/sys/$setting ] || continue
+  cat /proc/sys/$setting > /run/kernel-settings/\${setting##*/}
+  mount --bind /run/kernel-settings/\${setting##*/} /proc/sys/$setting
+done`;
+
 /**
  * Four times the default. The same for all hosts: a request needs an apiserver and etcd, and is late if either waits for a CPU. With much more,
  * holdfast's own commands would time out.
@@ -35,14 +50,19 @@ export function hostContainer(
   image: LabImage,
   missing: readonly string[],
 ): ContainerCreateOptions {
-  const options = labContainer(lab, plan, image, `${NAMES_FROM_FILES}\n${VAR_ON_VOLUME}`, {
-    ...privileges(missing),
-    CgroupnsMode: 'private',
-    Tmpfs: { '/run': 'exec', '/tmp': 'exec' },
-    // For loading kernel modules.
-    Binds: existsSync('/lib/modules') ? ['/lib/modules:/lib/modules:ro'] : [],
-    CpuShares: HOST_CPU_SHARES,
-  });
+  const options = labContainer(
+    lab,
+    plan,
+    image,
+    [NAMES_FROM_FILES, OWN_KERNEL_SETTINGS, VAR_ON_VOLUME].join('\n'),
+    {
+      ...privileges(missing),
+      CgroupnsMode: 'private',
+      Tmpfs: { '/run': 'exec', '/tmp': 'exec' },
+      Binds: moduleBinds(),
+      CpuShares: HOST_CPU_SHARES,
+    },
+  );
   return { ...options, Volumes: { [VOLUME]: {} } };
 }
 
@@ -76,7 +96,11 @@ function labContainer(
     Labels: { ...runLabels(runId) },
     Entrypoint: ['/bin/sh', '-c', `set -e\n${preparation}\nexec "$@"`, 'holdfast'],
     Cmd: [...image.command],
-    NetworkingConfig: { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: address } } } },
+    NetworkingConfig: {
+      EndpointsConfig: {
+        [network]: { IPAMConfig: { IPv4Address: address }, MacAddress: linkAddressOf(address) },
+      },
+    },
     HostConfig: {
       NetworkMode: network,
       ExtraHosts: others.map((other) => `${other.name}:${other.address}`),
@@ -86,19 +110,8 @@ function labContainer(
   };
 }
 
-/** Engines reject `privileged` if the machine lacks a capability. Then the remaining privileges are requested one by one. */
-function privileges(missing: readonly string[]): object {
-  if (missing.length === 0) return { Privileged: true };
-  return {
-    ...capabilitiesWithout(missing),
-    SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined'],
-    // Same as systempaths=unconfined on Docker's command line.
-    MaskedPaths: [],
-    ReadonlyPaths: [],
-    DeviceCgroupRules: ['a *:* rwm'],
-    // kubelet needs /dev/kmsg, fuse-overlayfs needs /dev/fuse.
-    Devices: ['/dev/kmsg', '/dev/fuse']
-      .filter((path) => existsSync(path))
-      .map((path) => ({ PathOnHost: path, PathInContainer: path, CgroupPermissions: 'rwm' })),
-  };
+/** As older engines derive it. Since Docker 28, a container would get another one at each start, unlike a machine. */
+function linkAddressOf(address: string): string {
+  const bytes = address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'));
+  return ['02', '42', ...bytes].join(':');
 }

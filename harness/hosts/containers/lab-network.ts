@@ -3,20 +3,30 @@ import { networkInterfaces } from 'node:os';
 import type Docker from 'dockerode';
 import type { LabDescriptor } from '../../design/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../util/errors.ts';
-import { acceptOnBridge } from '../engine/firewall.ts';
+import { onEngineMachine } from '../engine/engine-machine.ts';
+import { acceptOnBridge, LOAD_BRIDGE_FILTER } from '../engine/firewall.ts';
 import {
   formerLimitsLabel,
   inotifySuffices,
-  raiseInotifyLimits,
+  raisedLimits,
   readInotifyLimits,
+  writeInotifyLimits,
 } from '../engine/inotify.ts';
 import { runLocal } from '../local.ts';
 import type { ProvisionOptions } from '../provider.ts';
 import { gatewayOf, instancesToTry, shiftTopology, type TakenNetwork } from './instances.ts';
-import { bridgeName, labelFilter, type Labels, networkLabels, networkName, RUN_LABEL } from './labels.ts';
+import {
+  bridgeName,
+  labelFilter,
+  type Labels,
+  networkLabels,
+  networkName,
+  RUN_LABEL,
+  runLabels,
+} from './labels.ts';
 
 /**
- * Creates the network in the first free instance, adds its firewall rule and raises the inotify limits.
+ * Creates the network in the first free instance.
  * @throws UsageError when the run already has a lab or no address range is free
  */
 export async function createLabNetwork(docker: Docker, request: ProvisionOptions): Promise<LabDescriptor> {
@@ -31,10 +41,18 @@ export async function createLabNetwork(docker: Docker, request: ProvisionOptions
     inotify,
     labs.map(({ Labels }) => Labels ?? {}),
   );
-  const descriptor = await createInFreeInstance(docker, request, extraLabels);
-  await acceptOnBridge({ bridge: bridgeName(request.runId), runId: request.runId });
-  if (!inotifySuffices(inotify) && process.getuid?.() === 0) await raiseInotifyLimits();
-  return descriptor;
+  return createInFreeInstance(docker, request, extraLabels);
+}
+
+/** Adds the firewall rule of a lab whose network exists, and gives the kernel what its hosts need. */
+export async function prepareMachine(docker: Docker, image: string, runId: string): Promise<void> {
+  const inotify = await readInotifyLimits();
+  const steps = [
+    LOAD_BRIDGE_FILTER,
+    acceptOnBridge({ bridge: bridgeName(runId), runId }),
+    ...(inotifySuffices(inotify) ? [] : [writeInotifyLimits(raisedLimits(inotify))]),
+  ];
+  await onEngineMachine(docker, { image, labels: runLabels(runId) }, steps.join('\n'));
 }
 
 async function createInFreeInstance(
@@ -92,7 +110,7 @@ async function takenNetworks(docker: Docker): Promise<readonly TakenNetwork[]> {
 }
 
 export async function routedNetworks(): Promise<readonly TakenNetwork[]> {
-  return parseRoutes((await runLocal(['ip', '-4', '-j', 'route'])).stdout);
+  return parseRoutes((await runLocal(['sh', '-c', 'PATH=$PATH:/usr/sbin:/sbin ip -4 -j route'])).stdout);
 }
 
 /** Parses `ip -4 -j route`, without the default route. */

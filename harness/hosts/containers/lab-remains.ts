@@ -3,9 +3,10 @@ import type Docker from 'dockerode';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import { httpStatusOf } from '../../util/http-status.ts';
 import { waitFor } from '../../util/wait.ts';
-import { bridgeRules, removeBridgeRule } from '../engine/firewall.ts';
+import { imageWithTools, onEngineMachine } from '../engine/engine-machine.ts';
+import { parseBridgeRules, REMOVE_UNUSED_RULES } from '../engine/firewall.ts';
 import { formerLimits, writeInotifyLimits } from '../engine/inotify.ts';
-import { labelFilter, RUN_LABEL } from './labels.ts';
+import { labelFilter, runLabels } from './labels.ts';
 
 const REMOVAL_TIMEOUT_MS = 60_000;
 
@@ -40,14 +41,12 @@ export async function removeLab(docker: Docker, runId?: string): Promise<readonl
       ),
     );
   }
-  // The network is removed last, because its label describes the lab.
-  await attempt('firewall rules', async () => {
-    removed.push(...(await removeRules(docker, runId)));
-    return false;
-  });
   const networks = await docker.listNetworks({ filters });
   for (const { Id, Name } of networks) await attempt(`network ${Name}`, () => docker.getNetwork(Id).remove());
-  await attempt('raised inotify limits', () => restoreInotify(docker, networks));
+  await attempt('firewall rules', async () => {
+    removed.push(...(await restoreMachine(docker, networks)));
+    return false;
+  });
 
   if (errors.length === 0) return removed;
   throw new HoldfastError('the lab was only partly removed', {
@@ -69,27 +68,19 @@ async function removeContainer(docker: Docker, id: string): Promise<void> {
   }
 }
 
-/** Removes the rules of one run or of all, and rules whose network no longer exists. */
-async function removeRules(docker: Docker, runId: string | undefined): Promise<readonly string[]> {
-  const rules = await bridgeRules();
-  const networks = await docker.listNetworks({ filters: labelFilter() });
-  const standing = new Set(networks.map(({ Labels }) => Labels?.[RUN_LABEL]));
-  const ours = rules.filter(
-    (rule) => runId === undefined || rule.runId === runId || !standing.has(rule.runId),
-  );
-  for (const rule of ours) await removeBridgeRule(rule);
-  return ours.map((rule) => `firewall rule of run ${rule.runId} on ${rule.bridge}`);
-}
-
-/** Restores the limits after the last lab. */
-async function restoreInotify(
+/** Removes the rules whose network no longer exists, and restores the limits of inotify after the last lab. */
+async function restoreMachine(
   docker: Docker,
   removedNetworks: readonly Docker.NetworkInspectInfo[],
-): Promise<boolean> {
-  const former = removedNetworks.map(({ Labels }) => formerLimits(Labels ?? {})).find((limits) => limits);
-  if (former === undefined) return false;
-  const left = await docker.listNetworks({ filters: labelFilter() });
-  if (left.length > 0) return false;
-  await writeInotifyLimits(former);
-  return true;
+): Promise<readonly string[]> {
+  const image = await imageWithTools(docker);
+  if (image === undefined) return [];
+  const isLast = (await docker.listNetworks({ filters: labelFilter() })).length === 0;
+  const former = removedNetworks.map(({ Labels }) => formerLimits(Labels ?? {})).find((one) => isLast && one);
+  const script = `${REMOVE_UNUSED_RULES}\n${former ? writeInotifyLimits(former) : ''}`;
+  const rules = parseBridgeRules(await onEngineMachine(docker, { image, labels: runLabels('') }, script));
+  return [
+    ...rules.map((rule) => `firewall rule of run ${rule.runId} on ${rule.bridge}`),
+    ...(former ? ['raised inotify limits'] : []),
+  ];
 }

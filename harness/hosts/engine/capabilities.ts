@@ -1,4 +1,5 @@
 // Linux capabilities that this machine cannot give to containers, not even to privileged ones.
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 
 /** In the order of linux/capability.h. */
@@ -13,6 +14,11 @@ const CAPABILITIES = `
   .split(/\s+/);
 /** Of these, the ones that SYS_ADMIN includes. Docker 20.10 does not know them. */
 const INCLUDED: readonly string[] = ['PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
+
+/** Those that every container has. Docker 28 refuses to drop others if the machine lacks them. */
+const DEFAULT = `
+  CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD AUDIT_WRITE SETFCAP
+`.split(/\s+/);
 
 /**
  * Capabilities that are missing in the bounding set; usually none. Reads that of init, because holdfast may run in a container with
@@ -34,11 +40,31 @@ export function parseMissingCapabilities(status: string, lastCapability: number)
   );
 }
 
-/** What to request for a container instead of `privileged`, which engines reject if the machine lacks a capability. */
 export function capabilitiesWithout(missing: readonly string[]): { CapAdd: string[]; CapDrop: string[] } {
-  const wanted = CAPABILITIES.filter((name) => !INCLUDED.includes(name));
   return {
-    CapAdd: wanted.filter((name) => !missing.includes(name)),
-    CapDrop: wanted.filter((name) => missing.includes(name)),
+    CapAdd: CAPABILITIES.filter((name) => !INCLUDED.includes(name) && !missing.includes(name)),
+    CapDrop: missing.filter((name) => DEFAULT.includes(name)),
   };
+}
+
+/** For a container. Engines reject `privileged` if the machine lacks a capability; then the other privileges are requested one by one. */
+export function privileges(missing: readonly string[]): object {
+  if (missing.length === 0) return { Privileged: true };
+  return {
+    ...capabilitiesWithout(missing),
+    SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined'],
+    // Same as systempaths=unconfined on Docker's command line.
+    MaskedPaths: [],
+    ReadonlyPaths: [],
+    DeviceCgroupRules: ['a *:* rwm'],
+    // kubelet needs /dev/kmsg, fuse-overlayfs needs /dev/fuse.
+    Devices: ['/dev/kmsg', '/dev/fuse']
+      .filter((path) => existsSync(path))
+      .map((path) => ({ PathOnHost: path, PathInContainer: path, CgroupPermissions: 'rwm' })),
+  };
+}
+
+/** For a container that loads modules of the kernel. */
+export function moduleBinds(): string[] {
+  return existsSync('/lib/modules') ? ['/lib/modules:/lib/modules:ro'] : [];
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { cgroupArguments, engineFolder, type EngineMachine, hasDaemon, stopDaemon } from './engine-daemon.ts';
-import { identityOf } from './engine-leases.ts';
+import { identityOf } from '../processes.ts';
 import { releaseEngine } from './engine.ts';
 
 test.each([

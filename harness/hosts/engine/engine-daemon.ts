@@ -2,12 +2,15 @@
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../util/errors.ts';
 import { signalProcess } from '../../util/own-process.ts';
 import { waitFor } from '../../util/wait.ts';
+import { ANY_EXIT_CODE } from '../host.ts';
+import { runLocal } from '../local.ts';
 import { type KernelState, readKernelState, restoreKernel } from './engine-kernel.ts';
-import { identityOf, isAlive, type ProcessIdentity } from './engine-leases.ts';
+import { identityOf, isAlive, type ProcessIdentity } from '../processes.ts';
 
 /** Replaced in tests, to start a second engine. */
 export interface EngineMachine {
@@ -23,6 +26,9 @@ interface DaemonState {
   readonly before: KernelState;
 }
 
+const EMPTY_ROOT_CGROUP = fileURLToPath(
+  new URL('../../../fixtures/images/host-system/empty-root-cgroup', import.meta.url),
+);
 const START_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 60_000;
 const LOG_LINES_SHOWN = 15;
@@ -40,6 +46,8 @@ export function cgroupArguments(configuration = '/etc/docker/daemon.json'): read
 export async function startDaemon(machine: EngineMachine, signal?: AbortSignal): Promise<void> {
   const folder = engineFolder(machine);
   mkdirSync(folder, { recursive: true });
+  // In a container, as in a job of GitLab. If it fails, so does the engine or its first container, with a better message.
+  await runLocal(['sh', EMPTY_ROOT_CGROUP], { acceptExitCodes: ANY_EXIT_CODE });
   const before = await readKernelState(machine.commandPrefix);
   const logPath = join(folder, 'dockerd.log');
   const log = openSync(logPath, 'a');

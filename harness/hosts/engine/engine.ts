@@ -1,15 +1,16 @@
 // Finds the running Docker Engine, or installs and starts one, which is stopped again after its last use.
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import type { ProgressListener } from '../../util/progress.ts';
+import { proxyVariables } from '../../util/proxy.ts';
 import { waitFor } from '../../util/wait.ts';
 import { hasProgram, runLocal } from '../local.ts';
 import { stateDirectory } from '../state-directory.ts';
 import { engineFolder, type EngineMachine, hasDaemon, startDaemon, stopDaemon } from './engine-daemon.ts';
-import { returnLease, takeLease, withLock } from './engine-leases.ts';
+import { returnLease, takeLease, withLock } from '../leases.ts';
 
 interface EnsureEngineOptions {
   readonly progress: ProgressListener;
@@ -61,7 +62,7 @@ export async function ensureEngine(options: EnsureEngineOptions, machine = thisM
   const startedAt = performance.now();
   options.progress.started(TASK);
   try {
-    const docker = await withLock(machine.stateDirectory, LOCK_TIMEOUT_MS, async () => {
+    const docker = await withLock(engineFolder(machine), LOCK_TIMEOUT_MS, async () => {
       await takeLease(leaseFolder(machine));
       return (await machine.find(options.signal)) ?? (await bringUp(options, machine));
     });
@@ -78,7 +79,8 @@ export async function ensureEngine(options: EnsureEngineOptions, machine = thisM
  * @returns whether it was stopped
  */
 export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
-  return withLock(machine.stateDirectory, LOCK_TIMEOUT_MS, async () => {
+  if (!existsSync(engineFolder(machine))) return false;
+  return withLock(engineFolder(machine), LOCK_TIMEOUT_MS, async () => {
     const holders = await returnLease(leaseFolder(machine));
     if (holders.length > 0 || !hasDaemon(machine)) return false;
     return (await hasContainers(machine)) ? false : stopDaemon(machine);
@@ -98,10 +100,9 @@ async function hasContainers(machine: EngineMachine): Promise<boolean> {
 
 async function bringUp(options: EnsureEngineOptions, machine: EngineMachine): Promise<Docker> {
   options.signal?.throwIfAborted();
-  if (process.env.DOCKER_HOST) throw noEngineError();
-  requireRoot();
-  const programs = await Promise.all(['dockerd', 'iptables', 'ip'].map(hasProgram));
-  if (!programs.every(Boolean)) await install(options);
+  const error = await absentEngineError();
+  if (error) throw error;
+  if (!(await isInstalled())) await install(options);
   if (await isSystemd()) {
     await runLocal(['systemctl', 'start', 'docker'], { timeoutMs: SYSTEMD_START_TIMEOUT_MS });
   } else {
@@ -113,18 +114,33 @@ async function bringUp(options: EnsureEngineOptions, machine: EngineMachine): Pr
   });
 }
 
-function requireRoot(): void {
-  if (process.getuid?.() === 0) return;
+/** Why holdfast cannot get an engine, if none answers; undefined if it can start one. */
+export async function absentEngineError(): Promise<EnvironmentError | undefined> {
+  if (process.env.DOCKER_HOST) return noEngineError();
+  if (process.getuid?.() !== 0) return withoutRootError();
+  const release = await readFile('/etc/os-release', 'utf8').catch(() => '');
+  if (/^ID(_LIKE)?=.*(debian|ubuntu)/m.test(release) || (await isInstalled())) return undefined;
+  return new EnvironmentError(
+    'no Docker Engine is running, and holdfast can install one only on Debian and Ubuntu',
+    { hint: 'install the Docker Engine with the package manager of your distribution, then start it' },
+  );
+}
+
+async function isInstalled(): Promise<boolean> {
+  return (await Promise.all(['dockerd', 'iptables', 'ip'].map(hasProgram))).every(Boolean);
+}
+
+function withoutRootError(): EnvironmentError {
   try {
     accessSync(DEFAULT_SOCKET, constants.W_OK);
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'EACCES') {
-      throw new EnvironmentError(`no permission to use the Docker Engine at ${DEFAULT_SOCKET}`, {
+      return new EnvironmentError(`no permission to use the Docker Engine at ${DEFAULT_SOCKET}`, {
         hint: 'as root: usermod -aG docker <user>, then log in again',
       });
     }
   }
-  throw new EnvironmentError('no Docker Engine is running, and only root can start one', {
+  return new EnvironmentError('no Docker Engine is running, and only root can start one', {
     hint: ENGINE_HINT,
   });
 }
@@ -138,26 +154,13 @@ export function noEngineError(): EnvironmentError {
     : new EnvironmentError('no Docker Engine is running', { hint: ENGINE_HINT });
 }
 
-/** Whether holdfast can install an engine: only as root on Debian and Ubuntu. */
-export async function canInstallEngine(): Promise<boolean> {
-  if (process.env.DOCKER_HOST) return false;
-  const release = await readFile('/etc/os-release', 'utf8').catch(() => '');
-  return process.getuid?.() === 0 && /^ID(_LIKE)?=.*(debian|ubuntu)/m.test(release);
-}
-
 async function install({ progress, signal }: EnsureEngineOptions): Promise<void> {
-  if (!(await canInstallEngine())) {
-    throw new EnvironmentError(
-      'no Docker Engine is running, and holdfast can install one only on Debian and Ubuntu',
-      { hint: 'install the Docker Engine with the package manager of your distribution, then start it' },
-    );
-  }
   // Not aborted by the signal: killing the package manager would leave the machine half-configured.
   const apt = (...words: readonly string[]): Promise<unknown> =>
     runLocal(['apt-get', '-q', '-y', ...words], {
       timeoutMs: APT_TIMEOUT_MS,
       // Without systemd, runlevel 1 prevents invoke-rc.d from starting a daemon that would never be stopped.
-      env: { DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
+      env: { ...proxyVariables(), DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
       onLine: (line) => {
         progress.output(TASK, line);
       },

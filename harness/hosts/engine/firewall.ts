@@ -1,48 +1,33 @@
 // The firewall rule of a lab, which accepts traffic within its bridge. Docker drops packets on internal networks that are not
 // addressed to the subnet, such as VRRP multicast (224.0.0.18) and pod traffic. The rule is in the chain DOCKER-USER, with the
-// run id in its comment.
-import { asError, CommandError } from '../../util/errors.ts';
+// run id in its comment. All shell here is for the machine of the engine.
 import { RUN_LABEL } from '../containers/labels.ts';
-import { runLocal } from '../local.ts';
 
 export interface BridgeRule {
   readonly bridge: string;
   readonly runId: string;
 }
 
-const CHAIN = 'DOCKER-USER';
-/** Waits for the lock of iptables, which dockerd and kube-proxy also use. */
-const IPTABLES = ['iptables', '--wait', '10'];
-
-export async function acceptOnBridge(rule: BridgeRule): Promise<void> {
-  if (!(await hasChain())) return;
-  await runLocal([...IPTABLES, '-I', CHAIN, ...ruleSpec(rule)]);
+/** The engine uses one of two kinds of iptables. It has no such chain with its own nftables, or without a firewall; then no rule is needed. */
+function withChain(script: string): string {
+  return `for kind in nft legacy; do
+  [ $kind = nft ] || grep -qs filter /proc/net/ip_tables_names || continue
+  iptables="iptables-$kind --wait 10"
+  rules=$($iptables -S DOCKER-USER 2> /dev/null) || continue
+  ${script}
+done`;
 }
 
-/** The rules of all labs, including deleted ones. Empty if the chain does not exist. */
-export async function bridgeRules(): Promise<readonly BridgeRule[]> {
-  if (!(await hasChain())) return [];
-  const { stdout } = await runLocal([...IPTABLES, '-S', CHAIN]);
-  return parseBridgeRules(stdout);
+export function acceptOnBridge({ bridge, runId }: BridgeRule): string {
+  const comment = `-m comment --comment ${RUN_LABEL}=${runId}`;
+  return withChain(`$iptables -I DOCKER-USER -i ${bridge} -o ${bridge} ${comment} -j ACCEPT`);
 }
 
-export async function removeBridgeRule(rule: BridgeRule): Promise<void> {
-  // Exit code 1: another process has already removed it.
-  await runLocal([...IPTABLES, '-D', CHAIN, ...ruleSpec(rule)], { acceptExitCodes: [0, 1] });
-}
-
-/** The reason why iptables cannot be used on this machine; undefined if it can. */
-export async function firewallUnavailable(): Promise<string | undefined> {
-  try {
-    await runLocal([...IPTABLES, '-S', 'FORWARD']);
-    return undefined;
-  } catch (thrown) {
-    const text =
-      thrown instanceof CommandError ? thrown.failure.stderr || thrown.message : asError(thrown).message;
-    if (text.includes('ENOENT')) return 'iptables is not installed';
-    return `iptables does not work: ${text.trim().split('\n')[0] ?? text}`;
-  }
-}
+/** Shell: removes the rules of all labs whose bridge is gone, and prints them for `parseBridgeRules`. */
+export const REMOVE_UNUSED_RULES =
+  withChain(`echo "$rules" | grep -F ${RUN_LABEL}= | tr -d '"' | while read -r _ chain _ bridge rest; do
+    [ -e "/sys/class/net/$bridge" ] || ! $iptables -D "$chain" -i "$bridge" $rest || echo "-i $bridge $rest"
+  done`);
 
 export function parseBridgeRules(listing: string): readonly BridgeRule[] {
   return listing.split('\n').flatMap((line) => {
@@ -52,13 +37,11 @@ export function parseBridgeRules(listing: string): readonly BridgeRule[] {
   });
 }
 
-function ruleSpec({ bridge, runId }: BridgeRule): readonly string[] {
-  const comment = ['-m', 'comment', '--comment', `${RUN_LABEL}=${runId}`];
-  return ['-i', bridge, '-o', bridge, ...comment, '-j', 'ACCEPT'];
-}
-
-/** The chain is missing if Docker is configured not to use iptables. Then the rule is not needed. */
-async function hasChain(): Promise<boolean> {
-  const { exitCode } = await runLocal([...IPTABLES, '-S', CHAIN], { acceptExitCodes: [0, 1] });
-  return exitCode === 0;
-}
+/**
+ * Shell. Without this module, a pod gets no answer from a Service whose backend is on its own node, and Docker no longer loads it since 27.3.
+ * Each host switches it on for itself; the bridges of the machine stay as they were.
+ */
+export const LOAD_BRIDGE_FILTER = `if [ ! -d /proc/sys/net/bridge ]; then
+  modprobe br_netfilter
+  for family in iptables ip6tables arptables; do echo 0 > /proc/sys/net/bridge/bridge-nf-call-$family; done
+fi`;

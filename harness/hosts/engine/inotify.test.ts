@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +7,7 @@ import {
   formerLimits,
   formerLimitsLabel,
   inotifySuffices,
-  raiseInotifyLimits,
+  raisedLimits,
   readInotifyLimits,
   writeInotifyLimits,
 } from './inotify.ts';
@@ -27,11 +28,11 @@ test('raises only limits that are too low, and restores them from the label', ()
     const before = await readInotifyLimits(folder);
     expect(inotifySuffices(before)).toBe(false);
     const label = formerLimitsLabel(before, []);
-    await raiseInotifyLimits(folder);
+    execSync(writeInotifyLimits(raisedLimits(before), folder));
     expect(await readInotifyLimits(folder)).toEqual({ max_user_instances: 1024, max_user_watches: 600_000 });
     const former = formerLimits(label);
     expect(former).toEqual(before);
-    if (former) await writeInotifyLimits(former, folder);
+    if (former) execSync(writeInotifyLimits(former, folder));
     expect(await readInotifyLimits(folder)).toEqual(before);
   }));
 

@@ -1,6 +1,6 @@
 // Raises the inotify limits of this machine while labs exist, because five systemd hosts exceed the defaults. The original
 // values are stored in a label of the lab networks and restored after the last lab.
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import type { Labels } from '../containers/labels.ts';
 
 export type InotifyLimits = Readonly<Record<'max_user_instances' | 'max_user_watches', number>>;
@@ -8,7 +8,7 @@ export type InotifyLimits = Readonly<Record<'max_user_instances' | 'max_user_wat
 const FORMER_LIMITS_LABEL = 'holdfast.inotify';
 const FOLDER = '/proc/sys/fs/inotify';
 
-export const NEEDED_INOTIFY_LIMITS: InotifyLimits = { max_user_instances: 1024, max_user_watches: 524_288 };
+const NEEDED_INOTIFY_LIMITS: InotifyLimits = { max_user_instances: 1024, max_user_watches: 524_288 };
 
 export async function readInotifyLimits(folder = FOLDER): Promise<InotifyLimits> {
   const [instances, watches] = await Promise.all([
@@ -25,20 +25,19 @@ export function inotifySuffices(limits: InotifyLimits): boolean {
   );
 }
 
-/** Never lowers a limit. Needs root. */
-export async function raiseInotifyLimits(folder = FOLDER): Promise<void> {
-  const current = await readInotifyLimits(folder);
+/** Never lower than they are. */
+export function raisedLimits(current: InotifyLimits): InotifyLimits {
   const needed = NEEDED_INOTIFY_LIMITS;
-  const raised = {
+  return {
     max_user_instances: Math.max(current.max_user_instances, needed.max_user_instances),
     max_user_watches: Math.max(current.max_user_watches, needed.max_user_watches),
   };
-  await writeInotifyLimits(raised, folder);
 }
 
-export async function writeInotifyLimits(limits: InotifyLimits, folder = FOLDER): Promise<void> {
-  await writeFile(`${folder}/max_user_instances`, String(limits.max_user_instances));
-  await writeFile(`${folder}/max_user_watches`, String(limits.max_user_watches));
+/** Shell, for the machine of the engine. */
+export function writeInotifyLimits(limits: InotifyLimits, folder = FOLDER): string {
+  return `echo ${limits.max_user_instances} > ${folder}/max_user_instances
+echo ${limits.max_user_watches} > ${folder}/max_user_watches`;
 }
 
 /** The label with the original limits, taken from an existing lab or from the current values. Empty if they suffice. */

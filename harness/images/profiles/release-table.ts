@@ -63,6 +63,7 @@ const CHANGES: Readonly<Record<number, Change>> = {
   34: { pause: '3.10.1', coreDns: 'coredns/coredns:v1.12.1' },
   35: { coreDns: 'coredns/coredns:v1.13.1', etcdFrom: '3.5.24', refusesCgroupV1: true },
   36: { pause: '3.10.2', coreDns: 'coredns/coredns:v1.14.2' },
+  37: { coreDns: 'coredns/coredns:v1.14.6' },
 };
 
 export const RELEASE_ROWS: readonly ReleaseRow[] = Object.entries(CHANGES).reduce(

@@ -39,7 +39,7 @@ test('a version newer than the table is set up like the newest row, with a note'
   const unknown = releaseProfile('v1.99.0');
   expect(unknown.kubeadm).toEqual(newest.kubeadm);
   expect(JSON.stringify(unknown.source)).toContain(
-    'v1.99 is newer than this holdfast, which sets it up like v1.36',
+    'v1.99 is newer than this holdfast, which sets it up like v1.37',
   );
   expect(JSON.stringify(newest.source)).not.toContain('newer than');
 });

@@ -1,5 +1,6 @@
 // A release mirror at a base URL with the official layout. Interrupted downloads are resumed.
 import { asError, EnvironmentError } from '../../util/errors.ts';
+import { fetchThroughProxy } from '../../util/proxy.ts';
 import type { Mirror, MirrorFile } from './mirror.ts';
 
 const ANSWER_LIMIT_MS = 5_000;
@@ -26,7 +27,7 @@ export class HttpMirror implements Mirror {
     // Compressed downloads could not be resumed, and their length would differ from that of the file.
     const headers = { 'accept-encoding': 'identity', ...(fromByte > 0 && { range: `bytes=${fromByte}-` }) };
     const response = await idleTimeout.limit(ANSWER_LIMIT_MS, () =>
-      fetch(this.where(path), { headers, signal: idleTimeout.signal }),
+      fetchThroughProxy(this.where(path), { headers, signal: idleTimeout.signal }),
     );
     const { status, body } = response;
     if (!response.ok || !body) {

@@ -1,7 +1,7 @@
 // Official Kubernetes binaries and images, from the official download site or a mirror.
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { withLock } from '../../hosts/engine/engine-leases.ts';
+import { withLock } from '../../hosts/leases.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { ProgressListener } from '../../util/progress.ts';
@@ -99,17 +99,23 @@ export function releaseFolder(): string {
   return join(stateDirectory(), 'artefacts');
 }
 
-/** The newest stable version, such as v1.36.2. @throws UsageError if the mirror does not publish it */
+/**
+ * The newest stable version, such as v1.36.2.
+ * @param minor of this minor version; default: of all
+ * @throws UsageError if the mirror does not publish it
+ */
 export async function newestVersion(
   place: string | undefined,
   signal: AbortSignal = new AbortController().signal,
+  minor?: number,
 ): Promise<string> {
+  const file = minor === undefined ? NEWEST_VERSION : `stable-1.${minor}.txt`;
   const mirror = mirrorFrom(place);
-  const text = await readText(mirror, NEWEST_VERSION, signal);
+  const text = await readText(mirror, file, signal);
   const version = /^v[\d.]+(?=\s*$)/.exec(text ?? '')?.[0];
   if (version !== undefined) return version;
   const problem = text === undefined ? 'file not found' : 'not a version';
-  throw new UsageError(`${mirror.where(NEWEST_VERSION)}: ${problem}; it should name the newest release`, {
+  throw new UsageError(`${mirror.where(file)}: ${problem}; it should name the newest release`, {
     hint: 'name a version instead, for example --kubernetes v1.36.2',
   });
 }

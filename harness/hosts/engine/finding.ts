@@ -1,3 +1,5 @@
+// What is known of one requirement on this machine.
+
 /** `limited`: holdfast can run, but with restrictions, or after a change that it makes automatically. */
 export type FindingState = 'ok' | 'missing' | 'limited';
 
@@ -10,4 +12,8 @@ export interface Finding {
   readonly fix?: string;
   /** Whether holdfast cannot run without it. */
   readonly required: boolean;
+}
+
+export function isUnmet({ required, state }: Finding): boolean {
+  return required && state === 'missing';
 }

@@ -4,7 +4,8 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { identityOf, isAlive, returnLease, takeLease, withLock } from './engine-leases.ts';
+import { returnLease, takeLease, withLock } from './leases.ts';
+import { identityOf, isAlive } from './processes.ts';
 
 async function inFolder(body: (folder: string) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-leases-'));
@@ -46,29 +47,31 @@ test('a folder without leases has no holders', async () => {
   expect(await returnLease('/nowhere/at/all')).toEqual([]);
 });
 
-test('the lock admits one holder at a time, also after a failure', async () => {
-  const folder = `/test/${process.pid}`;
-  const order: string[] = [];
-  const first = withLock(folder, 5000, async () => {
-    order.push('first in');
-    await new Promise((resolve) => setTimeout(resolve, 300));
-    order.push('first out');
-    throw new Error('broken');
-  });
-  const second = withLock(folder, 5000, () => {
-    order.push('second in');
-    return Promise.resolve('done');
-  });
-  await expect(first).rejects.toThrow('broken');
-  expect(await second).toBe('done');
-  expect(order).toEqual(['first in', 'first out', 'second in']);
-});
+test('the lock admits one holder at a time, also after a failure, and leaves no file', () =>
+  inFolder(async (folder) => {
+    let [inside, most] = [0, 0];
+    const work = async (): Promise<void> => {
+      most = Math.max(most, (inside += 1));
+      await new Promise((resolve) => setTimeout(resolve, 50));
+      inside -= 1;
+      throw new Error('broken');
+    };
+    const ends = await Promise.allSettled([1, 2, 3, 4].map(() => withLock(join(folder, 'a'), 60_000, work)));
+    expect(ends).toMatchObject(Array(4).fill({ reason: { message: 'broken' } }));
+    expect([most, await readdir(folder)]).toEqual([1, []]);
+  }));
 
-test('reports a lock that is not released in time', async () => {
-  const folder = `/test/held/${process.pid}`;
-  await withLock(folder, 1000, async () => {
-    await expect(withLock(folder, 300, () => Promise.resolve())).rejects.toThrow(
-      'timed out after 300 ms waiting for the Docker Engine lock',
-    );
-  });
-});
+test('the lock of a process that was killed does not count', () =>
+  inFolder(async (folder) => {
+    await writeFile(join(folder, `.a.lock-${process.ppid}-1-1`), '');
+    expect(await withLock(join(folder, 'a'), 60_000, () => readdir(folder))).toHaveLength(1);
+  }));
+
+test('reports a lock that is not released in time', () =>
+  inFolder((folder) =>
+    withLock(join(folder, 'a'), 60_000, async () => {
+      await expect(withLock(join(folder, 'a'), 300, () => Promise.resolve())).rejects.toThrow(
+        'timed out after 300 ms waiting for the Docker Engine lock',
+      );
+    }),
+  ));

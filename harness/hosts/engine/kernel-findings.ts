@@ -1,11 +1,6 @@
-// Doctor findings about kernel features that hosts and faults need.
-import {
-  describeKernel,
-  featureState,
-  type FeatureState,
-  type KernelFeature,
-} from '../../hosts/engine/kernel-features.ts';
-import type { Finding, FindingState } from './doctor-finding.ts';
+// Whether the kernel has the features that hosts and faults need.
+import { describeKernel, featureState, type FeatureState, type KernelFeature } from './kernel-features.ts';
+import type { Finding, FindingState } from './finding.ts';
 
 interface NeededFeature extends KernelFeature {
   readonly required: boolean;
@@ -32,7 +27,7 @@ const FEATURES: readonly NeededFeature[] = [
     name: 'br_netfilter',
     option: 'BRIDGE_NETFILTER',
     module: 'br_netfilter',
-    required: false,
+    required: true,
     without: 'pods cannot reach services backed by a pod on the same node',
   },
   {

@@ -1,0 +1,77 @@
+// Which holdfast processes use something, with one file each, and locks of such files. Those of dead processes do not count.
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { letTimePass, waitFor } from '../util/wait.ts';
+import { identityOf, isAlive, type ProcessIdentity } from './processes.ts';
+
+export async function takeLease(folder: string, pid = process.pid): Promise<void> {
+  const name = await leaseName(pid);
+  await mkdir(folder, { recursive: true });
+  await writeFile(join(folder, name), '');
+}
+
+/** Removes the leases of this process and of dead ones. @returns the PIDs of the remaining holders */
+export async function returnLease(folder: string, pid = process.pid): Promise<readonly number[]> {
+  const holders: number[] = [];
+  for (const name of await readdir(folder).catch(() => [])) {
+    const identity = holderOf(name);
+    if (identity.pid !== pid && (await isAlive(identity))) holders.push(identity.pid);
+    else await rm(join(folder, name), { force: true });
+  }
+  return holders;
+}
+
+async function leaseName(pid: number): Promise<string> {
+  const identity = await identityOf(pid);
+  if (!identity) throw new Error(`process ${pid} does not exist`);
+  return `${pid}-${identity.startTime}`;
+}
+
+function holderOf(name: string): ProcessIdentity {
+  const [pid = '', startTime = ''] = name.split('-');
+  return { pid: Number(pid), startTime };
+}
+
+const ENGINE_LOCK = {
+  name: 'the Docker Engine lock',
+  holder: 'another holdfast process is starting or stopping the engine',
+};
+
+let locks = 0;
+
+/**
+ * Runs work under a machine-wide lock for the folder. Whoever wants it puts a file beside the folder, and has it if there is no other.
+ * Two that come at once both step back, for different times.
+ */
+export async function withLock<T>(
+  folder: string,
+  timeoutMs: number,
+  work: () => Promise<T>,
+  { name: what, holder, signal }: typeof ENGINE_LOCK & { readonly signal?: AbortSignal } = ENGINE_LOCK,
+): Promise<T> {
+  const [parent, prefix] = [dirname(folder), `.${basename(folder)}.lock-`];
+  const own = `${prefix}${await leaseName(process.pid)}-${(locks += 1)}`;
+  const release = (): Promise<void> => rm(join(parent, own), { force: true });
+  const isTaken = async (name: string): Promise<boolean> => {
+    if (!name.startsWith(prefix) || name === own) return false;
+    if (await isAlive(holderOf(name.slice(prefix.length)))) return true;
+    await rm(join(parent, name), { force: true });
+    return false;
+  };
+  await mkdir(parent, { recursive: true });
+  // An error of the disk must not look like a lock that is taken.
+  await writeFile(join(parent, own), '');
+  try {
+    await waitFor(what, { timeoutMs, intervalMs: 100, ...(signal && { signal }) }, async (waiting) => {
+      await writeFile(join(parent, own), '');
+      const others = await Promise.all((await readdir(parent)).map(isTaken));
+      if (!others.includes(true) && !waiting.aborted) return { done: undefined };
+      await release();
+      await letTimePass(100 * Math.random());
+      return { missing: holder };
+    });
+    return await work();
+  } finally {
+    await release();
+  }
+}

@@ -1,0 +1,50 @@
+// The processes of this machine. Linux lists them in /proc; elsewhere, ps does.
+import { execFile } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
+
+/** Identifies a process even if its PID is reused. */
+export interface ProcessIdentity {
+  readonly pid: number;
+  /** Digits. On Linux, clock ticks since boot: field 22 of /proc/<pid>/stat. */
+  readonly startTime: string;
+}
+
+/** undefined when the process does not exist. */
+export async function identityOf(pid: number): Promise<ProcessIdentity | undefined> {
+  const read = process.platform === 'linux' ? fromProc : fromPs;
+  const [state = 'Z', startTime] = await read(pid).catch(() => []);
+  return state.startsWith('Z') || startTime === undefined ? undefined : { pid, startTime };
+}
+
+export async function isAlive({ pid, startTime }: ProcessIdentity): Promise<boolean> {
+  return (await identityOf(pid))?.startTime === startTime;
+}
+
+async function fromProc(pid: number): Promise<readonly (string | undefined)[]> {
+  const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
+  // The second field is the name in parentheses, which may contain spaces and parentheses.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return [fields[0], fields[19]];
+}
+
+async function fromPs(pid: number): Promise<readonly (string | undefined)[]> {
+  const [state, ...start] = (await ps('-o', 'stat=', '-o', 'lstart=', '-p', String(pid))).split(/\s+/);
+  return [state, String(Date.parse(`${start.join(' ')} UTC`))];
+}
+
+/** The process, its children, and theirs. */
+export async function familyOf(pid: number): Promise<readonly number[]> {
+  const pairs = (await ps('-A', '-o', 'pid=', '-o', 'ppid='))
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/).map(Number));
+  const family = new Set([pid]);
+  for (const member of family)
+    for (const [child = 0, parent] of pairs) if (parent === member) family.add(child);
+  return [...family];
+}
+
+async function ps(...words: readonly string[]): Promise<string> {
+  const env = { PATH: process.env.PATH, LC_ALL: 'C', TZ: 'UTC' };
+  return (await promisify(execFile)('ps', words, { env })).stdout.trim();
+}

@@ -1,0 +1,59 @@
+// The proxy that the variables of this process name.
+import { BlockList, isIP } from 'node:net';
+import { hostOf } from './host-of-url.ts';
+
+/** The proxy that Go programs such as kubectl use for a server (golang.org/x/net/http/httpproxy). */
+export function proxyFor(server: URL, env: NodeJS.ProcessEnv): string | undefined {
+  const isPlain = server.protocol === 'http:';
+  const proxy = isPlain ? env.HTTP_PROXY || env.http_proxy : env.HTTPS_PROXY || env.https_proxy;
+  const exceptions = env.NO_PROXY || env.no_proxy || '';
+  const host = hostOf(server);
+  const isLocal = host === 'localhost' || host === '::1' || /^127\./.test(host);
+  if (
+    !proxy ||
+    isLocal ||
+    exceptions
+      .split(',')
+      .some((one) => isException(one.trim(), host, server.port || (isPlain ? '80' : '443')))
+  )
+    return undefined;
+  return proxy.includes('://') ? proxy : `http://${proxy}`;
+}
+
+function isException(text: string, host: string, port: string): boolean {
+  const [, name = text, onlyPort] = /^([^:]+):(\d+)$/.exec(text) ?? [];
+  if (name === '' || (onlyPort !== undefined && onlyPort !== port)) return false;
+  if (name === '*') return true;
+  const [network = '', prefix] = name.split('/');
+  const family = isIP(host) === 6 ? 'ipv6' : 'ipv4';
+  if (prefix !== undefined && isIP(network) !== 0 && isIP(network) === isIP(host)) {
+    const list = new BlockList();
+    list.addSubnet(network, Number(prefix), family);
+    return list.check(host, family);
+  }
+  return name === host || host.endsWith(name.startsWith('.') ? name : `.${name}`);
+}
+
+/** Each in both spellings, for other programs: apt reads only the small one. */
+export function proxyVariables(env = process.env): Readonly<Record<string, string>> {
+  const pairs = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => {
+    const value = env[name] || env[name.toLowerCase()];
+    return value ? [name, name.toLowerCase()].map((spelling) => [spelling, value] as const) : [];
+  });
+  return Object.fromEntries(pairs);
+}
+
+type Request = Pick<RequestInit, 'method' | 'signal'> & {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+};
+
+/** The `fetch` of Node.js ignores these variables. */
+export async function fetchThroughProxy(url: string, request: Request): Promise<Response> {
+  const proxy = proxyFor(new URL(url), process.env);
+  if (proxy === undefined) return fetch(url, request);
+  const { fetch: through, ProxyAgent } = await import('undici');
+  // Proxies commonly allow tunnels to port 443 only.
+  const dispatcher = new ProxyAgent({ uri: proxy, proxyTunnel: false });
+  return (await through(url, { ...request, dispatcher })) as Response;
+}
