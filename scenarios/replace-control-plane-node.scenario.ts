@@ -8,7 +8,7 @@ export default scenario({
   faults: { drain: { fault: 'drain', target: 'master1' } },
   needs: ['kubeadm'],
   lastingChanges: [
-    'the first control-plane node leaves etcd and the API, and joins again with new certificates and manifests; it keeps its former ' +
+    'the first control-plane node leaves etcd and the API, and joins again with new certificates; it keeps its former ' +
       '/etc/kubernetes in /var/lib/holdfast/replaced-node',
   ],
   bodyTimeoutMs: 600_000,

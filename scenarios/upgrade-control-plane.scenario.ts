@@ -21,8 +21,8 @@ export default scenario({
   async body({ cluster, inject, perform, steadyAgain }) {
     const { names } = await outdatedMasters(cluster);
     for (const master of names) {
-      const drain = await inject('drain', master);
       await perform(upgradePods(cluster, master));
+      const drain = await inject('drain', master);
       await perform(upgradeKubelet(cluster, master));
       await drain.heal();
       await steadyAgain();

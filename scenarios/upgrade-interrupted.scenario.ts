@@ -28,7 +28,6 @@ export default scenario({
   async body({ cluster, inject, observe, perform, steadyAgain }) {
     const { names } = await outdatedMasters(cluster);
     const [master = ''] = names;
-    const drain = await inject('drain', master);
     const interrupted = upgradePods(cluster, master, async () => {
       await observe(CUT_AFTER_MS);
       const powerCut = await inject('powerCut', master);
@@ -36,6 +35,7 @@ export default scenario({
       await powerCut.heal();
     });
     await perform(interrupted);
+    const drain = await inject('drain', master);
     await perform(upgradeKubelet(cluster, master));
     await drain.heal();
     await steadyAgain();

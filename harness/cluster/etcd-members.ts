@@ -1,8 +1,8 @@
-// Queries the health and leader of etcd members. With plain HTTP the observer sends the requests. With TLS each host
+// Queries the health and leader of etcd members. With plain HTTP the observer sends the requests. Otherwise each host
 // queries its own member, so that certificate and key do not leave the host.
 import { etcdCurl, NEEDS_CURL } from '../design/etcd-shell.ts';
 import { etcdTls } from '../design/facts.ts';
-import { hostsWithRole } from '../design/topology.ts';
+import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { CommandError } from '../util/errors.ts';
@@ -10,22 +10,28 @@ import { filterAsync } from '../util/filter-async.ts';
 import { etcdEndpoint } from './etcd.ts';
 import type { KubeCredentials } from './kube-client.ts';
 
-/** kubeadm makes etcd serve health and metrics here, without TLS and only to its own host (--listen-metrics-urls). */
-const METRICS_URL = 'http://127.0.0.1:2381';
 const TIMEOUT_MS = 10_000;
 const ANSWER_S = 3;
 /** Exit code of a shell when the program does not exist. */
 const NOT_FOUND = 127;
 
+/** For hosts that lack the client's certificate. Older records do not have it; the default is kubeadm's. */
+function metricsUrl({ cluster }: Topology): string {
+  return cluster?.etcd.metricsUrl ?? 'http://127.0.0.1:2381';
+}
+
+function isAskedOnHosts(topology: Topology): boolean {
+  return etcdTls(topology) !== undefined || topology.cluster?.etcd.httpUrl !== undefined;
+}
+
 /** Endpoints of healthy members. etcd's health check includes committing a proposal. */
 export async function healthyEtcdEndpoints(lab: Lab): Promise<readonly string[]> {
   const { topology } = lab.descriptor;
-  const tls = etcdTls(topology);
   const healthy = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
     const { name } = plan;
     const health = `${etcdCurl(topology, name, 'health', ANSWER_S)} -f`;
-    const answer = await (tls
-      ? onHost(lab.host(name), `${health} || curl -fsS -m ${ANSWER_S} ${METRICS_URL}/health || true`)
+    const answer = await (isAskedOnHosts(topology)
+      ? onHost(lab.host(name), `${health} || curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/health || true`)
       : fromObserver(lab, ['-fsS', '-m', '3', `${etcdEndpoint(topology, plan)}/health`]));
     return /"health"\s*:\s*"?true/.test(answer);
   });
@@ -35,12 +41,11 @@ export async function healthyEtcdEndpoints(lab: Lab): Promise<readonly string[]>
 /** The host whose member reports itself as the leader, if any. */
 export async function etcdLeaderOf(lab: Lab): Promise<string | undefined> {
   const { topology } = lab.descriptor;
-  const tls = etcdTls(topology);
   const [leader] = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
     const path = 'v3/maintenance/status';
     const status = `${etcdCurl(topology, plan.name, path, ANSWER_S)} -f -d '{}'`;
-    const metric = `curl -fsS -m ${ANSWER_S} ${METRICS_URL}/metrics | grep '^etcd_server_is_leader ' || true`;
-    const answer = await (tls
+    const metric = `curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/metrics | grep '^etcd_server_is_leader ' || true`;
+    const answer = await (isAskedOnHosts(topology)
       ? onHost(lab.host(plan.name), `${status} || ${metric}`)
       : fromObserver(lab, ['-s', '-m', '2', '-d', '{}', `${etcdEndpoint(topology, plan)}/${path}`]));
     const memberId = /"member_id":"(\d+)"/.exec(answer)?.[1];

@@ -14,7 +14,7 @@ type Lines = (title: string) => readonly string[];
 export function networkParts(
   linesOf: Lines,
   address: string,
-  { vip }: Topology,
+  { vip, cluster }: Topology,
 ): Readonly<Record<string, string>> {
   const devices = devicesOf(linesOf, address);
   const isOnDevice = (line: string): boolean =>
@@ -22,10 +22,13 @@ export function networkParts(
   // Virtual addresses may end up on another master.
   const floating = new Set([vip.address, ...linesOf('keepalived.conf').flatMap(addressesIn)]);
   const isFloating = (own: string): boolean => own !== address && floating.has(own);
+  const hasKubeVip = cluster?.components.some(({ program }) => program === 'kube-vip') === true;
   const addresses = addressLines(linesOf).flatMap(([, name = '', , own = '', ...flags]) => {
     const changes = flags.includes('temporary') || (own.includes(':') && flags.includes('dynamic'));
-    // keepalived and kube-vip add IPv6 addresses like this.
-    const isVirtual = own.includes(':') && (flags.includes('nodad') || own.endsWith('/128'));
+    // keepalived and kube-vip add IPv6 addresses like this, and kube-vip those of Services.
+    const isVirtual = own.includes(':')
+      ? flags.includes('nodad') || own.endsWith('/128')
+      : hasKubeVip && !own.startsWith(`${address}/`) && (own.endsWith('/32') || flags.includes('deprecated'));
     return !devices.has(name) || changes || isVirtual || isFloating(own.split('/')[0] ?? '') ? [] : [own];
   });
   // Those of network plugins come and go with pods. Routers announce others again and again.

@@ -1,6 +1,6 @@
 // Uses output of the script recorded on a master, shortened.
 import { expect, test } from 'vitest';
-import { STACKED } from '../../fixtures/runs/found-topology.ts';
+import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
 import { hostStateScript, readHostState } from './host-state.ts';
 
@@ -126,5 +126,20 @@ test('an attached cluster may move its VIP, and can run more as static pods', ()
   expect(lives).toMatchObject({ keepalived: 'since 77' });
   expect(hostStateScript(STACKED)).toContain(
     'keepalived|kube-vip|etcd|kube-apiserver|kube-controller|kube-scheduler',
+  );
+});
+
+test('namespaces of CRI-O and snapd, and addresses that kube-vip moves, are no part of it', () => {
+  const components = [{ host: 'cp', program: 'kube-vip', supervisor: 'static-pod' }] as const;
+  const topology = { ...STACKED, cluster: { ...FOUND, components } };
+  const mounts = ['/run/ipcns/1f', '/run/utsns/1f', '/run/snapd/ns/lxd.mnt', '/snap/core/1'].map(
+    (path) => `nsfs ${path} nsfs rw 0 0\n`,
+  );
+  const output = MASTER.replace('@@ files', `${mounts.join('')}@@ files`).replace(
+    '@@ queues',
+    '38: eth0    inet 10.10.102.200/32 scope global eth0\n@@ queues',
+  );
+  expect(readHostState(output, '10.10.102.91', topology).parts).toEqual(
+    readHostState(MASTER, '10.10.102.91', topology).parts,
   );
 });

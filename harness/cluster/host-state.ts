@@ -32,9 +32,9 @@ const UNIT_PROPERTIES = [
   'ExecMainStartTimestampMonotonic',
 ];
 
-/** Mounts that come and go with pods, processes and login sessions. Distributions have these folders elsewhere, as /run/k3s/containerd. */
+/** Mounts that come and go with pods, processes, login sessions and snaps. Distributions have these folders elsewhere, as /run/k3s/containerd. */
 const PASSING =
-  /^\/(proc|sys|run\/(user|credentials)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns))/;
+  /^\/(proc|sys|snap\/|run\/(user|credentials|snapd|(ipc|uts|pid)ns)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns))/;
 
 /** The kernel truncates process names. */
 const NAME_LENGTH = 15;
@@ -47,7 +47,7 @@ ${YIELD}
 ${vipViewScript(topology.vip.address)}
 ${hasVrrp(topology) ? `${KEEPALIVED_CONF}\necho '@@ keepalived.conf'; keepalived_conf ${keepalivedConf(topology)}; echo` : ''}
 ${HOST_NETWORK_SCRIPT}
-echo '@@ limits'; grep -H . /sys/fs/cgroup/cpu/cpu.cfs_*_us /sys/fs/cgroup/memory/memory.limit_in_bytes
+echo '@@ limits'; grep -H . /sys/fs/cgroup/cpu/cpu.cfs_*_us /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/cpu.max /sys/fs/cgroup/memory.max
 echo '@@ services'; systemctl show ${servicesOf(topology).join(' ')} -p ${UNIT_PROPERTIES.join(' -p ')}
 echo '@@ failed units'; systemctl list-units --failed --no-legend --plain
 echo '@@ mounts'; cat /proc/1/mounts

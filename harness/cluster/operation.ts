@@ -32,5 +32,5 @@ export function stackedEtcd(topology: Topology, host: string): readonly 'etcd'[]
 /** The program that moves the VIP between control-plane nodes, if there is one. */
 export function keeperOf(topology: Topology): readonly ('keepalived' | 'kube-vip')[] {
   const keeper = vipKeeper(topology);
-  return keeper === 'other' ? [] : [keeper];
+  return keeper === 'other' || keeper === 'Talos' ? [] : [keeper];
 }

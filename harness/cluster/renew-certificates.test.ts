@@ -7,7 +7,10 @@ import { renewCertificates } from './renew-certificates.ts';
 const { topology } = loadTopology();
 const NODE = '10-10-102-92.master';
 
-test('a renewal is complete when clients get the new certificate', async () => {
+test.each([
+  ['8', true],
+  ['7', false],
+])('a renewal needs the new certificate and new processes: with %s after 7, %s', async (pidAfter, holds) => {
   const lab = fakeLab(topology);
   const serials = { stored: '01', served: '01' };
   const steps: string[] = [];
@@ -23,6 +26,8 @@ test('a renewal is complete when clients get the new certificate', async () => {
     })
     .when('sh', (command) => {
       if (!isAboutClients(command)) {
+        if (!command.argv.join().includes('kill'))
+          return { stdout: steps.includes('restarted') ? pidAfter : '7' };
         steps.push('restarted');
         return {};
       }
@@ -33,7 +38,8 @@ test('a renewal is complete when clients get the new certificate', async () => {
     });
   const renewal = renewCertificates({ lab, topology } as unknown as Cluster, NODE);
   await renewal.begin();
-  const [evidence] = await renewal.finish();
+  const [evidence, restart] = await renewal.finish();
   expect(steps).toEqual(['renewed', 'restarted', 'served 01', 'served 02']);
   expect(evidence).toMatchObject({ holds: true, detail: 'serial=01 was replaced by serial=02' });
+  expect(restart?.holds).toBe(holds);
 });

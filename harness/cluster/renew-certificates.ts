@@ -1,12 +1,16 @@
 // Renews the certificates of a control-plane node with kubeadm, and restarts the programs that use them.
+//
+// kubeadm's page restarts them by moving their manifests away for 20 s. Here they are ended instead, so that a node never stays without its
+// manifests, whatever happens meanwhile.
 import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
 import { apiPort } from '../design/facts.ts';
-import { restartStaticPods } from '../design/static-pods.ts';
+import { restartStaticPods, staticPodPids } from '../design/static-pods.ts';
+import type { ProcessName } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Evidence } from '../record/events.ts';
 import { waitFor } from '../util/wait.ts';
 import type { Cluster } from './cluster.ts';
-import { type Operation, restarting } from './operation.ts';
+import { type Operation, restarting, stackedEtcd } from './operation.ts';
 
 /** Without the API, kubeadm first waits for its configuration. */
 const RENEW_TIMEOUT_MS = 150_000;
@@ -22,22 +26,36 @@ curl -fsSk -m 2 "https://$1/readyz" > /dev/null`;
 export function renewCertificates({ lab, topology }: Cluster, name: string): Operation {
   const host = lab.host(name);
   const address = `${host.address}:${apiPort(topology)}`;
+  // They read their certificates only when they start.
+  const programs = [...CONTROL_PLANE, ...stackedEtcd(topology, name)];
   let former = '';
+  let pids: readonly string[] = [];
   return {
     kind: 'renew-certificates',
     host: name,
-    // They read their certificates only when they start.
-    effect: restarting(name, CONTROL_PLANE),
+    effect: restarting(name, programs),
     changes: [],
     begin: async () => {
       former = (await host.run(STORED.split(' '), { timeoutMs: 10_000 })).stdout.trim();
       await host.run(['kubeadm', 'certs', 'renew', 'all'], { timeoutMs: RENEW_TIMEOUT_MS });
+      pids = await pidsOn(host, programs);
       const fromNs = process.hrtime.bigint();
-      await host.run(['sh', '-c', restartStaticPods(CONTROL_PLANE)], { timeoutMs: 10_000 });
+      await host.run(['sh', '-c', restartStaticPods(programs)], { timeoutMs: 10_000 });
       return { fromNs, toNs: process.hrtime.bigint() };
     },
-    finish: async () => [await servedCertificate(host, address, former)],
+    finish: async () => {
+      const served = await servedCertificate(host, address, former);
+      // The apiserver serves a new certificate without a restart too.
+      const left = (await pidsOn(host, programs)).filter((pid) => pids.includes(pid)).length;
+      const detail = `${pids.length - left} of ${pids.length} processes of ${programs.join(', ')} have ended`;
+      return [served, { witness: `kernel of ${name}`, holds: pids.length > 0 && left === 0, detail }];
+    },
   };
+}
+
+async function pidsOn(host: Host, programs: readonly ProcessName[]): Promise<readonly string[]> {
+  const script = programs.map((one) => `{ ${staticPodPids(one)}; } || true`).join('\n');
+  return (await host.run(['sh', '-c', script], { timeoutMs: 10_000 })).stdout.split('\n').filter(Boolean);
 }
 
 async function servedCertificate(host: Host, address: string, former: string): Promise<Evidence> {

@@ -31,3 +31,12 @@ test.each(['failed', 'dead'])('a replacement whose unit is %s is not started aga
     hint: 'the script and its log are on that host, in /var/lib/holdfast/replaced-node',
   });
 });
+
+test('a node without the key of its authority is left alone', async () => {
+  const { cluster, lab } = clusterOf();
+  const host = lab.host('10-10-102-91.master').when('sh -c', { stdout: '/etc/kubernetes/pki/ca.key\n' });
+  await expect(replaceNode(cluster, host.name).begin()).rejects.toThrow(
+    'it has no /etc/kubernetes/pki/ca.key',
+  );
+  expect([host.commands.length, host.files.size]).toEqual([1, 0]);
+});

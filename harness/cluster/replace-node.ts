@@ -1,13 +1,14 @@
 // Replaces a control-plane node as kubeadm's documentation describes it: the node leaves etcd and the API, everything that kubeadm made on
 // it is erased, and it joins again under the same name and address.
 //
-// What an administrator installs on a new machine stays: programs, images, the configuration of the VIP and of the pod network, and the
-// authorities that all control-plane nodes share.
+// What kubeadm would not bring back stays: programs, images, the configuration of the VIP and of the pod network, the authorities that all
+// control-plane nodes share, super-admin.conf, and the manifests of the control plane with their changes. The Node returns with its labels,
+// annotations and pod addresses, because the network of the host's pods depends on them.
 import type { V1Node } from '@kubernetes/client-node';
 import { stringify } from 'yaml';
 import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
 import { etcdCurl, remoteEtcdCurl } from '../design/etcd-shell.ts';
-import { apiPort, endpointUrl, isLab, supervisorOf, unitOf } from '../design/facts.ts';
+import { apiPort, endpointUrl, supervisorOf, unitOf } from '../design/facts.ts';
 import { restartStaticPods } from '../design/static-pods.ts';
 import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
@@ -17,7 +18,7 @@ import { waitFor } from '../util/wait.ts';
 import type { Cluster } from './cluster.ts';
 import { type HostJob, JOB_SCRIPT, jobScript, startJob, untilStage } from './host-job.ts';
 import { findObject } from './kube-client.ts';
-import { PATCHES, podPatches, randomToken } from './kubeadm.ts';
+import { randomToken } from './kubeadm.ts';
 import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
 import { notReady } from './rejoin.ts';
 import { hashOfCa } from './steps/control-plane.ts';
@@ -31,7 +32,9 @@ const ATTEMPTS = 30;
 
 const OWN_CERTIFICATES = ['apiserver', 'apiserver-kubelet-client', 'front-proxy-client'];
 const ETCD_CERTIFICATES = ['apiserver-etcd-client', 'etcd/server', 'etcd/peer', 'etcd/healthcheck-client'];
-const KUBECONFIGS = ['admin', 'super-admin', 'kubelet', 'controller-manager', 'scheduler'];
+/** kubeadm signs the certificates of a joining node with them. */
+const KEYS = ['ca', 'front-proxy-ca'];
+const KUBECONFIGS = ['admin', 'kubelet', 'controller-manager', 'scheduler'];
 
 /** The host does it by itself, so it also finishes without holdfast. */
 export function replaceNode(cluster: Cluster, name: string): Operation {
@@ -79,14 +82,40 @@ async function prepare(cluster: Cluster, host: Host): Promise<void> {
   if (!plan || !node) throw new EnvironmentError(`${host.name} is not a control-plane node`);
   if (masters.length < 2)
     throw new EnvironmentError(`${host.name} is the only control-plane node, so it could not join again`);
+  await requireKeys(topology, host);
   const token = randomToken();
+  const { name, labels, annotations } = node.metadata ?? {};
+  const { podCIDR, podCIDRs, providerID, unschedulable } = node.spec ?? {};
+  const spec = { podCIDR, podCIDRs, providerID, unschedulable };
   const files = {
     [JOB_SCRIPT]: jobScript(REPLACEMENT_FOLDER, replacement(topology, plan, token)),
-    'labels.json': JSON.stringify({ metadata: { labels: node.metadata?.labels } }),
+    'node.json': JSON.stringify({
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name, labels, annotations },
+      spec,
+    }),
     'join.yaml': await joinConfiguration(topology, host, node, token),
   };
   await host.run(['sh', '-euc', `rm -rf ${REPLACEMENT_FOLDER}; mkdir -p -m 700 ${REPLACEMENT_FOLDER}`]);
-  for (const [name, text] of Object.entries(files)) await host.upload(`${REPLACEMENT_FOLDER}/${name}`, text);
+  for (const [file, text] of Object.entries(files)) await host.upload(`${REPLACEMENT_FOLDER}/${file}`, text);
+}
+
+async function requireKeys(topology: Topology, host: Host): Promise<void> {
+  const keys = [...KEYS, ...stackedEtcd(topology, host.name).map(() => 'etcd/ca')];
+  const script = 'for key; do [ -s "$key" ] || echo "$key"; done';
+  const { stdout } = await host.run([
+    'sh',
+    '-c',
+    script,
+    'sh',
+    ...keys.map((key) => `/etc/kubernetes/pki/${key}.key`),
+  ]);
+  if (stdout === '') return;
+  throw new EnvironmentError(
+    `${host.name} could not join again: it has no ${stdout.trim().replaceAll('\n', ', ')}, as with an external authority`,
+    { hint: 'replace the node as you usually do, and measure that with holdfast watch' },
+  );
 }
 
 /** With the taints and the flags of kubelet that the node has now. */
@@ -103,8 +132,6 @@ async function joinConfiguration(
       .toString()
       .matchAll(/--([\w-]+)=([^\s"]*)/g),
   ].map(([, name = '', value = '']) => ({ name, value }));
-  const patches = isLab(topology) ? [...podPatches(profile)] : [];
-  for (const [path, text] of patches) await host.upload(path, text);
   const caCertHashes = [hashOfCa(await host.download('/etc/kubernetes/pki/ca.crt'))];
   return stringify({
     apiVersion: profile.kubeadm.apiVersion,
@@ -127,7 +154,6 @@ async function joinConfiguration(
           : flags,
     },
     controlPlane: { localAPIEndpoint: { advertiseAddress: host.address, bindPort: apiPort(topology) } },
-    ...(patches.length > 0 && { patches: { directory: PATCHES } }),
   });
 }
 
@@ -141,7 +167,7 @@ function replacement(topology: Topology, plan: HostPlan, token: string): string 
   const erased = [
     ...certificates.flatMap((one) => [`pki/${one}.crt`, `pki/${one}.key`]),
     ...KUBECONFIGS.map((one) => `${one}.conf`),
-    ...[...CONTROL_PLANE, ...etcd].map((one) => `manifests/${one}.yaml`),
+    ...etcd.map((one) => `manifests/${one}.yaml`),
   ];
   return `retry() { for attempt in $(seq ${ATTEMPTS}); do "$@" && return; sleep 1; done; return 1; }
 cp -a /etc/kubernetes former
@@ -153,10 +179,11 @@ ${keeper && !unit ? restartStaticPods([keeper]) : ''}
 ${restartStaticPods(CONTROL_PLANE)}
 ${etcd.length > 0 ? leaveEtcd(topology, plan) : ''}
 retry kubectl --request-timeout 5s delete node ${name} --ignore-not-found
+register() { kubectl --request-timeout 5s create --filename node.json || kubectl --request-timeout 5s get node ${name}; }
+retry register
 (cd /etc/kubernetes && rm -f ${erased.join(' ')})
 rm -rf /var/lib/kubelet/pki /var/lib/kubelet/config.yaml
-kubeadm join --config join.yaml --skip-phases=preflight
-retry kubectl --request-timeout 5s patch node ${name} --type merge --patch "$(cat labels.json)"
+kubeadm join --config join.yaml --skip-phases=preflight,control-plane-prepare/control-plane
 ${unit ? `systemctl start ${unit}` : ''}
 retry kubeadm token delete ${token} --kubeconfig "$KUBECONFIG"
 touch ${JOINED}`;
@@ -165,8 +192,13 @@ touch ${JOINED}`;
 /** Shell. Another member removes this one, because a member that removes itself ends before it answers. */
 function leaveEtcd(topology: Topology, { name, etcdDataDir = '/var/lib/etcd' }: HostPlan): string {
   const other = hostsWithRole(topology, 'etcd').find((member) => member.name !== name);
-  const ofOther = (path: string): string =>
-    `${remoteEtcdCurl(topology, other?.name ?? name, `v3/cluster/member/${path}`)} -f`;
+  const ofOther = (path: string): string => {
+    const curl = remoteEtcdCurl(topology, other?.name ?? name, `v3/cluster/member/${path}`);
+    if (curl !== undefined) return `${curl} -f`;
+    throw new EnvironmentError(
+      `${name} could not leave etcd: the other members accept HTTP only from their own hosts`,
+    );
+  };
   return `id=$(${etcdCurl(topology, name, 'v3/maintenance/status')} -f -d '{}' | sed -n 's/.*"member_id":"\\([0-9]*\\)".*/\\1/p')
 [ -n "$id" ]
 leave() {

@@ -4,10 +4,9 @@ import { basename, join } from 'node:path';
 import type { UpgradePlan } from '../design/topology.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { releaseProfile } from '../images/profiles/index.ts';
-import { nextPackaged, packagedSource } from '../images/profiles/packaged.ts';
-import { ensurePackages, releaseFolder } from '../images/release/index.ts';
+import { nextRelease } from '../images/next-release.ts';
+import { releaseFolder } from '../images/release/index.ts';
 import { EnvironmentError } from '../util/errors.ts';
-import { silentProgress } from '../util/progress.ts';
 import type { Cluster } from './cluster.ts';
 import { JOB_SCRIPT, jobScript, jobUnit } from './host-job.ts';
 import { podPatches } from './kubeadm.ts';
@@ -18,9 +17,9 @@ export const UPGRADE_JOB = 'upgrade';
 /** Files that the script creates: the control-plane pods are new; kubelet is new, too. */
 export const PODS_UPGRADED = 'pods-upgraded';
 export const KUBELET_UPGRADED = 'kubelet-upgraded';
-/** The script waits for this file before it upgrades kubelet, for at most this time. */
+/** The script waits for this file before it upgrades kubelet, for at most this time. The node is drained meanwhile. */
 export const PROCEED = 'proceed';
-const PROCEEDS_AFTER_S = 60;
+const PROCEEDS_AFTER_S = 240;
 /** After a power cut. */
 const API_BACK_WITHIN_S = 300;
 
@@ -28,6 +27,14 @@ const UNPACK_TIMEOUT_MS = 240_000;
 
 /** Imports the images under the names that kubeadm writes into the manifests. $1: their repository, $2: the version. */
 const UNPACK = `cd ${UPGRADE_FOLDER}
+if [ -e references ]; then
+  while read -r name reference; do
+    ctr --namespace k8s.io images import "$name.tar" < /dev/null > /dev/null
+    [ "$reference" = "$1/$name:$2" ] || ctr --namespace k8s.io images tag --force "$reference" "$1/$name:$2" < /dev/null > /dev/null
+    rm "$name.tar"
+  done < references
+  exit
+fi
 for package in *.conda; do bsdtar -xOf "$package" 'pkg-*' | bsdtar -xf - --strip-components 1 bin; done
 rm -- *.conda
 for name in kube-apiserver kube-controller-manager kube-scheduler; do
@@ -121,20 +128,13 @@ function byAge(one: string, other: string): number {
 
 /** @returns its version */
 async function copyNextRelease(hosts: readonly Host[], version: string): Promise<string> {
-  const next = nextPackaged(version) ?? '';
-  const source = packagedSource(next);
-  if (!source) {
-    throw new EnvironmentError(`cannot upgrade ${version}: conda-forge lacks a release to upgrade it to`, {
-      hint: 'create a cluster of an older release, for example with --kubernetes v1.33.4 --fresh',
-    });
-  }
+  const { version: next, files: stored, references } = await nextRelease(version);
   const folder = releaseFolder();
-  const { signal } = new AbortController();
-  const stored = await ensurePackages({ ...source, folder, progress: silentProgress, signal });
   const profile = releaseProfile(next);
   const copy = async (host: Host): Promise<void> => {
     for (const [name, file] of Object.entries(stored))
       await host.upload(`${UPGRADE_FOLDER}/${name}`, await readFile(join(folder, file)));
+    if (references !== undefined) await host.upload(`${UPGRADE_FOLDER}/references`, references);
     for (const [path, text] of podPatches(profile))
       await host.upload(`${UPGRADE_FOLDER}/patches/${basename(path)}`, text);
     const argv = ['sh', '-euc', UNPACK, 'sh', profile.images.repository, next];

@@ -18,6 +18,10 @@ export interface Distribution {
   readonly startedByPods?: readonly ProcessName[];
   /** Programs in static pods that have no manifests on the host. */
   readonly podsWithoutManifests?: readonly ProcessName[];
+  /** Programs without pods that end when the container runtime does. */
+  readonly endWithRuntime?: readonly ProcessName[];
+  /** Whether it can move an address between its control-plane nodes by itself. */
+  readonly hasOwnVip?: true;
   /** What shuts a host down cleanly, if no command on it does. */
   readonly shutsDownOnlyBy?: string;
   /** A file that only workers have, if they run the same unit as control-plane hosts. */
@@ -45,6 +49,8 @@ interface UnitContent {
   readonly contains?: readonly ProcessName[];
   /** Programs that the main process starts, and starts again when they end. */
   readonly starts?: readonly ProcessName[];
+  /** The main process may hold a lease, which it renews through the apiserver on its host. It exits when that fails for 30 s. */
+  readonly holdsLease?: true;
 }
 
 const RKE2_UNIT: UnitContent = { contains: ['containerd'], starts: ['kubelet'] };
@@ -71,7 +77,7 @@ export const DISTRIBUTIONS = {
     kubectl: '/var/lib/rancher/rke2/bin/kubectl',
     manifests: '/var/lib/rancher/rke2/agent/pod-manifests',
     kubeletLog: '/var/lib/rancher/rke2/agent/logs/kubelet.log',
-    units: { 'rke2-server': RKE2_UNIT, 'rke2-agent': RKE2_UNIT },
+    units: { 'rke2-server': { ...RKE2_UNIT, holdsLease: true }, 'rke2-agent': RKE2_UNIT },
   },
   k3s: {
     marks: ['k3s', 'k3s-agent'],
@@ -105,6 +111,8 @@ export const DISTRIBUTIONS = {
     // It has none of its own. This one is a part of the access through pods.
     kubeconfig: '/var/lib/holdfast/access/kubeconfig',
     podsWithoutManifests: CONTROL_PLANE,
+    endWithRuntime: ['etcd', 'kubelet'],
+    hasOwnVip: true,
     shutsDownOnlyBy: 'the API of Talos',
   },
   OpenShift: {

@@ -1,5 +1,5 @@
 // Shell code with which a host queries its own etcd member, through the JSON gateway that etcd has since version 3.4.
-import { etcdTls, etcdUrl } from './facts.ts';
+import { etcdHttpUrl, etcdTls, etcdUrl } from './facts.ts';
 import type { Topology } from './topology.ts';
 
 const TIMEOUT_S = 5;
@@ -9,12 +9,13 @@ const TIMEOUT_S = 5;
  * @param host one that runs etcd
  */
 export function etcdCurl(topology: Topology, host: string, path: string, timeoutS = TIMEOUT_S): string {
-  return `curl -s -m ${timeoutS} ${loginFlags(topology)}${ownUrl(topology, host)}/${path}`;
+  return `curl -s -m ${timeoutS} ${loginFlags(topology)}${ownHttpUrl(topology, host)}/${path}`;
 }
 
-/** Shell: the same for the member on another host. */
-export function remoteEtcdCurl(topology: Topology, host: string, path: string): string {
-  return `curl -s -m ${TIMEOUT_S} ${loginFlags(topology)}${memberUrl(topology, host)}/${path}`;
+/** Shell: the same for the member on another host; undefined if it does not let others speak HTTP. */
+export function remoteEtcdCurl(topology: Topology, host: string, path: string): string | undefined {
+  const url = etcdHttpUrl(topology, addressOf(topology, host));
+  return url && `curl -s -m ${TIMEOUT_S} ${loginFlags(topology)}${url}/${path}`;
 }
 
 /** Shell: the flags with which etcdctl reaches the member on its own host. */
@@ -29,12 +30,17 @@ function loginFlags(topology: Topology): string {
 }
 
 function ownUrl(topology: Topology, host: string): string {
-  return topology.cluster?.etcd.localUrl ?? memberUrl(topology, host);
+  return topology.cluster?.etcd.localUrl ?? etcdUrl(topology, addressOf(topology, host));
 }
 
-function memberUrl(topology: Topology, host: string): string {
-  const address = topology.hosts.find(({ name }) => name === host)?.address ?? '127.0.0.1';
-  return etcdUrl(topology, address);
+function ownHttpUrl(topology: Topology, host: string): string {
+  const listener = topology.cluster?.etcd.httpUrl;
+  if (listener === undefined) return ownUrl(topology, host);
+  return etcdHttpUrl(topology, addressOf(topology, host)) ?? listener;
+}
+
+function addressOf({ hosts }: Topology, host: string): string {
+  return hosts.find(({ name }) => name === host)?.address ?? '127.0.0.1';
 }
 
 /** Shell: defines `etcd <path> <JSON>`, which prints the answer of the gateway. */

@@ -160,6 +160,15 @@ export function vipLease({ cluster, kubeVip }: Facts): KubeVipLease | undefined 
   return { name: KUBE_VIP_LEASE, durationS, renewDeadlineS, retryPeriodS, from: 'topology' };
 }
 
+/**
+ * The same, or the lease that Talos has in etcd, with the default of etcd's client (Talos, network/operator/vip.go). It was never measured, so
+ * it counts as a guess.
+ */
+export function holderLease(facts: Facts): KubeVipLease | undefined {
+  const ofTalos = { name: 'of Talos in etcd', durationS: 60, retryPeriodS: 1, isGuess: true } as const;
+  return vipKeeper(facts) === 'Talos' ? ofTalos : vipLease(facts);
+}
+
 /** undefined: unknown. */
 export function timerOf(facts: Facts, name: keyof ClusterTimers): SourcedMs | undefined {
   if (facts.cluster) return facts.cluster.timers[name];
@@ -187,6 +196,18 @@ export function etcdTls({ cluster }: Facts): ClusterDescription['etcd']['tls'] {
 /** Where the etcd member with this address serves clients. */
 export function etcdUrl(facts: Facts, address: string): string {
   return `${etcdTls(facts) ? 'https' : 'http'}://${inUrl(address)}:${facts.cluster?.etcd.port ?? ETCD_PORT}`;
+}
+
+/** Where other hosts reach that member with HTTP; undefined if only its own host does, as in k3s and RKE2. */
+export function etcdHttpUrl(facts: Facts, address: string): string | undefined {
+  const listener = facts.cluster?.etcd.httpUrl;
+  if (listener === undefined) return etcdUrl(facts, address);
+  const { protocol, port } = new URL(listener);
+  return isLoopbackUrl(listener) ? undefined : `${protocol}//${inUrl(address)}:${port}`;
+}
+
+export function isLoopbackUrl(url: string): boolean {
+  return /^https?:\/\/(127\.[\d.]+|localhost|\[::1\]):/.test(url);
 }
 
 /** How holdfast and kubeadm run them; all others are static pods. */
@@ -217,10 +238,12 @@ export function unitOf(process: ProcessName, facts: Facts, host?: string): strin
 /**
  * The programs on a host that end when one of them does: itself, and what else its unit contains or starts, such as all of k3s.
  */
-export function endingWith(process: ProcessName, { cluster }: Facts, host: string): readonly ProcessName[] {
-  const here = cluster?.components.filter((one) => one.host === host) ?? [];
+export function endingWith(process: ProcessName, facts: Facts, host: string): readonly ProcessName[] {
+  const here = facts.cluster?.components.filter((one) => one.host === host) ?? [];
   const own = here.find(({ program }) => program === process);
-  if (own?.supervisor !== 'systemd' || own.unit === undefined) return [process];
+  const inRuntime = process === 'containerd' ? (rowOf(facts).endWithRuntime ?? []) : [];
+  if (own?.supervisor !== 'systemd' || own.unit === undefined)
+    return [process, ...inRuntime.filter((name) => here.some(({ program }) => program === name))];
   return here.filter(({ unit }) => unit === own.unit).map(({ program }) => program);
 }
 

@@ -116,13 +116,17 @@ export interface ClusterDescription {
     readonly port?: number;
     /** How each apiserver reaches the member on its own host, which may accept connections only from there. */
     readonly localUrl?: string;
+    /** Set if that port speaks only gRPC: where members listen for HTTP, as in --listen-client-http-urls of one of them. */
+    readonly httpUrl?: string;
+    /** On the members' own hosts, without TLS (--listen-metrics-urls). Absent in older records. */
+    readonly metricsUrl?: string;
   };
   readonly timers: ClusterTimers;
   /** What is unknown, why, and where holdfast looked. */
   readonly unknown: readonly string[];
-  /** What manages the VIP. "other": a load balancer, whose failover holdfast cannot calculate. */
+  /** What manages the VIP. "Talos": its built-in one. "other": a load balancer, whose failover holdfast cannot calculate. */
   readonly vip: {
-    readonly by: 'keepalived' | 'kube-vip' | 'other';
+    readonly by: 'keepalived' | 'kube-vip' | 'Talos' | 'other';
     /**
      * Set if kube-vip announces the VIP to routers, which choose the node of each connection: from every control-plane node, or only from
      * the holder of its lease.

@@ -307,12 +307,13 @@ function eachApiserver(endpoint: 'readyPath' | 'livePath'): Probe['series'] {
 }
 
 function eachEtcdMember({ topology }: ProbeContext): readonly SeriesRequest[] {
-  const kind = etcdTls(topology) ? 'https' : 'http';
   // Its certificate may be valid only for the name that its apiserver uses.
   const localUrl = etcdTls(topology) && topology.cluster?.etcd.localUrl;
+  const isGrpcOnly = topology.cluster?.etcd.httpUrl !== undefined;
   return hostsWithRole(topology, 'etcd').map(({ name, address }) => ({
-    kind,
-    url: `${etcdUrl(topology, address)}/health`,
+    kind: etcdTls(topology) ? 'https' : 'http',
+    url: `${etcdUrl(topology, address)}/${isGrpcOnly ? 'etcdserverpb.KV/Range' : 'health'}`,
+    ...(isGrpcOnly && { httpVersion: '2' }),
     ...(localUrl && { serverName: hostOf(new URL(localUrl)) }),
     connection: 'reused',
     capability: 'etcd',

@@ -1,5 +1,5 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
-import { vipLease } from '../design/facts.ts';
+import { holderLease } from '../design/facts.ts';
 import type { Topology } from '../design/topology.ts';
 import { expectationsOf } from '../judge/expectations/expectations.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
@@ -81,7 +81,7 @@ export async function awaitVipMove(
 }
 
 function leaseMs(topology: Topology): number {
-  const lease = vipLease(topology);
+  const lease = holderLease(topology);
   const isStacked = topology.hosts.some(({ roles }) => roles.includes('master') && roles.includes('etcd'));
   return lease ? leaseTakeoverMs(lease, isStacked ? etcdElectionMs(topology) : 0) : 0;
 }

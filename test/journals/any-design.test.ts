@@ -28,6 +28,7 @@ const DESIGNS: readonly Design[] = [
     topology: { ...STACKED, name: 'kube-vip', cluster: { ...FOUND, vip: { by: 'kube-vip', lease: LEASE } } },
     instances: [],
   },
+  { topology: { ...STACKED, name: 'Talos', cluster: { ...FOUND, vip: { by: 'Talos' } } }, instances: [] },
 ];
 
 const INTERVAL_MS = 500;

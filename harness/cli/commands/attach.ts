@@ -204,6 +204,7 @@ function describeVip({ topology, vip }: Pick<Discovery, 'topology' | 'vip'>): st
   }
   if (vip.facts.by === 'other')
     return 'a load balancer, or something else outside of the control-plane nodes';
+  if (vip.facts.by === 'Talos') return 'managed by Talos (an election in etcd)';
   if (vip.facts.lease) {
     const { name, durationS, isGuess } = vip.facts.lease;
     return `managed by kube-vip (lease ${name}${isGuess ? '' : `, ${durationS} s`})`;

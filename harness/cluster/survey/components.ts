@@ -49,6 +49,7 @@ export function rowOf(survey: HostSurvey): Distribution {
 function containerOf(survey: HostSurvey, program: ProcessName): string | undefined {
   const { workerMark = '' } = rowOf(survey);
   if (program === 'etcd' && survey.programs.etcd === undefined) return undefined;
+  if (survey.disabled?.includes(program)) return undefined;
   if (survey.marks.includes(workerMark) && !ON_WORKERS.includes(program)) return undefined;
   return unitWith(survey, ({ contains = [] }) => contains.includes(program));
 }

@@ -10,7 +10,7 @@ import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import type { Inventory } from './inventory.ts';
 import type { FoundKubernetes } from './kubernetes.ts';
-import { flagOf } from './manifests.ts';
+import { flagOf, onHost, podRunning } from './manifests.ts';
 import { etcdSetting } from './settings.ts';
 import { certificateOf, describeCluster, type Findings, inspectCluster, programIn } from './survey.ts';
 import type { FoundVip } from './vip.ts';
@@ -111,7 +111,10 @@ function planOf(
     ...(isMaster && !node && { isNode: false as const }),
     ...(isMember && {
       etcdName: etcdValue(survey, 'name') ?? survey.hostname,
-      etcdDataDir: etcdValue(survey, 'data-dir') ?? '/var/lib/etcd',
+      etcdDataDir: onHost(
+        podRunning(survey.pods, 'etcd') ?? {},
+        etcdValue(survey, 'data-dir') ?? '/var/lib/etcd',
+      ),
     }),
     ...(isMaster && { apiserverCertificate: certificateOf(survey) }),
     ...(!isMaster && node && ownAccessOf(survey, vip)),

@@ -4,13 +4,15 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
+import { etcdCurl, remoteEtcdCurl } from '../../design/etcd-shell.ts';
 import { endingWith, kubeconfigOf, supervisorOf, unitOf } from '../../design/facts.ts';
 import type { ClusterDescription, Component, ProcessName } from '../../design/topology.ts';
 import { componentsOn, distributionOf, hasProgram } from './components.ts';
-import { etcdClientOf, etcdServersOf } from './etcd.ts';
+import { etcdClientOf, etcdListenersOf, etcdServersOf } from './etcd.ts';
 import { type HostSurvey, surveyHost } from './host-survey.ts';
 import { flagsIn, podsIn, type RunningProgram } from './manifests.ts';
 import { timersOf } from './timers.ts';
@@ -248,7 +250,10 @@ describe('settings that are in no command line', () => {
     bench.program('systemctl', 'exit 3');
     bench.program('pgrep', 'exit 1');
     const host = new FakeHost('cp-1').when('sh -s', ({ stdin }) => {
-      const script = stdin.replaceAll(/\/var\/(snap|lib\/rancher)\//g, `${bench.folder}/var/$1/`);
+      const script = stdin.replaceAll(
+        /\/(var\/snap|var\/lib\/rancher|etc\/rancher)\//g,
+        `${bench.folder}/$1/`,
+      );
       const { status, stdout } = bench.shell(`set +eu\n${script}`);
       return { exitCode: status ?? 1, stdout: stdout.replaceAll(bench.folder, '') };
     });
@@ -271,6 +276,13 @@ describe('settings that are in no command line', () => {
     expect((await surveyWith({ ...files, ...lock })).programs).toEqual({});
   });
 
+  test('of k3s can switch its apiserver off', async () => {
+    const config =
+      'disable-apiserver: true\ndisable-scheduler: false\ndisable-controller-manager: "true" # etcd only\n';
+    const survey = { ...(await surveyWith({ '/etc/rancher/k3s/config.yaml': config })), units: ['k3s'] };
+    expect(CONTROL_PLANE.filter((name) => hasProgram(survey, name))).toEqual(['kube-scheduler']);
+  });
+
   test("of k3s's etcd are in its configuration file", async () => {
     const config = 'name: cp-1-abc\nelection-timeout: 5000\n';
     const survey = await surveyWith({ '/var/lib/rancher/k3s/server/db/etcd/config': config });
@@ -282,4 +294,34 @@ describe('settings that are in no command line', () => {
     // Its flags for controller-manager can be anywhere.
     expect(unknown.join()).toContain('no process of kube-controller-manager on cp-1 was found');
   });
+});
+
+test.each([
+  ['https://127.0.0.1:2382', 'https://127.0.0.1:2382/health', false],
+  ['https://[::]:2383', `https://${STACKED.hosts[0]?.address ?? ''}:2383/health`, true],
+])('an etcd that has HTTP on %s is asked there', (listener, own, isRemote) => {
+  const words = [
+    'etcd',
+    `--listen-client-http-urls=${listener}`,
+    '--listen-metrics-urls=http://0.0.0.0:9979',
+  ];
+  const listeners = etcdListenersOf([hostSurvey('cp', { programs: { etcd: { words, env: {} } } })]);
+  expect(listeners).toEqual({ httpUrl: listener, metricsUrl: 'http://127.0.0.1:9979' });
+  const topology = { ...STACKED, cluster: { ...FOUND, etcd: { ...FOUND.etcd, ...listeners } } };
+  const host = STACKED.hosts[0]?.name ?? '';
+  expect(etcdCurl(topology, host, 'health').split(' ').at(-1)).toBe(own);
+  expect(remoteEtcdCurl(topology, host, 'health') !== undefined).toBe(isRemote);
+});
+
+test('on Talos, etcd ends with containerd', () => {
+  const survey = hostSurvey('cp', {
+    marks: ['/system/run/machined'],
+    programs: running('etcd', 'containerd'),
+  });
+  const cluster = {
+    ...FOUND,
+    distribution: 'Talos',
+    components: componentsOn(survey, 'cp', 'containerd'),
+  } as const;
+  expect(endingWith('containerd', { cluster }, 'cp')).toEqual(['containerd', 'etcd']);
 });

@@ -1,10 +1,11 @@
-// Finds how clients of etcd authenticate, and which members each apiserver uses.
+// Finds where etcd listens, how its clients authenticate, and which members each apiserver uses.
+import { isLoopbackUrl } from '../../design/facts.ts';
 import { ETCD_PORT } from '../../design/ports.ts';
 import type { ClusterDescription, HostPlan } from '../../design/topology.ts';
 import { hasProgram, rowOf } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { flagOf, onHost, podRunning } from './manifests.ts';
-import { programOn } from './settings.ts';
+import { etcdSetting, programOn } from './settings.ts';
 
 /** The files and the URL of the first apiserver, which are assumed to be the same on all hosts. */
 export function etcdClientOf(
@@ -27,6 +28,24 @@ export function etcdClientOf(
     ...(tls && isTls && { tls }),
     ...(LOCAL_SERVER.test(servers) && { localUrl: servers }),
   };
+}
+
+/** Of the first member. Others have the same ports. */
+export function etcdListenersOf(
+  surveys: readonly HostSurvey[],
+): Pick<ClusterDescription['etcd'], 'httpUrl' | 'metricsUrl'> {
+  const member = surveys.find((one) => hasProgram(one, 'etcd'));
+  const urlsOf = (flag: string): readonly string[] => {
+    const setting = member && etcdSetting(member, flag);
+    const urls = setting && 'value' in setting ? (setting.value?.split(',') ?? []) : [];
+    return urls.map((url) => url.trim()).filter((url) => /^https?:\/\/.+:\d+$/.test(url));
+  };
+  const http = urlsOf('listen-client-http-urls');
+  const httpUrl = http.find((url) => !isLoopbackUrl(url)) ?? http[0];
+  const metricsUrl = urlsOf('listen-metrics-urls')
+    .map((url) => url.replace(/\/\/(0\.0\.0\.0|\[::\]):/, '//127.0.0.1:'))
+    .find((url) => url.startsWith('http:') && isLoopbackUrl(url));
+  return { ...(httpUrl && { httpUrl }), ...(metricsUrl && { metricsUrl }) };
 }
 
 const LOCAL_SERVER = /^https?:\/\/(127\.0\.0\.1|localhost|\[::1\]):\d+$/;

@@ -28,6 +28,8 @@ export interface HostSurvey {
   readonly units: readonly string[];
   /** Files by which distributions are recognised. */
   readonly marks: readonly string[];
+  /** Programs that the settings of k3s switch off on this server. */
+  readonly disabled?: readonly string[];
   /** Which of PROGRAMS are not installed. */
   readonly missing: readonly string[];
   /** Its static pods. */
@@ -76,7 +78,7 @@ describe() { [ -n "$2" ] || return 0
 words=$(tr '\\0' '\\n' < "/proc/$2/cmdline"); section "process $1"; printf '%s\\n' "$words"
 [ "$3" != briefly ] || return 0
 if vars=$(2> /dev/null tr '\\0' '\\n' < "/proc/$2/environ"); then section "environment $1"
-  vars=$(printf '%s\\n' "$vars" | grep -E '^(ETCD_(NAME|DATA_DIR|ELECTION_TIMEOUT|CONFIG_FILE)|vip_[a-z]+|address|KUBERNETES_SERVICE_HOST|k8s_config_file|bgp_(enable|hold_time)|control_plane_health_check_[a-z_]+)='); printf '%s\\n' "$vars"
+  vars=$(printf '%s\\n' "$vars" | grep -E '^(ETCD_(NAME|DATA_DIR|ELECTION_TIMEOUT|CONFIG_FILE|LISTEN_[A-Z_]+)|vip_[a-z]+|address|KUBERNETES_SERVICE_HOST|k8s_config_file|bgp_(enable|hold_time)|control_plane_health_check_[a-z_]+)='); printf '%s\\n' "$vars"
   [ "$1" != kube-vip ] || [ ! -e /proc/$2/root${ADMIN_CONF} ] || echo k8s_config_file=${ADMIN_CONF}; fi
 file=$(printf '%s\\n' "$words" | option '--?(openshift-)?config(-file)?')
 [ -n "$file" ] || file=$(printf '%s\\n' "$vars" | sed -n 's/^ETCD_CONFIG_FILE=//p')
@@ -129,6 +131,8 @@ section units
 for unit in kubelet containerd docker crio keepalived etcd haproxy ${PARENT_UNITS.join(' ')}; do
   systemctl is-active --quiet $unit && echo $unit; done
 section marks; for file in ${FILES.join(' ')}; do [ ! -e $file ] || echo $file; done
+section disabled; { systemctl show -p ExecStart k3s | tr ' ' '\\n'; cat /etc/rancher/k3s/config.yaml /etc/rancher/k3s/config.yaml.d/*; } 2> /dev/null |
+  sed -nE 's/^(--)?disable-(apiserver|controller-manager|scheduler)([=:] *"?[Tt]rue"? *(#.*)?)?$/kube-\\2/p'
 section missing
 for program in ${PROGRAMS}; do command -v $program > /dev/null || echo $program; done
 for manifest in ${MANIFESTS}; do
@@ -176,6 +180,7 @@ export async function surveyHost(host: Host): Promise<HostSurvey> {
     addresses: lines('addresses'),
     units: lines('units'),
     marks: lines('marks'),
+    disabled: lines('disabled'),
     missing: lines('missing'),
     redirects: lines('redirects'),
     pods: files('manifest').flatMap(([, text]) => podsIn(text)),

@@ -28,14 +28,19 @@ export function kubeVipWith(surveys: readonly HostSurvey[], address: string): Fo
   const { env } = settings;
   const where = `kube-vip on ${survey.name}`;
   // With both, kube-vip uses ARP.
-  if (env['vip_arp'] === 'true') {
+  if (isOn(env['vip_arp'])) {
     const isThroughService = !podRunning(survey.pods, 'kube-vip') && usesService(env);
     const lease = { ...leaseOf(settings, where), ...(isThroughService && { isThroughService }) };
     return { facts: { by: 'kube-vip', lease } };
   }
-  if (env['bgp_enable'] !== 'true') return undefined;
-  if (env['vip_leaderelection'] === 'true') return { facts: { by: 'other', bgp: 'leader' } };
+  if (!isOn(env['bgp_enable'])) return undefined;
+  if (isOn(env['vip_leaderelection'])) return { facts: { by: 'other', bgp: 'leader' } };
   return { facts: { by: 'other', bgp: 'all' }, routers: routersOf(settings, where) };
+}
+
+/** As Go's strconv.ParseBool reads it. */
+function isOn(value = ''): boolean {
+  return ['1', 't', 'T', 'true', 'True', 'TRUE'].includes(value);
 }
 
 type Settings = Pick<StaticPod, 'words' | 'env' | 'images'>;

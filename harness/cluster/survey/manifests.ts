@@ -1,4 +1,5 @@
 // Programs as static pod manifests start them: images, commands and arguments of the containers. And as their processes show them.
+import { posix } from 'node:path';
 import type { V1Pod, V1PodSpec } from '@kubernetes/client-node';
 import { parse } from 'yaml';
 
@@ -84,7 +85,7 @@ export function onHost({ mounts = {} }: Pick<StaticPod, 'mounts'>, path: string)
   const [mounted] = Object.keys(mounts)
     .filter((one) => path === one || path.startsWith(`${one.replace(/\/$/, '')}/`))
     .toSorted((one, other) => other.length - one.length);
-  return mounted === undefined ? path : `${mounts[mounted]}${path.slice(mounted.length)}`;
+  return mounted === undefined ? path : posix.join(mounts[mounted] ?? '', path.slice(mounted.length));
 }
 
 /** The value of "--flag=value" or "--flag value"; of several, the last one counts. Go also accepts a single dash. */

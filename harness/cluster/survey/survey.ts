@@ -10,7 +10,7 @@ import { kubeClient, readCredentials } from '../kube-client.ts';
 import { balancerOf } from './balancer.ts';
 import { certifiedName } from './certified-name.ts';
 import { componentsOn, distributionOf, hasProgram, rowOf } from './components.ts';
-import { etcdClientOf, etcdServersOf } from './etcd.ts';
+import { etcdClientOf, etcdListenersOf, etcdServersOf } from './etcd.ts';
 import { type HostSurvey, surveyHost } from './host-survey.ts';
 import { type FoundKubernetes, readKubernetes } from './kubernetes.ts';
 import { flagOf, onHost, podRunning, type RunningProgram } from './manifests.ts';
@@ -115,7 +115,7 @@ export async function describeCluster(
     ...(vip.port !== apiPort && { endpointPort: vip.port }),
     ...names,
     ...(!isHealthPublic && { health: 'authenticated' as const }),
-    etcd: { servers, ...etcdClientOf(surveys) },
+    etcd: { servers, ...etcdClientOf(surveys), ...etcdListenersOf(surveys) },
     timers,
     unknown: [
       ...unknown,

@@ -35,6 +35,15 @@ describe('the endpoint', () => {
     });
   });
 
+  test.each([
+    [['/system/run/machined'], '10.0.0.10/32', 'Talos'],
+    [['/system/run/machined'], '10.0.0.99/32', 'other'],
+    [['/etc/kubernetes'], '10.0.0.10/32', 'other'],
+  ])('on a host with %j and the address %s is that of %s', async (marks, address, by) => {
+    const surveys = [survey('cp-a', { marks, addresses: ['10.0.0.11/24', address] })];
+    expect((await findVip('https://10.0.0.10:6443', surveys, new FakeHost('cp-a'))).facts).toEqual({ by });
+  });
+
   test('is found once if keepalived.conf includes a file next to it', async () => {
     const keepalivedConfs = { '/etc/keepalived/api.conf': CONF, '/etc/keepalived/keepalived.conf': CONF };
     const surveys = [survey('cp-a', { keepalivedConfs }), survey('cp-b', { keepalivedConfs })];

@@ -5,7 +5,7 @@ import type { BalancerTimes, ClusterDescription } from '../../design/topology.ts
 import type { VrrpInstance } from '../../design/vrrp.ts';
 import type { Host } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
-import { hasProgram } from './components.ts';
+import { hasProgram, rowOf } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { addressOfKubeVip, kubeVipWith } from './kube-vip.ts';
 import { hostOf } from '../../util/host-of-url.ts';
@@ -65,7 +65,9 @@ async function vipAt(url: URL, surveys: readonly HostSurvey[], master: Host): Pr
     carried.findIndex((one) => one.survey === survey && one.instance.name === instance.name) === index;
   const [first] = carried;
   if (!first) {
-    const found = kubeVipWith(surveys, address) ?? { facts: { by: 'other' } };
+    const found = kubeVipWith(surveys, address) ?? {
+      facts: { by: isOwnVip(surveys, address) ? 'Talos' : 'other' },
+    };
     return { address, prefixLength: 32, port, ...found, instances: [] };
   }
   return {
@@ -75,6 +77,14 @@ async function vipAt(url: URL, surveys: readonly HostSurvey[], master: Host): Pr
     facts: { by: 'keepalived', conf: first.file },
     instances: carried.filter(isFirstOfHost).map(({ instance }) => instance),
   };
+}
+
+/** Talos adds it with /32, beside the address of the host. */
+function isOwnVip(surveys: readonly HostSurvey[], address: string): boolean {
+  return surveys.some(
+    (survey) =>
+      rowOf(survey).hasOwnVip && survey.addresses.length > 1 && survey.addresses.includes(`${address}/32`),
+  );
 }
 
 /** The IPv4 addresses that keepalived and kube-vip move between control-plane hosts. */

@@ -65,7 +65,7 @@ const RELEASES: Readonly<Record<string, PackagedRelease>> = {
 export const PACKAGED_VERSIONS: readonly string[] = Object.keys(RELEASES);
 
 /** kubeadm can leave out phases of an upgrade since this minor version. */
-const UPGRADES_FROM_MINOR = 32;
+export const UPGRADES_FROM_MINOR = 32;
 
 /** The newest packaged release to which kubeadm can upgrade a cluster of this version. */
 export function nextPackaged(version: string): string | undefined {

@@ -53,6 +53,28 @@ describe('a restart', () => {
     },
   );
 
+  test.each([
+    ['kube-apiserver', 'pass'],
+    ['kube-scheduler', 'invalid'],
+  ] as const)('of rke2-server and its kubelet is judged after the loss of its %s: %s', (process, verdict) => {
+    const restarted = { 'rke2-server.service': 'active since 81300.00', kubelet: 'since 8130000' };
+    const effect = { processesDown: [{ host: THIRD, process, how: 'killed' }] } as const;
+    const events = withFinalVitals(THIRD, (lives) => ({ ...lives, ...restarted })).map((event) =>
+      event.type === 'fault.prepared' ? { ...event, effect: { ...event.effect, ...effect } } : event,
+    );
+    const record = recordOf(events);
+    const components = [
+      { host: THIRD, program: 'kubelet', supervisor: 'parent', unit: 'rke2-server' },
+    ] as const;
+    const topology = {
+      ...record.run.topology,
+      cluster: { ...FOUND, distribution: 'RKE2', components } as const,
+    };
+    expect(onlyDeclaredFaults.judge({ ...record, run: { ...record.run, topology } })).toMatchObject({
+      verdict,
+    });
+  });
+
   test('of a process is not listed separately if its host rebooted', () => {
     const events = withFinalVitals(THIRD, (lives) => ({
       ...lives,

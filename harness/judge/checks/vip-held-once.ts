@@ -1,5 +1,5 @@
 // Detects a split: two hosts that hold the VIP for longer than VRRP needs to resolve it. With kube-vip, they never do.
-import { vipLease } from '../../design/facts.ts';
+import { holderLease } from '../../design/facts.ts';
 import { TAKEOVER_ALLOWANCE_MS } from '../../design/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
@@ -128,7 +128,7 @@ const RESUME_MS = 3_000;
  * the renew deadline, which client-go requires to be shorter than the lease.
  */
 function givesUpWithinMs({ run: { topology } }: ScenarioRecord): number {
-  const lease = vipLease(topology);
+  const lease = holderLease(topology);
   return lease ? 1000 * lease.durationS : RESUME_MS;
 }
 

@@ -65,9 +65,9 @@ export function controlPlaneOf(
   knownHolder: string | undefined,
 ): ControlPlane {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
-  const isKubeVip = vipKeeper(topology) === 'kube-vip';
-  // Any control-plane node may be the first to hold kube-vip's lease.
-  const holder = knownHolder ?? (isKubeVip ? masters[0] : undefined);
+  const isLeased = ['kube-vip', 'Talos'].includes(vipKeeper(topology));
+  // Any control-plane node may be the first to hold the lease.
+  const holder = knownHolder ?? (isLeased ? masters[0] : undefined);
   const quorum = etcdQuorum(
     hostsWithRole(topology, 'etcd').map(({ name }) => name),
     damage,
@@ -80,8 +80,8 @@ export function controlPlaneOf(
       : scriptSucceeds(script, serves(host), damage.runsProcess(host, 'kube-apiserver'));
   };
   const outcomes = (left: Damage): readonly VipOutcome[] =>
-    isKubeVip && holder !== undefined
-      ? // kube-vip has to renew its lease.
+    isLeased && holder !== undefined
+      ? // The holder has to renew its lease.
         leaseOutcomes(masters, holder, left, (host) => (damage.refusesWrites ? false : serves(host)))
       : vipOutcomes(instances, left, holder, checkSucceeds);
   const vip = outcomes(guardedDamage(topology, damage));

@@ -6,7 +6,7 @@ import {
   hasVipHolder,
   hasWorkload,
   vipKeeper,
-  vipLease,
+  holderLease,
 } from '../../design/facts.ts';
 import { type HostRole, hostsWithRole, type Topology } from '../../design/topology.ts';
 import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
@@ -244,7 +244,7 @@ function uniqueOutcome(plane: ControlPlane): Outcome {
     agreed(vip.map(({ holders }) => holders.length <= 1)),
   );
   if (answer === true) {
-    const elected = vipLease(plane.topology)
+    const elected = holderLease(plane.topology)
       ? 'only the holder of the lease has the VIP'
       : "all hosts that can hold the VIP receive each other's adverts, so only one is elected";
     const because = `${elected}${guardsInWords(plane)}`;

@@ -1,5 +1,5 @@
 // Which restarts a fault explains: those of its targets, and known consequences on other hosts and processes.
-import { supervisorOf, unitOf } from '../../design/facts.ts';
+import { rowOf, supervisorOf, unitOf } from '../../design/facts.ts';
 import { hostsWithRole, type ProcessName, type Topology } from '../../design/topology.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { BOOT } from '../../record/lives.ts';
@@ -34,13 +34,21 @@ export function explainedBy(record: ScenarioRecord): (host: string, unit: string
     const contained = (topology.cluster?.components ?? [])
       .filter((one) => one.host === host && one.supervisor === 'systemd' && one.unit === name)
       .map(({ program }) => program);
+    const parent = rowOf(topology).units?.[unitOfProgram(topology, host, what) ?? name];
+    const leaseBy = parent?.holdsLease ? ['kube-apiserver'] : [];
     return (
       faults.some(({ effect, target }) =>
-        effect ? [what, ...contained].some((one) => explains(effect, topology, host, one)) : host === target,
+        effect
+          ? [what, ...contained, ...leaseBy].some((one) => explains(effect, topology, host, one))
+          : host === target,
       ) ||
       (what === 'keepalived' && damages.some((damage) => guardStops(topology, damage, host) !== undefined))
     );
   };
+}
+
+function unitOfProgram({ cluster }: Topology, host: string, program: string): string | undefined {
+  return cluster?.components.find((one) => one.host === host && one.program === program)?.unit;
 }
 
 function explains(effect: FaultEffect, topology: Topology, host: string, what: string): boolean {

@@ -1,5 +1,5 @@
 // Predicts whether the VIP moves under a fault, where to, and how long that takes.
-import { hasVipHolder, vipLease } from '../../design/facts.ts';
+import { hasVipHolder, holderLease } from '../../design/facts.ts';
 import type { KubeVipLease } from '../../design/topology.ts';
 import { type ControlPlane, electionWithin } from './control-plane.ts';
 import { departureOf, latestTakeoverMs, whenTakenOver } from './departure.ts';
@@ -22,7 +22,7 @@ export function moveOf(plane: ControlPlane): Move {
         : 'clients reach the API through a load balancer, which may choose any control-plane node',
     );
   }
-  const lease = vipLease(plane.topology);
+  const lease = holderLease(plane.topology);
   if (lease) return leaseMoveOf(plane, lease) ?? stays('the VIP does not move');
   const departure = departureOf(plane);
   if (!departure) {

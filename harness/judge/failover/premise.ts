@@ -1,5 +1,5 @@
 // Which fault took the VIP from which host, and the time limit that the live configuration sets.
-import { vipLease } from '../../design/facts.ts';
+import { holderLease } from '../../design/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import {
   balancerMs,
@@ -81,7 +81,7 @@ export function failoverPremise(
   const plane = controlPlaneOf(record.run.topology, instances, damageOf([effect]), holder);
   const move = moveOf(plane, holder);
   if (move) return { fault, holder, ...move, apiMs: Math.max(move.budget.totalMs, balancerMs(plane)) };
-  const settings = vipLease(plane.topology) ? '' : 'With this keepalived configuration, ';
+  const settings = holderLease(plane.topology) ? '' : 'With this keepalived configuration, ';
   return {
     missing: `${settings}${kind} on ${target} does not move the VIP from ${holder} to another host.`,
     isByDesign: true,
@@ -94,7 +94,7 @@ function moveOf(
   plane: ControlPlane,
   holder: string,
 ): Pick<FailoverPremise, 'takers' | 'budget' | 'departure'> | undefined {
-  const lease = vipLease(plane.topology);
+  const lease = holderLease(plane.topology);
   if (lease) {
     const takers = leaseTakers(plane.vip, holder);
     return takers.length === 0 ? undefined : { takers, budget: leaseBudget(lease, electionWithin(plane)) };

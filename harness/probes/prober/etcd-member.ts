@@ -1,6 +1,6 @@
 // Probes an etcd member: its health, and its view of leader and term.
-import type { SeenEvent } from '../protocol.ts';
 import { onOneConnection } from './connections.ts';
+import { type Account, byGrpc, type EtcdQuestions } from './etcd-grpc.ts';
 import { msSince, type RequestTarget } from './exchange.ts';
 import type { SeriesProgram, SeriesSetting } from './series.ts';
 import { requestTo, targetOf } from './target.ts';
@@ -8,26 +8,19 @@ import { requestTo, targetOf } from './target.ts';
 /** Minimum time between two status requests. */
 const ACCOUNT_INTERVAL_MS = 1000;
 
-type Account = Omit<Extract<SeenEvent, { type: 'etcd.member' }>, 'type' | 'host'>;
-
 /**
  * Each sample requests the member's health check, which requires quorum. The status, which a member returns even without a
  * leader, is requested about once a second and output when it has changed.
  */
 export function etcdMemberProgram(setting: SeriesSetting): SeriesProgram {
   const { definition, say } = setting;
-  const target: RequestTarget = { ...targetOf(setting), keepsBody: true };
-  const askHealth = onOneConnection(target);
-  const request = requestTo(definition, '/v3/maintenance/status', '{}');
-  const askAccount = onOneConnection({ ...target, request });
+  const { askHealth, askAccount } = definition.httpVersion === '2' ? byGrpc(setting) : byHttp(setting);
   let last: string | undefined;
   let askedNs: bigint | undefined;
 
   const account = async (): Promise<void> => {
-    const startNs = process.hrtime.bigint();
-    askedNs = startNs;
-    const { failure, body } = await askAccount(startNs);
-    const next = failure === undefined ? accountIn(body ?? '') : undefined;
+    askedNs = process.hrtime.bigint();
+    const next = await askAccount(askedNs);
     const text = JSON.stringify(next);
     if (!next || text === last) return;
     last = text;
@@ -35,15 +28,31 @@ export function etcdMemberProgram(setting: SeriesSetting): SeriesProgram {
   };
 
   return {
-    take: async ({ startNs }) => {
+    take: ({ startNs }) => {
       if (askedNs === undefined || msSince(askedNs) >= ACCOUNT_INTERVAL_MS) void account();
+      return askHealth(startNs);
+    },
+    warmUp: () => Promise.all([askHealth(process.hrtime.bigint()), account()]),
+  };
+}
+
+function byHttp(setting: SeriesSetting): EtcdQuestions {
+  const target: RequestTarget = { ...targetOf(setting), keepsBody: true };
+  const askHealth = onOneConnection(target);
+  const request = requestTo(setting.definition, '/v3/maintenance/status', '{}');
+  const askAccount = onOneConnection({ ...target, request });
+  return {
+    askHealth: async (startNs) => {
       const outcome = await askHealth(startNs);
       const { failure, body = '' } = outcome;
       if (failure !== undefined || /"health": ?"?true"?/.test(body)) return outcome;
       // An unhealthy etcd normally responds with 503, but the body of a 200 can also report it as unhealthy.
       return { ...outcome, failure: 'status', status: 200, detail: body.slice(0, 200) };
     },
-    warmUp: () => Promise.all([askHealth(process.hrtime.bigint()), account()]),
+    askAccount: async (startNs) => {
+      const { failure, body } = await askAccount(startNs);
+      return failure === undefined ? accountIn(body ?? '') : undefined;
+    },
   };
 }
 
