@@ -52,7 +52,7 @@ type Request = Pick<RequestInit, 'method' | 'signal'> & {
 export async function fetchThroughProxy(url: string, request: Request): Promise<Response> {
   const proxy = proxyFor(new URL(url), process.env);
   if (proxy === undefined) return fetch(url, request);
-  const { fetch: through, ProxyAgent } = await import('undici');
+  const { fetch: through, ProxyAgent } = (await import('undici')).default;
   // Proxies commonly allow tunnels to port 443 only.
   const dispatcher = new ProxyAgent({ uri: proxy, proxyTunnel: false });
   return (await through(url, { ...request, dispatcher })) as Response;
