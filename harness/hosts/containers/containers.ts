@@ -6,6 +6,7 @@ import { asError, EnvironmentError, HoldfastError, UsageError } from '../../util
 import { runSteps, type Step } from '../../util/steps.ts';
 import { DockerExecHost } from '../docker/docker-exec.ts';
 import { missingCapabilities } from '../engine/capabilities.ts';
+import { withMachineLock } from '../engine/engine-machine.ts';
 import { isUnmet } from '../engine/finding.ts';
 import { findingsOfEngine } from '../engine/requirements.ts';
 import type { Host, Power } from '../host.ts';
@@ -28,7 +29,7 @@ export interface ContainersProviderOptions {
   readonly images?: { readonly host: string; readonly observer: string };
 }
 
-const NETWORK_TIMEOUT_MS = 30_000;
+const NETWORK_TIMEOUT_MS = 90_000;
 const DEFAULT_SOCKET = '/var/run/docker.sock';
 
 export class ContainersProvider implements Provider {
@@ -63,10 +64,11 @@ export class ContainersProvider implements Provider {
       name: 'network',
       needs: [],
       timeoutMs: NETWORK_TIMEOUT_MS,
-      run: async () => {
-        descriptor = await createLabNetwork(this.#docker, options);
-        await prepareMachine(this.#docker, images.observer.reference, options.runId);
-      },
+      run: () =>
+        withMachineLock(async () => {
+          descriptor = await createLabNetwork(this.#docker, options);
+          await prepareMachine(this.#docker, images.observer.reference, options.runId);
+        }),
     };
     try {
       await runSteps([network], undefined, options);

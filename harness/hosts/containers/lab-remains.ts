@@ -3,7 +3,7 @@ import type Docker from 'dockerode';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import { httpStatusOf } from '../../util/http-status.ts';
 import { waitFor } from '../../util/wait.ts';
-import { imageWithTools, onEngineMachine } from '../engine/engine-machine.ts';
+import { imageWithTools, onEngineMachine, withMachineLock } from '../engine/engine-machine.ts';
 import { parseBridgeRules, REMOVE_UNUSED_RULES } from '../engine/firewall.ts';
 import { formerLimits, writeInotifyLimits } from '../engine/inotify.ts';
 import { labelFilter, runLabels } from './labels.ts';
@@ -41,11 +41,13 @@ export async function removeLab(docker: Docker, runId?: string): Promise<readonl
       ),
     );
   }
-  const networks = await docker.listNetworks({ filters });
-  for (const { Id, Name } of networks) await attempt(`network ${Name}`, () => docker.getNetwork(Id).remove());
-  await attempt('firewall rules', async () => {
-    removed.push(...(await restoreMachine(docker, networks)));
-    return false;
+  await withMachineLock(async () => {
+    const networks = await docker.listNetworks({ filters });
+    for (const { Id, Name } of networks) await attempt(`network ${Name}`, () => docker.getNetwork(Id).remove());
+    await attempt('firewall rules', async () => {
+      removed.push(...(await restoreMachine(docker, networks)));
+      return false;
+    });
   });
 
   if (errors.length === 0) return removed;

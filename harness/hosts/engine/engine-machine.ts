@@ -1,9 +1,14 @@
 // Changes the machine of the engine from a container with its network and privileges, so that holdfast itself needs no root.
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../util/errors.ts';
 import { IMAGE_LABEL_VALUE, LABEL, NAME_LABEL } from '../containers/labels.ts';
+import { withLock } from '../leases.ts';
+import { stateDirectory } from '../state-directory.ts';
 import { missingCapabilities, moduleBinds, privileges } from './capabilities.ts';
+
+const LOCK_TIMEOUT_MS = 60_000;
 
 /** The engine removes the container when it ends, also if holdfast was killed. One that never started has the label of a lab. */
 export async function onEngineMachine(
@@ -32,6 +37,12 @@ export async function onEngineMachine(
   throw new EnvironmentError(
     `cannot change the machine of the Docker Engine: ${lines || `exit code ${exitCode}`}`,
   );
+}
+
+/** A lab that comes while the last one goes must neither lose its settings nor take them for the machine's own. */
+export function withMachineLock<T>(work: () => Promise<T>): Promise<T> {
+  const lock = { name: 'the lock on the settings of this machine', holder: 'another holdfast process changes them' };
+  return withLock(join(stateDirectory(), 'machine'), LOCK_TIMEOUT_MS, work, lock);
 }
 
 /** An image with the programs for that; undefined if no lab was ever made from this engine's images. */
