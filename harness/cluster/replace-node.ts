@@ -84,21 +84,23 @@ async function prepare(cluster: Cluster, host: Host): Promise<void> {
     throw new EnvironmentError(`${host.name} is the only control-plane node, so it could not join again`);
   await requireKeys(topology, host);
   const token = randomToken();
-  const { name, labels, annotations } = node.metadata ?? {};
-  const { podCIDR, podCIDRs, providerID, unschedulable } = node.spec ?? {};
-  const spec = { podCIDR, podCIDRs, providerID, unschedulable };
   const files = {
     [JOB_SCRIPT]: jobScript(REPLACEMENT_FOLDER, replacement(topology, plan, token)),
-    'node.json': JSON.stringify({
-      apiVersion: 'v1',
-      kind: 'Node',
-      metadata: { name, labels, annotations },
-      spec,
-    }),
+    'node.json': JSON.stringify(keptOf(node)),
     'join.yaml': await joinConfiguration(topology, host, node, token),
   };
   await host.run(['sh', '-euc', `rm -rf ${REPLACEMENT_FOLDER}; mkdir -p -m 700 ${REPLACEMENT_FOLDER}`]);
   for (const [file, text] of Object.entries(files)) await host.upload(`${REPLACEMENT_FOLDER}/${file}`, text);
+}
+
+function keptOf({ metadata, spec }: V1Node): object {
+  return {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: metadata?.name, labels: metadata?.labels, annotations: metadata?.annotations },
+    // kubeadm sets the taints.
+    spec: { ...(spec as object | undefined), taints: undefined },
+  };
 }
 
 async function requireKeys(topology: Topology, host: Host): Promise<void> {

@@ -1,4 +1,5 @@
 // Which holdfast processes use something, with one file each, and locks of such files. Those of dead processes do not count.
+import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { letTimePass, waitFor } from '../util/wait.ts';
@@ -37,8 +38,6 @@ const ENGINE_LOCK = {
   holder: 'another holdfast process is starting or stopping the engine',
 };
 
-let locks = 0;
-
 /**
  * Runs work under a machine-wide lock for the folder. Whoever wants it puts a file beside the folder, and has it if there is no other.
  * Two that come at once both step back, for different times.
@@ -50,7 +49,7 @@ export async function withLock<T>(
   { name: what, holder, signal }: typeof ENGINE_LOCK & { readonly signal?: AbortSignal } = ENGINE_LOCK,
 ): Promise<T> {
   const [parent, prefix] = [dirname(folder), `.${basename(folder)}.lock-`];
-  const own = `${prefix}${await leaseName(process.pid)}-${(locks += 1)}`;
+  const own = `${prefix}${await leaseName(process.pid)}-${randomUUID()}`;
   const release = (): Promise<void> => rm(join(parent, own), { force: true });
   const isTaken = async (name: string): Promise<boolean> => {
     if (!name.startsWith(prefix) || name === own) return false;

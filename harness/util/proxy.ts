@@ -49,11 +49,14 @@ type Request = Pick<RequestInit, 'method' | 'signal'> & {
 };
 
 /** The `fetch` of Node.js ignores these variables. */
-export async function fetchThroughProxy(url: string, request: Request): Promise<Response> {
+export async function fetchThroughProxy(
+  url: string,
+  request: Request,
+): Promise<Pick<Response, 'ok' | 'status' | 'statusText' | 'headers' | 'body' | 'text'>> {
   const proxy = proxyFor(new URL(url), process.env);
   if (proxy === undefined) return fetch(url, request);
   const { fetch: through, ProxyAgent } = (await import('undici')).default;
   // Proxies commonly allow tunnels to port 443 only.
   const dispatcher = new ProxyAgent({ uri: proxy, proxyTunnel: false });
-  return (await through(url, { ...request, dispatcher })) as Response;
+  return through(url, { ...request, dispatcher });
 }

@@ -33,6 +33,8 @@ const CONTAINER = {
   mounts: [
     ...[mount('proc', '/proc'), mount('tmpfs', '/dev'), mount('devpts', '/dev/pts'), mount('sysfs', '/sys')],
     ...[mount('cgroup', '/sys/fs/cgroup'), mount('tmpfs', '/run')],
+    // kubelet needs a clock speed, which this kernel does not report.
+    { ...mount('bind', '/proc/cpuinfo'), source: 'root/cpuinfo', options: ['bind'] },
   ],
   linux: {
     cgroupsPath: '/host',
@@ -44,6 +46,7 @@ const CONTAINER = {
 
 /** A kubelet without a cluster. */
 const FILES = {
+  cpuinfo: 'processor : 0\ncpu MHz : 1000.0\n',
   'var/lib/kubelet/config.yaml': JSON.stringify({
     ...{
       apiVersion: 'kubelet.config.k8s.io/v1beta1',
@@ -64,6 +67,8 @@ const PREPARE = `mount -t sysfs sysfs /sys
 mount -t cgroup2 -o nsdelegate cgroup2 /sys/fs/cgroup
 mount -t tmpfs tmpfs /run
 cd ${DISK}
+cp /usr/lib/uml/modules/*/kernel/fs/overlayfs/overlay.ko root/
+chroot root insmod /overlay.ko
 boot() {
   runc create host < /dev/null > /run/log 2>&1 || { cat /run/log; exit 1; }
   runc exec --detach host sleep 3600 < /dev/null > /dev/null 2>&1

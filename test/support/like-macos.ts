@@ -7,8 +7,8 @@ const PROGRAMS =
 /** Shell: creates the stand-in in a folder. @param node path of Node.js there */
 export function likeMacOsScript(folder: string, node: string): string {
   return `mkdir -p ${folder}
-cat > ${folder}/preload.cjs <<'END'
-${readFileSync(new URL('like-macos.cjs', import.meta.url), 'utf8')}END
+cat > ${folder}/preload.mjs <<'END'
+${readFileSync(new URL('like-macos.mjs', import.meta.url), 'utf8')}END
 ln -sf ${node} ${folder}/node
 printf '#!/bin/sh\\necho Darwin\\n' > ${folder}/uname
 for name in ${PROGRAMS}; do
@@ -29,7 +29,7 @@ chmod a+rwx ${folder}/*`;
 
 /** @param esbuild path of its program for Linux, which it would not look for */
 export function likeMacOsVariables(folder: string, esbuild: string): Readonly<Record<string, string>> {
-  return { PATH: folder, NODE_OPTIONS: `--require ${folder}/preload.cjs`, ESBUILD_BINARY_PATH: esbuild };
+  return { PATH: folder, NODE_OPTIONS: `--import ${folder}/preload.mjs`, ESBUILD_BINARY_PATH: esbuild };
 }
 
 /** Below node_modules. */

@@ -25,7 +25,7 @@ export function nodeFinding(version: string): Finding {
   };
 }
 
-export async function memoryFinding(): Promise<Finding> {
+export function memoryFinding(): Finding {
   return amountFinding('memory', 'available', freemem(), LAB_MEMORY_BYTES);
 }
 

@@ -19,7 +19,7 @@ export async function diagnose(options: DiagnoseOptions = {}): Promise<readonly 
   const findings = await Promise.all([
     Promise.resolve(nodeFinding(process.versions.node)),
     labFindings(),
-    memoryFinding(),
+    Promise.resolve(memoryFinding()),
     diskFinding(),
     releaseFinding(),
     Promise.resolve(options.imageFindings?.() ?? []),

@@ -1,7 +1,7 @@
 // Makes a process of Node.js on Linux look like one on macOS: no /proc, no abstract sockets. See like-macos.ts.
-const fs = require('node:fs');
-const { syncBuiltinESMExports } = require('node:module');
-const { Server } = require('node:net');
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { Server } from 'node:net';
 
 Object.defineProperty(process, 'platform', { value: 'darwin' });
 const hidden = (path) => (String(path).startsWith('/proc') ? `/nowhere${path}` : path);
