@@ -1,4 +1,5 @@
 // Kills a process repeatedly, so that its supervisor waits longer before each restart.
+import { independently } from './own-undo.ts';
 import { checkLoop, checkProcessStates } from './process-evidence.ts';
 import { endLoop, loopUnit, PROCESS_PARAMETER, processFault, startLoop, startUnit } from './processes.ts';
 
@@ -17,9 +18,7 @@ export const crashLoop = processFault({
       inject: `${remember}
 ${startLoop(id, loop)}
 sleep 0.2`,
-      undo: `${endLoop(id)}
-${unit ? startUnit(unit) : ''}
-${forget}`,
+      undo: independently(endLoop(id), unit ? startUnit(unit) : '', forget),
     };
   },
   evidence: async (call) => [

@@ -1,6 +1,6 @@
 // Limits the disk writes of a process in the control group that it already has, in both versions of control groups. Static pods have a
 // group of their own, and in version 2 units have one too.
-import { UNDO_FOLDER } from './own-undo.ts';
+import { independently, UNDO_FOLDER } from './own-undo.ts';
 import { HAS_CGROUP_V2, startHog, stopHog } from './resources.ts';
 
 const ROOT = '/sys/fs/cgroup';
@@ -78,8 +78,7 @@ for tenth in $(seq 50); do [ -s ${limited} ] && break || sleep 0.1; done
 /** Shell, idempotent: restores the limits. Groups of pods that have ended are gone. */
 export function unlimitDisk(id: string): string {
   const { worker, limited, enabled } = paths(id);
-  return `${stopHog(id)}
-lifted=true
+  const lift = `lifted=true
 if [ -e ${limited} ]; then
   while read -r group dev before; do
     if [ -e "$group/io.max" ]; then echo "$dev wiops=$before" > "$group/io.max" || lifted=false
@@ -92,4 +91,5 @@ if [ -e ${enabled} ]; then
 fi
 $lifted
 rm -f ${worker} ${limited} ${enabled}`;
+  return independently(stopHog(id), lift);
 }

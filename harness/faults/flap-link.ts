@@ -8,7 +8,7 @@ import { tryClearing, type Way } from './network-rules.ts';
 import { onHosts } from './on-host.ts';
 import { OWN_CONNECTION_AS_FOUND } from './own-connection.ts';
 import { checkLoop } from './process-evidence.ts';
-import { independently } from './own-undo.ts';
+import { independently, stopUnit } from './own-undo.ts';
 
 const PINGS_MOST = 10;
 const BOTH_WAYS: readonly Way[] = ['in', 'out'];
@@ -46,7 +46,7 @@ LOOP
 systemd-run --quiet --unit=${loopUnit(plan.id)} sh -eu ${loopFile(plan.id)}`,
       // Stops the loop first, because it would add the rules again.
       undo: independently(
-        `if systemctl is-active --quiet ${loopUnit(plan.id)}; then systemctl stop ${loopUnit(plan.id)}; fi
+        `${stopUnit(loopUnit(plan.id))}
 systemctl reset-failed ${loopUnit(plan.id)} 2> /dev/null || true
 rm -f ${loopFile(plan.id)}`,
         clear,

@@ -39,7 +39,7 @@ export const killProcess = processFault({
         }
       : {
           inject: `\n${killed}\n${stays ? withdraw(shell, id, releaseOf(topology).manifestIntervalMs) : ''}`,
-          undo: `${stays ? `${endLoop(id)}\n${shell.restoreManifest}` : ''}\n${forget}`,
+          undo: stays ? independently(endLoop(id), shell.restoreManifest, forget) : forget,
         };
   },
   evidence: async (call) => {

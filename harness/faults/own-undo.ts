@@ -72,6 +72,11 @@ export function independently(...steps: readonly string[]): string {
   return `(set +e; failed=0\n${each.join('\n')}\nexit $failed)`;
 }
 
+/** Shell, idempotent: fails only if the unit keeps running. */
+export function stopUnit(unit: string): string {
+  return `systemctl stop ${unit} 2> /dev/null || if systemctl is-active --quiet ${unit}; then echo "cannot stop ${unit}" >&2; exit 1; fi`;
+}
+
 function timerOf(id: string): string {
   return `holdfast-undo-${id}`;
 }

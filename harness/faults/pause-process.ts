@@ -9,8 +9,8 @@ export const pauseProcess = processFault({
   down: () => ({ how: 'paused' }),
   scripts: (shell) => ({
     inject: `${shell.remember}\n${signal('STOP', shell)}`,
-    // Continues all processes, because a restarted one is not suspended and ignores the signal.
-    undo: `kill -CONT $({ ${shell.pids}; } || true) 2> /dev/null || true\n${shell.forget}`,
+    // Those that were suspended, even if they cannot be listed now. Processes that run ignore the signal.
+    undo: `kill -CONT ${shell.recorded} $({ ${shell.pids}; } || true) 2> /dev/null || true\n${shell.forget}`,
   }),
   evidence: (call) => checkProcessStates(call, 'stopped'),
 });

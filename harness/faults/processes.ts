@@ -13,7 +13,7 @@ import { type ProcessName, PROCESSES } from '../design/topology.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { type Fault, type FaultPlan, type HostAction, impaired, type Parameter } from './fault.ts';
 import { onHosts } from './on-host.ts';
-import { UNDO_FOLDER, writeDurably } from './own-undo.ts';
+import { stopUnit, UNDO_FOLDER, writeDurably } from './own-undo.ts';
 
 type ProcessDown = NonNullable<FaultEffect['processesDown']>[number];
 
@@ -173,7 +173,7 @@ export function keepEnding(name: 'KILL' | 'TERM', { pids }: ProcessShell, id: st
 
 /** Shell, idempotent. */
 export function endLoop(id: string): string {
-  return `systemctl stop ${loopUnit(id)} 2> /dev/null || true`;
+  return stopUnit(loopUnit(id));
 }
 
 export function loopUnit(id: string): string {

@@ -5,7 +5,7 @@
 import { setOwnLimit } from '../hosts/containers/own-limits.ts';
 import type { Host } from '../hosts/host.ts';
 import { IN_STAYING_POD } from '../hosts/pod-access/host-access.ts';
-import { begunPath, CLUSTER_UNITS, UNDO_FOLDER } from './own-undo.ts';
+import { begunPath, CLUSTER_UNITS, stopUnit, UNDO_FOLDER } from './own-undo.ts';
 
 /** Shell: whether the host is a container (systemd, container interface). */
 export const IN_CONTAINER = '[ -e /run/systemd/container ]';
@@ -88,7 +88,7 @@ export function startHog(id: string, script: string): string {
 
 /** Shell, idempotent. Waits until all processes of the hog have ended. */
 export function stopHog(id: string): string {
-  return `systemctl stop ${hogUnit(id)} 2> /dev/null || true
+  return `${stopUnit(hogUnit(id))}
 systemctl reset-failed ${hogUnit(id)} 2> /dev/null || true`;
 }
 
