@@ -1,5 +1,5 @@
 // The release to which a lab is upgraded: the newest of the next minor version.
-import { EnvironmentError } from '../util/errors.ts';
+import { asError, EnvironmentError } from '../util/errors.ts';
 import { silentProgress } from '../util/progress.ts';
 import { nextPackaged, packagedSource, UPGRADES_FROM_MINOR } from './profiles/packaged.ts';
 import { ensurePackages, ensureRelease, newestVersion, releaseFolder } from './release/index.ts';
@@ -12,23 +12,26 @@ export interface NextRelease {
   readonly references?: string;
 }
 
-/** @throws EnvironmentError if there is none */
+/** From the download site, or from conda-forge if that does not answer. @throws EnvironmentError if there is none */
 export async function nextRelease(current: string): Promise<NextRelease> {
   const store = { folder: releaseFolder(), progress: silentProgress, signal: new AbortController().signal };
-  const packaged = nextPackaged(current) ?? '';
-  const source = packagedSource(packaged);
-  if (source) return { version: packaged, files: await ensurePackages({ ...source, ...store }) };
   const minor = Number(current.split('.')[1]) + 1;
   if (minor < UPGRADES_FROM_MINOR)
     throw new EnvironmentError(
       `cannot upgrade ${current}: labs need v1.${UPGRADES_FROM_MINOR - 1} or newer for that`,
     );
-  const version = await newestVersion(undefined, store.signal, minor).catch((cause: unknown) => {
-    throw new EnvironmentError(`cannot upgrade ${current}: found no release of v1.${minor}`, {
-      cause,
-      hint: `create a cluster of the release before, with --kubernetes v1.${minor - 2}.<patch> --fresh`,
-    });
-  });
+  const version = await newestVersion(undefined, store.signal, minor).catch(asError);
+  if (version instanceof Error) {
+    const packaged = nextPackaged(current) ?? '';
+    const source = packagedSource(packaged);
+    if (source) return { version: packaged, files: await ensurePackages({ ...source, ...store }) };
+    throw new EnvironmentError(
+      `cannot upgrade ${current}: found no release of v1.${minor} (${version.message})`,
+      {
+        hint: `create a cluster of the release before, with --kubernetes v1.${minor - 2}.<patch> --fresh`,
+      },
+    );
+  }
   const { programs, images } = await ensureRelease({ version, mirror: undefined, ...store });
   const archives = Object.entries(images).map(([name, { archive }]) => [`${name}.tar`, archive] as const);
   const references = Object.entries(images).map(([name, { reference }]) => `${name} ${reference}\n`);
