@@ -60,8 +60,8 @@ const FILES = {
 };
 
 /**
- * `boot <seconds>` starts a command before process 1, the earliest that an engine could, and prints whether kubelet has made the groups of
- * its pods, with their controllers.
+ * `boot <seconds>` starts commands all through the boot, and prints whether kubelet has made the groups of its pods, with their controllers.
+ * The dangerous ones come after systemd has emptied the root group, and before it hands the controllers down.
  */
 const PREPARE = `mount -t sysfs sysfs /sys
 mount -t cgroup2 -o nsdelegate cgroup2 /sys/fs/cgroup
@@ -69,10 +69,12 @@ mount -t tmpfs tmpfs /run
 cd ${DISK}
 cp /usr/lib/uml/modules/*/kernel/fs/overlayfs/overlay.ko root/
 chroot root insmod /overlay.ko
+command_that_stays() { runc exec --detach host sleep 3600 < /dev/null > /dev/null 2>&1; }
 boot() {
   runc create host < /dev/null > /run/log 2>&1 || { cat /run/log; exit 1; }
-  runc exec --detach host sleep 3600 < /dev/null > /dev/null 2>&1
+  command_that_stays
   runc start host
+  for _ in $(seq 12); do command_that_stays; done
   for _ in $(seq "$1"); do
     if grep -qsw memory /sys/fs/cgroup/host/kubepods/besteffort/cgroup.controllers; then
       runc exec host systemctl is-active kubelet
@@ -111,7 +113,7 @@ test(`kubelet starts in each of ${BOOTS} boots, and not if the root group keeps 
   const step = 'root/usr/local/sbin/empty-root-cgroup';
   const lines = await linesOf(`for _ in $(seq ${BOOTS}); do boot 120; runc delete --force host; done
 mount --bind /bin/true ${step}
-boot 60`);
+boot 40`);
   expect(lines).toEqual([...Array<string>(BOOTS).fill('active'), 'no kubelet']);
 });
 

@@ -56,7 +56,7 @@ sleep 1000
 `;
   writeFileSync(init, text, { mode: 0o755 });
   const words = [`ubd0=${join(folder, 'disk')}`, `mem=${memoryMiB}M`, 'root=/dev/root', 'rootfstype=hostfs'];
-  const console = ['con=null', 'con0=null,fd:1', 'ssl=null', 'quiet'];
+  const console = ['con=null', 'con0=null,fd:1', 'ssl=null', 'loglevel=1'];
   // In a process group of its own, because each process of the machine is one of this machine too.
   const machine = spawn(KERNEL, [...words, ...console, `init=${init}`], {
     detached: true,
