@@ -43,7 +43,8 @@ export async function removeLab(docker: Docker, runId?: string): Promise<readonl
   }
   await withMachineLock(async () => {
     const networks = await docker.listNetworks({ filters });
-    for (const { Id, Name } of networks) await attempt(`network ${Name}`, () => docker.getNetwork(Id).remove());
+    for (const { Id, Name } of networks)
+      await attempt(`network ${Name}`, () => docker.getNetwork(Id).remove());
     await attempt('firewall rules', async () => {
       removed.push(...(await restoreMachine(docker, networks)));
       return false;

@@ -41,7 +41,10 @@ export async function onEngineMachine(
 
 /** A lab that comes while the last one goes must neither lose its settings nor take them for the machine's own. */
 export function withMachineLock<T>(work: () => Promise<T>): Promise<T> {
-  const lock = { name: 'the lock on the settings of this machine', holder: 'another holdfast process changes them' };
+  const lock = {
+    name: 'the lock on the settings of this machine',
+    holder: 'another holdfast process changes them',
+  };
   return withLock(join(stateDirectory(), 'machine'), LOCK_TIMEOUT_MS, work, lock);
 }
 
