@@ -21,21 +21,15 @@ import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { type VrrpInstance, withoutPasswords } from '../design/vrrp.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
+import { call, findAt, listAt, listNodes, listPods, sendTo, unless } from '../kube/calls.ts';
+import { type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from '../kube/client.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import { withScriptContents } from './check-scripts.ts';
 import { etcdLeaderOf, healthyEtcdEndpoints } from './etcd-members.ts';
+import { readAnyCredentials } from './host-credentials.ts';
 import type { HostStates } from './host-state.ts';
 import { downloadKeepalivedConf } from './keepalived-reader.ts';
-import {
-  type ApiAnswer,
-  findObject,
-  kubeClient,
-  type KubeClient,
-  type KubeCredentials,
-  listObjects,
-  readAnyCredentials,
-} from './kube-client.ts';
 import { containerIds, isPodReady, isReady } from './readiness.ts';
 import { vipHolders } from './vip.ts';
 
@@ -85,16 +79,15 @@ export class Cluster {
     this.credentials = credentials;
     this.#release = releaseOf(this.topology);
     const port = apiPort(this.topology);
-    const common = {
-      observer: lab.observer,
-      port,
-      credentials,
+    const way = {
+      from: lab.observer,
       serverName: serverNameOf(this.topology),
-      requestTimeoutMs: REQUEST_TIMEOUT_MS,
+      timeoutMs: REQUEST_TIMEOUT_MS,
     };
+    // Directly, because the VIP is under test, and through the observer, because this machine cannot reach a lab's network.
     this.#clients = this.masters.map(({ name, address }) => ({
       host: name,
-      client: kubeClient({ ...common, address }),
+      client: clientOn({ address, port }, credentials, way),
     }));
   }
 
@@ -113,7 +106,7 @@ export class Cluster {
   }
 
   async nodeStates(): Promise<NodeStates> {
-    const nodes = await this.#list<k8s.V1Node>('/api/v1/nodes');
+    const nodes = await this.#ask((api) => listNodes(api));
     const namesWhere = (ready: boolean): string[] =>
       nodes.filter(({ status }) => isReady(status) === ready).map(({ metadata }) => metadata?.name ?? '');
     return { ready: namesWhere(true), notReady: namesWhere(false) };
@@ -125,8 +118,9 @@ export class Cluster {
     // Not all pods of kube-system, of which large clusters have several on every node.
     const lists = [...namespaces].flatMap((namespace) =>
       this.masters.map(async ({ name }) => {
-        const path = `/api/v1/namespaces/${namespace}/pods?fieldSelector=spec.nodeName%3D${name}`;
-        const found = await this.#list<k8s.V1Pod>(path);
+        const found = await this.#ask((api) =>
+          listPods(api, { namespace, fieldSelector: `spec.nodeName=${name}` }),
+        );
         return found.map((pod) => ({
           pod: `${namespace}/${pod.metadata?.name ?? ''}`,
           host: name,
@@ -142,7 +136,7 @@ export class Cluster {
 
   /** Node → when its kubelet last reported to the API, in milliseconds since 1970. */
   async heartbeatsMs(): Promise<ReadonlyMap<string, number>> {
-    const renewed = await this.#list<RenewedObject>(this.#release.heartbeats);
+    const renewed = await this.#ask((api) => listAt<RenewedObject>(api, this.#release.heartbeats));
     return new Map(renewed.map((item) => [item.metadata?.name ?? '', lastHeartbeatMs(item)]));
   }
 
@@ -224,8 +218,7 @@ export class Cluster {
   /** Deletes the leases of leaders that have ended, so that the next ones need not wait until they expire. */
   async endLeadership(): Promise<void> {
     for (const lease of ['kube-controller-manager', 'kube-scheduler']) {
-      const { status, body } = await this.request('DELETE', `${this.#release.elections}/${lease}`);
-      if (status !== 200 && status !== 404) throw new Error(`lease ${lease}: HTTP ${status} ${body}`);
+      await sendTo(this, 'DELETE', `${this.#release.elections}/${lease}`).catch(unless(404));
     }
   }
 
@@ -260,7 +253,9 @@ export class Cluster {
 
   /** The cluster IP of a service; undefined when it does not exist. */
   async serviceAddress(namespace: string, name: string): Promise<string | undefined> {
-    const service = await this.#find<k8s.V1Service>(`/api/v1/namespaces/${namespace}/services/${name}`);
+    const service = await this.#ask((api) =>
+      call(api, ({ core }) => core.readNamespacedService({ namespace, name })).catch(unless(404)),
+    );
     return service?.spec?.clusterIP;
   }
 
@@ -292,12 +287,7 @@ export class Cluster {
   }
 
   #find<T>(path: string): Promise<T | undefined> {
-    return this.#ask((client) => findObject<T>(client, path));
-  }
-
-  /** All objects of a collection that can be large. */
-  #list<T>(path: string): Promise<readonly T[]> {
-    return this.#ask((client) => listObjects<T>(client, path));
+    return this.#ask((client) => findAt<T>(client, path));
   }
 
   /** Tries the masters one after the other until one answers. */

@@ -1,9 +1,8 @@
 // Compares what etcd's members store. Each host queries its own member.
-import { etcdShell, NEEDS_CURL } from '../design/etcd-shell.ts';
 import { hostsWithRole } from '../design/topology.ts';
 import type { Lab } from '../hosts/provider.ts';
+import { askEtcd } from '../kube/etcd.ts';
 import type { EtcdHashes } from '../record/observations.ts';
-import { asError, CommandError } from '../util/errors.ts';
 import { letTimePass } from '../util/wait.ts';
 
 type Compared = Pick<EtcdHashes, 'revision' | 'members'>;
@@ -11,14 +10,10 @@ type Compared = Pick<EtcdHashes, 'revision' | 'members'>;
 /** Hashes also differ while only some members have been compacted, which takes a moment. */
 const ATTEMPTS = 5;
 const PAUSE_MS = 1_000;
-const TIMEOUT_MS = 10_000;
 
-/** The gateway writes 64-bit numbers as strings. */
-interface Answer {
-  readonly header?: { readonly revision?: string };
+interface Hash {
   readonly hash?: number;
   readonly compact_revision?: string;
-  readonly message?: string;
 }
 
 /** @returns undefined if there is nothing to compare, as with a single member */
@@ -34,7 +29,7 @@ export async function compareEtcdMembers(lab: Lab, pauseMs = PAUSE_MS): Promise<
 }
 
 async function hashesOf(lab: Lab, hosts: readonly string[]): Promise<Compared | undefined> {
-  const states = await Promise.all(hosts.map((host) => ask(lab, host, 'maintenance/status', '{}')));
+  const states = await Promise.all(hosts.map((host) => askEtcd(lab, host, 'maintenance/status')));
   const revisions = states.flatMap(({ header }) => (header?.revision ? [Number(header.revision)] : []));
   // The newest one that all members have. Kubernetes before v1.6 stores nothing there.
   const revision = Math.min(...revisions);
@@ -43,28 +38,10 @@ async function hashesOf(lab: Lab, hosts: readonly string[]): Promise<Compared | 
     hosts.map(async (host, index): Promise<EtcdHashes['members'][number]> => {
       const state = states[index];
       if (!state?.header) return { host, unknown: state?.message ?? 'no answer' };
-      const answer = await ask(lab, host, 'maintenance/hashkv', `{"revision": "${revision}"}`);
+      const answer = await askEtcd<Hash>(lab, host, 'maintenance/hashkv', `{"revision": "${revision}"}`);
       const { hash, compact_revision: compacted, message = 'no answer' } = answer;
       return hash === undefined ? { host, unknown: message } : { host, hash, compacted: Number(compacted) };
     }),
   );
   return { revision, members };
-}
-
-/** Without an answer: only a message. */
-async function ask(lab: Lab, host: string, path: string, body: string): Promise<Answer> {
-  const script = `${NEEDS_CURL}\n${etcdShell(lab.descriptor.topology, host)}\netcd ${path} '${body}' || true`;
-  try {
-    const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
-    if (stdout.trim() === 'Not Found') return { message: 'etcd before version 3.5 does not offer it' };
-    return JSON.parse(stdout || '{}') as Answer;
-  } catch (thrown) {
-    return { message: reasonIn(thrown) };
-  }
-}
-
-function reasonIn(thrown: unknown): string {
-  if (!(thrown instanceof CommandError)) return asError(thrown).message;
-  const { stderr, reason = 'the command failed' } = thrown.failure;
-  return stderr.trim().split('\n').at(-1) || reason;
 }

@@ -5,10 +5,11 @@ import { etcdTls } from '../design/facts.ts';
 import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
+import type { KubeCredentials } from '../kube/client.ts';
+import { answerIn, type EtcdAnswer } from '../kube/etcd.ts';
 import { CommandError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import { etcdEndpoint } from './etcd.ts';
-import type { KubeCredentials } from './kube-client.ts';
 
 const TIMEOUT_MS = 10_000;
 const ANSWER_S = 3;
@@ -48,8 +49,8 @@ export async function etcdLeaderOf(lab: Lab): Promise<string | undefined> {
     const answer = await (isAskedOnHosts(topology)
       ? onHost(lab.host(plan.name), `${status} || ${metric}`)
       : fromObserver(lab, ['-s', '-m', '2', '-d', '{}', `${etcdEndpoint(topology, plan)}/${path}`]));
-    const memberId = /"member_id":"(\d+)"/.exec(answer)?.[1];
-    const isLeader = memberId !== undefined && memberId === /"leader":"(\d+)"/.exec(answer)?.[1];
+    const { header, leader: id }: EtcdAnswer & { readonly leader?: string } = answerIn(answer);
+    const isLeader = id !== undefined && id === header?.member_id;
     return isLeader || /^etcd_server_is_leader 1$/m.test(answer);
   });
   return leader?.name;

@@ -4,10 +4,10 @@ import pRetry from 'p-retry';
 import { CONTROL_PLANE_PODS } from '../design/control-plane-pods.ts';
 import { hasWorkload } from '../design/facts.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../design/fault-objects.ts';
+import { listAt, listNodes } from '../kube/calls.ts';
 import type { FingerprintTaken, VitalsTaken } from '../record/events.ts';
 import type { Cluster } from './cluster.ts';
 import { type HostStates, inspectHosts } from './host-state.ts';
-import { listObjects } from './kube-client.ts';
 import { isReady } from './readiness.ts';
 
 /** @param hosts that have just been inspected; otherwise they are inspected now */
@@ -29,7 +29,7 @@ export async function takeFingerprint(
 
 async function fingerprintCluster(cluster: Cluster): Promise<Record<string, string>> {
   const [nodes, pods, etcd, logapi, dns, ofFaults] = await Promise.all([
-    listObjects<V1Node>(cluster, '/api/v1/nodes'),
+    listNodes(cluster),
     cluster.controlPlanePods(),
     cluster.etcdHealthy(),
     hasWorkload(cluster.topology) ? cluster.logapiReplicas() : undefined,
@@ -54,7 +54,7 @@ async function objectsOfFaults(cluster: Cluster): Promise<readonly string[]> {
   const found = await Promise.all(
     Object.values(FAULT_OBJECTS).map(async ({ apiVersion, resource }) => {
       const path = `/apis/${apiVersion}/${resource}?${selector}`;
-      const objects = await listObjects<V1ClusterRoleBinding>(cluster, path).catch(() => []);
+      const objects = await listAt<V1ClusterRoleBinding>(cluster, path).catch(() => []);
       return objects.map(({ metadata }) => `${resource}/${metadata?.name ?? ''}`);
     }),
   );

@@ -1,7 +1,7 @@
 // Queries an API server with a real TLS connection.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { Agent, createServer } from 'node:https';
+import { createServer } from 'node:https';
 import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,9 +9,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
+import { KubeClient } from '../kube/client.ts';
 import { letTimePass } from '../util/wait.ts';
 import { Cluster } from './cluster.ts';
-import { clientThrough } from './kube-client.ts';
 
 const node = (name: string, status: string): object => ({
   metadata: { name },
@@ -19,7 +19,7 @@ const node = (name: string, status: string): object => ({
 });
 const ANSWERS: Readonly<Record<string, object>> = {
   '/api/v1/nodes?limit=250': { items: [node('cp-1', 'True')], metadata: { continue: 'a b' } },
-  '/api/v1/nodes?limit=250&continue=a%20b': { items: [node('cp-2', 'Unknown')], metadata: {} },
+  '/api/v1/nodes?continue=a+b&limit=250': { items: [node('cp-2', 'Unknown')], metadata: {} },
   '/api/v1/namespaces/kube-system/pods?fieldSelector=spec.nodeName%3Dcp-1&limit=250': {
     items: [
       {
@@ -112,7 +112,7 @@ test('a request without an answer is named in the error', async () => {
   onTestFinished(() => void silent.close());
   await once(silent, 'listening');
   const { port } = silent.address() as AddressInfo;
-  const client = clientThrough(new Agent(), { host: '127.0.0.1', port, requestTimeoutMs: 100 });
+  const client = new KubeClient({ url: `https://127.0.0.1:${port}`, client: {}, timeoutMs: 100 });
   await expect(client.request('GET', '/version')).rejects.toThrow(
     'GET /version: no answer from 127.0.0.1 within 100 ms',
   );

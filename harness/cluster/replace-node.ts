@@ -13,11 +13,11 @@ import { restartStaticPods } from '../design/static-pods.ts';
 import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { releaseProfile } from '../images/profiles/index.ts';
+import { call, unless } from '../kube/calls.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import type { Cluster } from './cluster.ts';
 import { type HostJob, JOB_SCRIPT, jobScript, startJob, untilStage } from './host-job.ts';
-import { findObject } from './kube-client.ts';
 import { randomToken } from './kubeadm.ts';
 import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
 import { notReady } from './rejoin.ts';
@@ -78,7 +78,7 @@ async function prepare(cluster: Cluster, host: Host): Promise<void> {
   const { topology } = cluster;
   const masters = hostsWithRole(topology, 'master');
   const plan = masters.find(({ name }) => name === host.name);
-  const node = await findObject<V1Node>(cluster, `/api/v1/nodes/${host.name}`);
+  const node = await call(cluster, ({ core }) => core.readNode({ name: host.name })).catch(unless(404));
   if (!plan || !node) throw new EnvironmentError(`${host.name} is not a control-plane node`);
   if (masters.length < 2)
     throw new EnvironmentError(`${host.name} is the only control-plane node, so it could not join again`);

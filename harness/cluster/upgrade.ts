@@ -1,17 +1,16 @@
 // The two steps in which a control-plane node gets the next minor release: kubeadm replaces the control-plane pods, then kubelet is
 // replaced. The new kubelet restarts all static pods, because it calculates their UIDs differently (kubernetes/kubernetes,
 // pkg/kubelet/config/common.go: a hash of all fields of the pod).
-import type { V1Node } from '@kubernetes/client-node';
 import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
 import { etcdCurl } from '../design/etcd-shell.ts';
 import { apiPort, isLab, supervisorOf } from '../design/facts.ts';
 import type { Host } from '../hosts/host.ts';
+import { call } from '../kube/calls.ts';
 import type { Evidence } from '../record/events.ts';
 import { HoldfastError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import type { Cluster } from './cluster.ts';
 import { type HostJob, startJob, untilStage } from './host-job.ts';
-import { findObject } from './kube-client.ts';
 import { removeMarker } from './marker.ts';
 import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
 import {
@@ -104,8 +103,8 @@ async function apiserverVersion({ topology }: Cluster, host: Host): Promise<Evid
 async function kubeletVersion(cluster: Cluster, name: string): Promise<Evidence> {
   const wanted = await wantedVersion(cluster.lab.host(name));
   const holds = await reaches(`the version of ${name}`, async () => {
-    const node = await findObject<V1Node>(cluster, `/api/v1/nodes/${name}`);
-    return node?.status?.nodeInfo?.kubeletVersion === wanted;
+    const node = await call(cluster, ({ core }) => core.readNode({ name }));
+    return node.status?.nodeInfo?.kubeletVersion === wanted;
   });
   return evidenceOf('the API', name, { holds, wanted });
 }

@@ -16,27 +16,29 @@ export interface List<T> {
 
 /**
  * All pages belong to one version. If the server no longer has it, the list starts again.
- * @param path of the collection, with or without a query
- * @param read gets a page; "expired" for HTTP status 410
+ * @param what for errors
+ * @param read gets the first page, or the one of a token; "expired" for HTTP status 410
  */
 export async function readPages<T>(
-  path: string,
-  limit: number,
-  read: (path: string) => Promise<Page<T> | 'expired'>,
+  what: string,
+  read: (token?: string) => Promise<Page<T> | 'expired'>,
 ): Promise<List<T>> {
-  const first = withQuery(path, `limit=${limit}`);
   for (let restarts = 0; restarts <= RESTARTS_MAX; restarts += 1) {
     const items: T[] = [];
-    for (let next = first; ;) {
-      const page: Page<T> | 'expired' = await read(next);
-      if (page === 'expired') break;
+    for (let page = await read(); page !== 'expired'; page = await read(page.metadata?.continue)) {
       for (const item of page.items ?? []) items.push(item);
-      const { continue: token, resourceVersion: version = '' } = page.metadata ?? {};
-      if (!token) return { version, items };
-      next = `${first}&continue=${encodeURIComponent(token)}`;
+      if (!page.metadata?.continue) return { version: page.metadata?.resourceVersion ?? '', items };
     }
   }
-  throw new Error(`${path}: the list expired ${RESTARTS_MAX + 1} times before it was complete`);
+  throw new Error(`${what}: the list expired ${RESTARTS_MAX + 1} times before it was complete`);
+}
+
+/** @param path of the collection, with or without a query */
+export function withPage(path: string, limit: number, token?: string): string {
+  return withQuery(
+    path,
+    `limit=${limit}${token === undefined ? '' : `&continue=${encodeURIComponent(token)}`}`,
+  );
 }
 
 export function withQuery(path: string, query: string): string {

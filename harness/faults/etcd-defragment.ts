@@ -1,5 +1,6 @@
 // Defragments etcd members, as scheduled jobs do. A member does not answer meanwhile, which takes about ten seconds for each gigabyte.
-import { etcdCurl, etcdShell, NEEDS_CURL } from '../design/etcd-shell.ts';
+import { etcdCurl } from '../design/etcd-shell.ts';
+import { askEtcd } from '../kube/etcd.ts';
 import type { Evidence } from '../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
@@ -40,9 +41,8 @@ function defragmentations(topology: FaultCall['topology'], host: string): string
 async function whyNot({ lab, topology }: FaultCall, target: string): Promise<string | undefined> {
   if (topology.hosts.find(({ name }) => name === target)?.etcdDataDir === undefined)
     return `${target} does not run etcd`;
-  const script = `${NEEDS_CURL}\n${etcdShell(topology, target)}\netcd maintenance/status '{}' || true`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
-  return stdout.includes('"header"') ? undefined : `${target}: etcd does not answer requests in JSON (/v3)`;
+  const { header } = await askEtcd(lab, target, 'maintenance/status');
+  return header ? undefined : `${target}: etcd does not answer requests in JSON (/v3)`;
 }
 
 async function checkDuration({ lab, topology, id }: FaultCall, target: string): Promise<Evidence> {

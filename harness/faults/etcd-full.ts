@@ -3,7 +3,8 @@
 // etcd then raises the alarm NOSPACE for the member, and every member refuses writes until the alarm is disarmed (etcd.io,
 // "Space quota"). This fault raises the same alarm through the API. It neither writes data nor changes the quota, so disarming is the
 // whole way back.
-import { etcdShell, NEEDS_CURL } from '../design/etcd-shell.ts';
+import { etcdShell } from '../design/etcd-shell.ts';
+import { alarmsOn, askEtcd } from '../kube/etcd.ts';
 import type { Evidence } from '../record/events.ts';
 import { type FaultCall, firstReason, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
@@ -48,18 +49,14 @@ function change(action: 'ACTIVATE' | 'DEACTIVATE', id: string): string {
 async function whyNot({ lab, topology }: FaultCall, target: string): Promise<string | undefined> {
   if (topology.hosts.find(({ name }) => name === target)?.etcdDataDir === undefined)
     return `${target} does not run etcd`;
-  const script = `${NEEDS_CURL}\n${etcdShell(topology, target)}\n${ALARMS} || true`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
-  // Without alarms, the answer is an empty object.
-  if (!stdout.startsWith('{') || stdout.includes('"error"'))
-    return `${target}: etcd does not answer requests in JSON (/v3)`;
-  return stdout.includes('"alarm"') ? `${target}: etcd already has an alarm` : undefined;
+  const { alarms = [], message } = await alarmsOn(lab, target);
+  if (message !== undefined) return `${target}: etcd does not answer requests in JSON (/v3): ${message}`;
+  return alarms.length > 0 ? `${target}: etcd already has an alarm` : undefined;
 }
 
-async function checkAlarm({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
-  const script = `${etcdShell(topology, target)}\n${ALARMS}`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
-  const holds = stdout.includes('NOSPACE');
+async function checkAlarm({ lab }: FaultCall, target: string): Promise<Evidence> {
+  const { alarms = [] } = await alarmsOn(lab, target);
+  const holds = alarms.some(({ alarm }) => alarm === 'NOSPACE');
   return {
     witness: `etcd on ${target}`,
     holds,
@@ -68,10 +65,8 @@ async function checkAlarm({ lab, topology }: FaultCall, target: string): Promise
 }
 
 /** A lease of a second is a write that leaves nothing behind. */
-async function checkWrite({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
-  const script = `${etcdShell(topology, target)}\netcd lease/grant '{"TTL": "1"}'`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
-  const [, message = 'succeeded'] = /"(?:error|message)": *"([^"]+)"/.exec(stdout) ?? [];
+async function checkWrite({ lab }: FaultCall, target: string): Promise<Evidence> {
+  const { message = 'succeeded' } = await askEtcd(lab, target, 'lease/grant', '{"TTL": "1"}');
   return {
     witness: `a write on ${target}`,
     holds: message.includes('space exceeded'),

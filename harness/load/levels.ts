@@ -1,5 +1,5 @@
 // How much the clients of --load do, and what holdfast tells them.
-import type { ApiConnect, ClientIdentity } from '../probes/protocol.ts';
+import type { ApiConnect, ClientIdentity } from '../kube/client.ts';
 import type { LoadMeasured } from '../record/observations.ts';
 import { UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';

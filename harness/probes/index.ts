@@ -12,10 +12,11 @@ import {
 } from '../design/facts.ts';
 import { LOGAPI_NODE_PORT } from '../design/ports.ts';
 import { hostsWithRole, type Topology } from '../design/topology.ts';
+import { OF_RUNS } from '../kube/namespace.ts';
 import type { ProbeDefinition } from '../record/events.ts';
 import { hostOf } from '../util/host-of-url.ts';
 import { fromNodes } from './from-nodes.ts';
-import { CONFIG_MAPS, PROBE_OBJECT } from './workload/ledger.ts';
+import { PROBE_OBJECT, recordsIn } from './workload/ledger.ts';
 import { PODS } from './workload/new-pod.ts';
 
 export type Cadence = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
@@ -279,7 +280,7 @@ function readsThroughVip(
   path: (object: ReadableObject) => string,
   what: Pick<ProbeDefinition, 'capability' | 'task' | 'cached' | 'httpVersion' | 'slowMs'>,
 ): Probe['series'] {
-  return ({ topology, readOnly = { collection: CONFIG_MAPS, name: PROBE_OBJECT } }) => [
+  return ({ topology, readOnly = { collection: recordsIn(OF_RUNS.name), name: PROBE_OBJECT } }) => [
     {
       kind: 'https',
       ...throughVip(topology, path(readOnly)),

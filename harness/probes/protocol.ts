@@ -1,4 +1,5 @@
 // The protocol between holdfast and the prober: one configuration line in, then one JSON object per output line.
+import type { ApiConnect, ClientIdentity } from '../kube/client.ts';
 import type {
   ClusterWatch,
   EtcdMember,
@@ -18,14 +19,6 @@ import type { Stamp } from '../util/clock.ts';
 export const LEDGER_LABEL = 'holdfast.ledger';
 export const KEY_LABEL = 'holdfast.key';
 export const RECORD_LABEL = 'holdfast.record';
-
-/** How authenticated requests identify their client. */
-export interface ClientIdentity {
-  readonly certPem?: string | undefined;
-  readonly keyPem?: string | undefined;
-  /** Such as Authorization. */
-  readonly headers?: Readonly<Record<string, string>>;
-}
 
 /** Equal for two series that differ only in their interval. */
 export function withoutInterval(definition: ProbeDefinition): string {
@@ -77,13 +70,6 @@ export interface NewPods {
   readonly image: string;
   /** A ConfigMap, with which Kubernetes deletes them. */
   readonly owner: { readonly name: string; readonly uid: string };
-}
-
-/** Options of tls.connect. */
-export interface ApiConnect {
-  /** A Unix socket that leads to the API. */
-  readonly path?: string;
-  readonly rejectUnauthorized?: false;
 }
 
 /** holdfast's own watch on nodes, pods and leases, directly on one apiserver at a time. */

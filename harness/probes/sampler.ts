@@ -3,6 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import { posix } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host, HostStream } from '../hosts/host.ts';
+import type { ClientIdentity } from '../kube/client.ts';
 import type { JournalEvent, JournalWriter, ProbeDefinition, ProbesStopped } from '../record/events.ts';
 import { bundleProgram } from '../util/bundle.ts';
 import type { RunClock } from '../util/clock.ts';
@@ -10,7 +11,7 @@ import { HoldfastError } from '../util/errors.ts';
 import { withTimeout } from '../util/wait.ts';
 import type { HostClock, HostClocks } from './clock/host-clocks.ts';
 import { withoutSecrets, withSecrets } from './own-probes.ts';
-import type { ClientIdentity, Mark, ProberConfig, ProberLine } from './protocol.ts';
+import type { Mark, ProberConfig, ProberLine } from './protocol.ts';
 
 const PROBER = new URL('./prober/main.ts', import.meta.url);
 /** Also mounted into the probe pods (fixtures/manifests/probe-pods.yaml). */

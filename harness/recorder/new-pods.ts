@@ -1,18 +1,17 @@
 // Finds out whether the cluster runs the pods that the probe `new-pod` creates, and with which image.
 import { randomBytes } from 'node:crypto';
-import type { V1ConfigMap, V1Node, V1Pod } from '@kubernetes/client-node';
-import type { Cluster } from '../cluster/cluster.ts';
-import { findObject, listObjects } from '../cluster/kube-client.ts';
+import type { V1Pod } from '@kubernetes/client-node';
+import { call, listNodes, unless } from '../kube/calls.ts';
+import type { Api } from '../kube/client.ts';
+import { OF_RUNS } from '../kube/namespace.ts';
 import type { NewPods } from '../probes/protocol.ts';
-import { CONFIG_MAPS, PROBE_OBJECT, request } from '../probes/workload/ledger.ts';
-import { NEW_PODS, newPod, newPodName, PODS } from '../probes/workload/new-pod.ts';
+import { PROBE_OBJECT } from '../probes/workload/ledger.ts';
+import { NEW_PODS, newPod, newPodName } from '../probes/workload/new-pod.ts';
 import { HoldfastError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 
 /** The nodes may have to pull the image. */
 const TRIAL_MS = 30_000;
-
-type Api = Pick<Cluster, 'request'>;
 
 /**
  * Removes pods of killed runs and tries one.
@@ -20,10 +19,12 @@ type Api = Pick<Cluster, 'request'>;
  * @throws HoldfastError with the reason if it does not run
  */
 export async function prepareNewPods(api: Api, image?: string): Promise<NewPods> {
-  const ask = api.request.bind(api);
-  await request(ask, [200], 'DELETE', NEW_PODS);
+  const { name: namespace } = OF_RUNS;
+  await call(api, ({ core }) => core.deleteCollectionNamespacedPod({ namespace, labelSelector: NEW_PODS }));
   const [owner, found] = await Promise.all([
-    findObject<V1ConfigMap>(api, `${CONFIG_MAPS}/${PROBE_OBJECT}`),
+    call(api, ({ core }) => core.readNamespacedConfigMap({ namespace, name: PROBE_OBJECT })).catch(
+      unless(404),
+    ),
     image ?? pauseImage(api),
   ]);
   if (found === undefined) throw new HoldfastError('the nodes have no pause image in common');
@@ -34,16 +35,18 @@ export async function prepareNewPods(api: Api, image?: string): Promise<NewPods>
     await waitFor('a first pod', { timeoutMs: TRIAL_MS, intervalMs: 250 }, async () => {
       // A new namespace refuses pods until it has its service account.
       if (!isCreated) {
-        await request(ask, [201], 'POST', PODS, newPod(name, newPods));
+        await call(api, ({ core }) => core.createNamespacedPod({ namespace, body: newPod(name, newPods) }));
         isCreated = true;
       }
-      const pod = await findObject<V1Pod>(api, `${PODS}/${name}`);
+      const pod = await call(api, ({ core }) => core.readNamespacedPod({ namespace, name })).catch(
+        unless(404),
+      );
       return ['Running', 'Succeeded'].includes(pod?.status?.phase ?? '')
         ? { done: true }
         : { missing: whyNot(pod) };
     });
   } finally {
-    await request(ask, [200, 404], 'DELETE', `${PODS}/${name}`);
+    await call(api, ({ core }) => core.deleteNamespacedPod({ namespace, name })).catch(unless(404));
   }
   return newPods;
 }
@@ -60,7 +63,7 @@ function whyNot(pod: V1Pod | undefined): string {
 
 /** Nothing has to be pulled for it: every node needs one for its pods. Nodes list the names of up to 50 images. */
 async function pauseImage(api: Api): Promise<string | undefined> {
-  const nodes = await listObjects<V1Node>(api, '/api/v1/nodes');
+  const nodes = await listNodes(api);
   const images = nodes
     .filter(
       ({ spec }) => !spec?.unschedulable && !spec?.taints?.some(({ effect }) => effect === 'NoSchedule'),

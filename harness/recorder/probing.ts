@@ -3,26 +3,21 @@ import { randomUUID } from 'node:crypto';
 import type { Cluster } from '../cluster/cluster.ts';
 import { compareEtcdMembers } from '../cluster/etcd-hashes.ts';
 import { readEtcdCredentials, unreachableMembers } from '../cluster/etcd-members.ts';
-import type { KubeCredentials } from '../cluster/kube-client.ts';
 import { hasProbePod, inProbePod } from '../cluster/probe-pods.ts';
 import { apiPort, electionsOf, etcdTls, hasWorkload, releaseOf, serverNameOf } from '../design/facts.ts';
 import { hostsWithRole } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
+import type { KubeCredentials } from '../kube/client.ts';
+import { OF_RUNS } from '../kube/namespace.ts';
 import type { HostClocks } from '../probes/clock/host-clocks.ts';
 import type { ProbeContext, ProbeSelection } from '../probes/index.ts';
 import { startNodeProbes } from '../probes/node-probes.ts';
-import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
 import type { NewPods } from '../probes/protocol.ts';
+import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
 import { canSwitch, selectProbes } from '../probes/selection.ts';
 import type { Watch } from '../probes/stream-watch.ts';
-import {
-  LEDGER_KEYS,
-  prepareLedger,
-  readLedger,
-  removeLedger,
-  REMOVAL_PAUSE_MS,
-} from '../probes/workload/ledger.ts';
+import { LEDGER_KEYS, prepareLedger, readLedger, removeLedger } from '../probes/workload/ledger.ts';
 import type { JournalWriter, ProbeDefinition } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
@@ -72,10 +67,10 @@ export async function startAllProbes(
   keep: Keep,
 ): Promise<MarkProbes> {
   const { lab, cluster, windows, clock, maxDurationMs } = measured;
-  const ask = cluster.request.bind(cluster);
+
   const [etcd, newPods, observed] = await Promise.all([
     readEtcdCredentials(lab),
-    prepareLedger(ask).then(() => newPodsFor(measured)),
+    prepareLedger(cluster).then(() => newPodsFor(measured)),
     observerOptions(measured),
   ]);
   const select = await selectorFor(measured, etcd, newPods !== undefined);
@@ -120,7 +115,7 @@ export async function startAllProbes(
     const compared = await comparing;
     if (compared) journal.append({ type: 'etcd.hashes', atMs: clock.now(), ...compared });
     // What remains after an error is removed by the next measurement.
-    void removeLedger(ask, ended, REMOVAL_PAUSE_MS).catch(() => undefined);
+    void removeLedger(cluster, OF_RUNS.name, ended).catch(() => undefined);
     return switched && markedMs;
   };
 }
@@ -175,7 +170,7 @@ async function recordLedger(
     journal.append({
       type: 'ledger.read',
       atMs: clock.now(),
-      ...(await readLedger(cluster.request.bind(cluster), id)),
+      ...(await readLedger(cluster, OF_RUNS.name, id)),
     });
   } catch (thrown) {
     const text = `cannot read back the write ledger: ${asError(thrown).message}`;

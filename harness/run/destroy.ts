@@ -3,11 +3,11 @@ import { isLab } from '../design/facts.ts';
 import { findEngine, releaseEngine } from '../hosts/engine/engine.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { removeBuildRemains } from '../images/index.ts';
+import { dismantleLedger } from '../probes/workload/ledger.ts';
 import { needsConsent } from '../scenario/safety/policy.ts';
-import { removeTraces } from '../scenario/traces.ts';
 import { asError } from '../util/errors.ts';
 import { isLabBusy, requireUnused } from './lab-leases.ts';
-import { clustersNamed, findLabs, openProviders, withLab } from './labs.ts';
+import { clustersNamed, findLabs, openProviders, withCluster, withLab } from './labs.ts';
 import { describeHealing, healLeftovers } from './leftovers.ts';
 import { removeLoadRemains } from './load-remains.ts';
 import { podsRecords } from './pods/records.ts';
@@ -75,7 +75,7 @@ async function healKeptHosts(lab: Lab, { note, phase }: Required<Watching>): Pro
   for (const line of describeHealing(healing)) note(line);
   if (isLab(descriptor.topology)) return;
   await removeLoadRemains(lab, note);
-  await removeTraces(lab).catch((thrown: unknown) =>
+  await withCluster(lab, dismantleLedger).catch((thrown: unknown) =>
     note(
       `${name}: could not remove the namespace holdfast: ${asError(thrown).message}\n` +
         '→ remove it with: kubectl delete namespace -l holdfast.purpose=ledger',

@@ -1,21 +1,23 @@
 // What a watch does on the cluster itself. Only what the user asked for: otherwise a watch changes nothing.
 import type { Topology } from '../design/topology.ts';
-import type { ClientIdentity, ProberConfig } from '../probes/protocol.ts';
+import type { ClientIdentity, KubeClient } from '../kube/client.ts';
+import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
+import { requireRights } from '../kube/rights.ts';
+import type { ProberConfig } from '../probes/protocol.ts';
 import { selectProbes } from '../probes/selection.ts';
 import type { ProbeDefinition } from '../record/events.ts';
-import { OwnNamespace } from './own-namespace.ts';
+import { asError } from '../util/errors.ts';
 import { PodSamples } from './pod-samples.ts';
-import { POD_RIGHTS, podsIn, ProbePods } from './probe-pods.ts';
-import type { WatchAccess } from './watch-access.ts';
+import { POD_RIGHTS, ProbePods } from './probe-pods.ts';
+import type { ApiAccess } from './watch-access.ts';
 import type { InsideRequest } from './watch-request.ts';
-import { watchClient, type WatchClient } from './watch-client.ts';
 import { type Measured, WatchedWrites, WRITE_RIGHTS } from './watched-writes.ts';
 
 /** From Docker Hub. CRI-O may refuse names without a registry. */
 export const PROBE_IMAGE = 'docker.io/library/node:22-alpine';
 
 interface Parts {
-  readonly client: WatchClient;
+  readonly client: KubeClient;
   readonly namespace: OwnNamespace;
   readonly writes: WatchedWrites | undefined;
   readonly pods: ProbePods | undefined;
@@ -34,11 +36,11 @@ export class InsideCluster {
    * Creates nothing.
    * @throws EnvironmentError if the user may not do this, or the cluster has no node for a pod
    */
-  static async plan(request: InsideRequest, access: WatchAccess, topology: Topology): Promise<InsideCluster> {
-    const client = watchClient(access);
-    const namespace = new OwnNamespace(client);
-    if (request.writes) await namespace.requireRights('--writes', WRITE_RIGHTS);
-    if (request.fromNodes) await namespace.requireRights('--from-nodes', POD_RIGHTS);
+  static async plan(request: InsideRequest, access: ApiAccess, topology: Topology): Promise<InsideCluster> {
+    const { client } = access;
+    const namespace = new OwnNamespace(client, ofThisProcess('watch'));
+    if (request.writes) await requireRights(client, '--writes', WRITE_RIGHTS);
+    if (request.fromNodes) await requireRights(client, '--from-nodes', POD_RIGHTS);
     const pods = request.fromNodes ? await ProbePods.plan(client, topology) : undefined;
     const writes = request.writes ? new WatchedWrites(client, namespace) : undefined;
     const { url, serverName } = access.server;
@@ -74,7 +76,7 @@ export class InsideCluster {
     const { writes, pods, namespace, image } = this.#parts;
     if (!writes && !pods) return;
     await namespace.create();
-    this.#missing = (await pods?.create(namespace, image)) ?? [];
+    this.#missing = (await pods?.create(namespace.name, image)) ?? [];
   }
 
   begin(measured: Measured): void {
@@ -85,12 +87,11 @@ export class InsideCluster {
       journal.append({ type: 'note', atMs: clock.now(), text: `not measured from ${text}` });
     }
     const definitions = this.inPods;
-    if (pods)
-      this.#samples = new PodSamples({ api, pods: podsIn(namespace.path), definitions, journal, clock });
+    if (pods) this.#samples = new PodSamples({ api, namespace: namespace.name, definitions, journal, clock });
   }
 
   renew(client: ClientIdentity): void {
-    this.#parts.client.renew(client);
+    this.#parts.client.identity = client;
   }
 
   /** After the last sample of the prober. */
@@ -99,8 +100,13 @@ export class InsideCluster {
   }
 
   /** Idempotent. @returns why something is left, if it is */
-  remove(): Promise<string | undefined> {
-    this.#parts.pods?.stop();
-    return this.#parts.namespace.remove();
+  async remove(): Promise<string | undefined> {
+    const { writes, pods, namespace } = this.#parts;
+    pods?.stop();
+    if (!writes && !pods) return undefined;
+    return namespace.remove().then(
+      () => undefined,
+      (thrown: unknown) => asError(thrown).message,
+    );
   }
 }

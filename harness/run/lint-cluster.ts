@@ -2,7 +2,6 @@
 import { certificatesOn } from '../cluster/inspection/certificates.ts';
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
 import { readWebhooks } from '../cluster/inspection/webhooks.ts';
-import type { KubeClient } from '../cluster/kube-client.ts';
 import { hasVrrp, keepalivedConf, vipLease } from '../design/facts.ts';
 import type { EtcdMemberState, UsedCertificate } from '../design/inspection.ts';
 import { bySeverity, type LintFinding, lintTopology } from '../design/lint.ts';
@@ -12,6 +11,7 @@ import { databaseSize, lintEtcd } from '../judge/lint/lint-etcd.ts';
 import { lintInstances } from '../judge/lint/lint-keepalived.ts';
 import { lintLease, lintRoutes } from '../judge/lint/lint-kube-vip.ts';
 import { lintWebhooks } from '../judge/lint/lint-webhooks.ts';
+import type { Api } from '../kube/client.ts';
 import { EnvironmentError, explainError } from '../util/errors.ts';
 import { count } from '../util/text.ts';
 import { withCluster } from './labs.ts';
@@ -110,7 +110,7 @@ export async function lintCluster(lab: Lab): Promise<ClusterReport> {
   });
 }
 
-export async function lintApiWebhooks(api: Pick<KubeClient, 'request'>): Promise<Part> {
+export async function lintApiWebhooks(api: Api): Promise<Part> {
   const { total, required } = await readWebhooks(api);
   return { checked: count(total, 'admission webhook'), findings: lintWebhooks(required) };
 }

@@ -4,9 +4,10 @@ import { TLSSocket } from 'node:tls';
 import type * as k8s from '@kubernetes/client-node';
 import type { KubeconfigChoice } from '../cluster/access/kubeconfig-choice.ts';
 import { usedCertificate } from '../cluster/inspection/certificates.ts';
-import { type KubeClient, listObjects } from '../cluster/kube-client.ts';
 import type { EtcdMemberState, UsedCertificate } from '../design/inspection.ts';
 import { databaseSize, lintEtcd, lintSize } from '../judge/lint/lint-etcd.ts';
+import { listPods } from '../kube/calls.ts';
+import type { KubeClient } from '../kube/client.ts';
 import { opener } from '../probes/prober/target.ts';
 import { tlsMaterial } from '../probes/prober/tls-material.ts';
 import { EnvironmentError } from '../util/errors.ts';
@@ -19,10 +20,8 @@ import {
   membersInWords,
   type Part,
 } from './lint-cluster.ts';
-import { openAccess, type WatchAccess } from './watch-access.ts';
-import { watchClient } from './watch-client.ts';
+import { type ApiAccess, openAccess } from './watch-access.ts';
 
-const ETCD_PODS = '/api/v1/namespaces/kube-system/pods?labelSelector=component%3Detcd';
 /** Its name changed in v1.26 and v1.28. */
 const SIZE =
   /^(?:etcd_db_total_size_in_bytes|apiserver_storage_db_total_size_in_bytes|apiserver_storage_size_bytes)\{[^}]*\} (\S+)$/gm;
@@ -33,7 +32,7 @@ const HANDSHAKE_MS = 10_000;
 /** @throws UsageError or EnvironmentError without access to the API */
 export async function lintKubeconfig(choice: KubeconfigChoice): Promise<ClusterReport> {
   const access = await openAccess(choice);
-  const client = watchClient(access);
+  const { client } = access;
   try {
     return await inspect(access.server.context, {
       certificates: async () => lintUsed(await visibleCertificates(access)),
@@ -41,7 +40,6 @@ export async function lintKubeconfig(choice: KubeconfigChoice): Promise<ClusterR
       webhooks: () => lintApiWebhooks(client),
     });
   } finally {
-    client.close();
     access.close();
   }
 }
@@ -51,7 +49,7 @@ async function visibleCertificates({
   server,
   config,
   credentials,
-}: WatchAccess): Promise<readonly UsedCertificate[]> {
+}: ApiAccess): Promise<readonly UsedCertificate[]> {
   const { url, serverName } = server;
   // An expired certificate is what this looks for.
   const connect = { ...config.connect, rejectUnauthorized: false as const };
@@ -70,7 +68,7 @@ async function visibleCertificates({
 }
 
 async function etcdBehind(client: KubeClient): Promise<Part> {
-  const pods = await listObjects<k8s.V1Pod>(client, ETCD_PODS);
+  const pods = await listPods(client, { namespace: 'kube-system', labelSelector: 'component=etcd' });
   const { status, body } = await client.request('GET', '/metrics');
   if (status !== 200) throw new EnvironmentError(`the API's metrics: HTTP status ${status}`);
   const members = pods.map(memberIn);

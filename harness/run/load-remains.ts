@@ -1,11 +1,9 @@
 // What the clients of --load leave in a cluster if their run is killed.
-import type { V1Namespace } from '@kubernetes/client-node';
-import { listObjects } from '../cluster/kube-client.ts';
 import type { Lab } from '../hosts/provider.ts';
+import { removeNamespacesOfLoad } from '../kube/namespace.ts';
 import { asError } from '../util/errors.ts';
 import { withTimeout } from '../util/wait.ts';
 import { withCluster } from './labs.ts';
-import { isOfLoad, NAMESPACES, OWN_NAMESPACES } from './own-namespace.ts';
 
 const TIMEOUT_MS = 15_000;
 
@@ -16,17 +14,8 @@ const TIMEOUT_MS = 15_000;
 export async function removeLoadRemains(lab: Lab, note: (text: string) => void): Promise<void> {
   const { name } = lab.descriptor.topology;
   const removal = withCluster(lab, async (cluster) => {
-    // A user who may not list namespaces cannot start a load either.
-    if ((await cluster.request('GET', `${NAMESPACES}?limit=1`)).status === 403) return;
-    const found = await listObjects<V1Namespace>(cluster, OWN_NAMESPACES);
-    const left = found
-      .filter(({ metadata }) => !metadata?.deletionTimestamp)
-      .map(({ metadata }) => metadata?.name ?? '')
-      .filter(isOfLoad);
-    for (const namespace of left) {
-      await cluster.request('DELETE', `${NAMESPACES}/${namespace}`);
+    for (const namespace of await removeNamespacesOfLoad(cluster))
       note(`${name}: removed the namespace ${namespace}, which a killed run with --load had left`);
-    }
   });
   await withTimeout('an answer of the API', TIMEOUT_MS, removal).catch((thrown: unknown) =>
     note(`${name}: cannot look for what runs with --load have left: ${asError(thrown).message}`),

@@ -3,14 +3,15 @@ import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
 import { endpointUrl } from '../design/facts.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { databaseSize, lintSize, mebibytes } from '../judge/lint/lint-etcd.ts';
+import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
+import { requireRights, type Right } from '../kube/rights.ts';
 import type { Load, LoadReport } from '../load/levels.ts';
 import { type Clients, startClients } from '../load/start-clients.ts';
-import { type Journal, followJournal, sizeOf } from '../record/journal.ts';
+import { followJournal, type Journal, sizeOf } from '../record/journal.ts';
 import type { RunClock } from '../util/clock.ts';
-import { EnvironmentError, explainError } from '../util/errors.ts';
+import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import { attachCluster } from './labs.ts';
-import { OwnNamespace, type Right } from './own-namespace.ts';
 
 const RIGHTS: readonly Right[] = [
   ...['create', 'list', 'watch', 'patch', 'delete'].map((verb) => ({ verb, resource: 'configmaps' })),
@@ -50,10 +51,11 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
   const objects = work.objects + work.stored;
   const note = (text: string): void => journal.append({ type: 'note', atMs: clock.now(), text });
   const cluster = await attachCluster(lab);
-  const namespace = new OwnNamespace({ request: cluster.request.bind(cluster) }, undefined, 'load');
+  const namespace = new OwnNamespace(cluster, ofThisProcess('load'));
   const following = new AbortController();
   const ending = new AbortController();
   let clients: Clients | undefined;
+  let isCreated = false;
   const endClients = async (): Promise<void> => {
     ending.abort();
     await clients?.stop();
@@ -63,15 +65,16 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
     following.abort();
     await endClients();
     sayWhatWasCarried(reports, loaded);
-    const problem = await namespace.remove();
+    const problem = isCreated ? await namespace.remove().catch(asError) : undefined;
     cluster.close();
     if (problem === undefined) return;
-    const reason = `the namespace ${namespace.name} of --load is left: ${problem}`;
+    const reason = `the namespace ${namespace.name} of --load is left: ${problem.message}`;
     journal.append({ type: 'cleanup.failed', atMs: clock.now(), what: 'namespace', reason });
   };
   try {
-    await namespace.requireRights('--load', work.stored > 0 ? [...RIGHTS, STORING] : RIGHTS);
+    await requireRights(cluster, '--load', work.stored > 0 ? [...RIGHTS, STORING] : RIGHTS);
     await requireSpace(lab, objects);
+    isCreated = true;
     await namespace.create();
     const { caPem, certPem, keyPem } = cluster.credentials;
     const config = {

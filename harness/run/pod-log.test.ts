@@ -1,7 +1,7 @@
 // Reads the log of a pod on a node with another clock. The API that serves it can fail.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ApiAnswer } from '../cluster/kube-client.ts';
+import type { ApiAnswer } from '../kube/client.ts';
 import type { JournalEvent, ProbeDefinition, Sample } from '../record/events.ts';
 import { clockOriginNow, runClock } from '../util/clock.ts';
 import { PodLog } from './pod-log.ts';

@@ -1,6 +1,6 @@
 // Reads the samples of one probe pod from its log. The pod does not notice when it cannot be read, and nothing is lost until the
 // kubelet rotates the log.
-import type { KubeClient } from '../cluster/kube-client.ts';
+import type { Api } from '../kube/client.ts';
 import { type Batch, readBatches } from '../probes/prober/pod-batches.ts';
 import { begun, type ClockOffset, followed, uncertaintyAt } from '../record/clock-offset.ts';
 import type { JournalEvent, JournalWriter, ProbeDefinition, Sample } from '../record/events.ts';
@@ -22,7 +22,7 @@ interface Reading {
 }
 
 export interface PodLogOptions {
-  readonly api: Pick<KubeClient, 'request'>;
+  readonly api: Api;
   /** Of the pod in the API. */
   readonly path: string;
   readonly node: string;

@@ -1,11 +1,12 @@
 // Brings the samples of all probe pods into the journal, now or when the API answers again.
 import type { V1Pod } from '@kubernetes/client-node';
-import { type KubeClient, listObjects } from '../cluster/kube-client.ts';
+import type { Api } from '../kube/client.ts';
 import type { JournalWriter, ProbeDefinition } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
 import { letTimePass } from '../util/wait.ts';
 import { PodLog } from './pod-log.ts';
+import { probePodsIn } from './probe-pods.ts';
 
 /** The first readings measure the clocks of the nodes. */
 const FIRST_INTERVAL_MS = 200;
@@ -15,9 +16,8 @@ const INTERVAL_MS = 2_000;
 const LAST_TIMEOUT_MS = 30_000;
 
 export interface PodSamplesOptions {
-  readonly api: Pick<KubeClient, 'request'>;
-  /** Path of the pods, with a selector. */
-  readonly pods: string;
+  readonly api: Api;
+  readonly namespace: string;
   readonly definitions: readonly ProbeDefinition[];
   readonly journal: JournalWriter;
   readonly clock: RunClock;
@@ -72,9 +72,9 @@ export class PodSamples {
 
   /** Never rejects. */
   async #read(): Promise<void> {
-    const { api, pods: path } = this.#options;
+    const { api, namespace } = this.#options;
     try {
-      const pods = await listObjects<V1Pod>(api, path);
+      const pods = await probePodsIn(api, namespace);
       for (const pod of pods) this.#know(pod);
       for (const [name, log] of this.#logs) {
         if (pods.some(({ metadata }) => metadata?.name === name)) continue;
@@ -95,8 +95,8 @@ export class PodSamples {
     );
     const node = spec?.nodeName;
     if (!hasStarted || node === undefined || this.#logs.has(name)) return;
-    const { api, pods, definitions, journal, clock } = this.#options;
-    const path = `${pods.split('?')[0] ?? ''}/${name}`;
+    const { api, namespace, definitions, journal, clock } = this.#options;
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
     const own = definitions.filter(({ from }) => from === node);
     this.#logs.set(
       name,

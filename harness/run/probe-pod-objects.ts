@@ -1,4 +1,5 @@
 // The objects of the probe pods in the namespace of a watch.
+import type { V1DaemonSet, V1Job } from '@kubernetes/client-node';
 import { onlyOn } from '../design/node-affinity.ts';
 
 export const NAME = 'holdfast-probes';
@@ -25,7 +26,7 @@ export function prolonged(ageS: number): object {
  * A Job without pods, which owns the others: at its deadline, Kubernetes deletes it with all that it owns. DaemonSets have no deadline
  * of their own, and pods without an owner would stop `kubectl drain`.
  */
-export function timer(): object {
+export function timer(): V1Job {
   const containers = [{ name: 'none', image: 'none' }];
   return {
     apiVersion: 'batch/v1',
@@ -47,7 +48,7 @@ export interface DaemonSetOptions {
 }
 
 /** Its pods stay on nodes that are drained. */
-export function daemonSet({ image, nodes, ownerUid }: DaemonSetOptions): object {
+export function daemonSet({ image, nodes, ownerUid }: DaemonSetOptions): V1DaemonSet {
   const owner = { apiVersion: 'batch/v1', kind: 'Job', name: NAME, uid: ownerUid };
   const container = {
     name: 'prober',

@@ -1,15 +1,15 @@
 // Measures from inside a watched cluster: pods on some nodes request the API, the cluster DNS and a Service.
-import type { CoreV1Event, V1Node, V1Pod, V1Service } from '@kubernetes/client-node';
-import { findObject, type KubeClient, listObjects } from '../cluster/kube-client.ts';
+import type { V1Node, V1Pod } from '@kubernetes/client-node';
 import { inUrl } from '../design/facts.ts';
 import type { Topology } from '../design/topology.ts';
-import { type ApiCall, request } from '../probes/workload/ledger.ts';
+import { call, listAll, listNodes, listPods, unless } from '../kube/calls.ts';
+import type { Api } from '../kube/client.ts';
+import type { Right } from '../kube/rights.ts';
 import { selectProbes } from '../probes/selection.ts';
 import type { ProbeDefinition } from '../record/events.ts';
 import { bundleProgram } from '../util/bundle.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
-import type { OwnNamespace, Right } from './own-namespace.ts';
 import { daemonSet, NAME, PROGRAM, prolonged, SERVICE, timer } from './probe-pod-objects.ts';
 
 const PROBER = new URL('../probes/prober/pod.ts', import.meta.url);
@@ -59,16 +59,19 @@ export function chooseNodes(nodes: readonly V1Node[]): readonly string[] {
 
 export class ProbePods {
   readonly definitions: readonly ProbeDefinition[];
-  readonly #api: Pick<KubeClient, 'request'>;
-  readonly #ask: ApiCall;
+  readonly #api: Api;
+
   readonly #nodes: readonly string[];
   #prolongation: NodeJS.Timeout | undefined;
 
   /** @throws EnvironmentError if the cluster has no node for them */
-  static async plan(api: Pick<KubeClient, 'request'>, topology: Topology): Promise<ProbePods> {
+  static async plan(api: Api, topology: Topology): Promise<ProbePods> {
     const [nodes, kubernetes] = await Promise.all([
-      listObjects<V1Node>(api, '/api/v1/nodes?labelSelector=kubernetes.io%2Fos%3Dlinux'),
-      findObject<V1Service>(api, '/api/v1/namespaces/default/services/kubernetes'),
+      listNodes(api, 'kubernetes.io/os=linux'),
+      call(api, ({ core }) => core.readNamespacedService({ namespace: 'default', name: 'kubernetes' })).catch(
+        unless(404),
+      ),
+      ,
     ]);
     const names = chooseNodes(nodes);
     if (names.length === 0)
@@ -78,13 +81,9 @@ export class ProbePods {
     return new ProbePods(api, names, seriesOn(names, topology, address));
   }
 
-  private constructor(
-    api: Pick<KubeClient, 'request'>,
-    nodes: readonly string[],
-    definitions: readonly ProbeDefinition[],
-  ) {
+  private constructor(api: Api, nodes: readonly string[], definitions: readonly ProbeDefinition[]) {
     this.#api = api;
-    this.#ask = (...asked) => api.request(...asked);
+
     this.#nodes = nodes;
     this.definitions = definitions;
   }
@@ -94,37 +93,30 @@ export class ProbePods {
    * @returns why there is none on a node
    * @throws EnvironmentError if none runs
    */
-  async create({ path, name: namespace }: OwnNamespace, image: string): Promise<readonly string[]> {
-    const post = async <T>(collection: string, object: object): Promise<T> => {
-      const { body } = await request(this.#ask, [201], 'POST', collection, object);
-      return JSON.parse(body) as T;
-    };
-    const service = await post<V1Service>(`${path}/services`, SERVICE);
+  async create(namespace: string, image: string): Promise<readonly string[]> {
+    const api = this.#api;
+    const service = await call(api, ({ core }) => core.createNamespacedService({ namespace, body: SERVICE }));
     const address = inUrl(service.spec?.clusterIP ?? '');
     const probes = this.definitions.map((one) => ({ ...one, url: one.url.replace(SERVICE_HOST, address) }));
     const data = {
       'pod.mjs': await bundleProgram(PROBER),
       'config.json': JSON.stringify({ probes, maxDurationMs: 0 }),
     };
-    await post(`${path}/configmaps`, {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { name: PROGRAM },
-      data,
-    });
-    const jobs = `/apis/batch/v1/namespaces/${namespace}/jobs`;
-    const owner = await post<{ metadata: { uid: string } }>(jobs, timer());
+    await call(api, ({ core }) =>
+      core.createNamespacedConfigMap({ namespace, body: { metadata: { name: PROGRAM }, data } }),
+    );
+    const owner = await call(api, ({ batch }) => batch.createNamespacedJob({ namespace, body: timer() }));
     const startMs = performance.now();
     const prolong = async (): Promise<void> => {
-      const change = prolonged((performance.now() - startMs) / 1_000);
-      await this.#api.request('PATCH', `${jobs}/${NAME}`, change).catch(() => undefined);
+      const body = prolonged((performance.now() - startMs) / 1_000);
+      await call(api, ({ batch }) => batch.patchNamespacedJob({ namespace, name: NAME, body })).catch(
+        () => undefined,
+      );
     };
     this.#prolongation = setInterval(() => void prolong(), PROLONGATION_MS);
-    await post(
-      `/apis/apps/v1/namespaces/${namespace}/daemonsets`,
-      daemonSet({ image, nodes: this.#nodes, ownerUid: owner.metadata.uid }),
-    );
-    return this.#running(path, image);
+    const body = daemonSet({ image, nodes: this.#nodes, ownerUid: owner.metadata?.uid ?? '' });
+    await call(api, ({ apps }) => apps.createNamespacedDaemonSet({ namespace, body }));
+    return this.#running(namespace, image);
   }
 
   /** They end with their namespace. */
@@ -135,11 +127,10 @@ export class ProbePods {
   async #running(namespace: string, image: string): Promise<readonly string[]> {
     let missing = this.#nodes.map((node) => `${node}: its state is unknown`);
     const look = async (): Promise<{ done: true } | { missing: string }> => {
-      const pods = await listObjects<V1Pod>(this.#api, podsIn(namespace));
+      const pods = await probePodsIn(this.#api, namespace);
       // A quota or a policy can refuse pods. The user may not be allowed to see that.
-      const refusals = await listObjects<CoreV1Event>(
-        this.#api,
-        `${namespace}/events?fieldSelector=reason%3DFailedCreate`,
+      const refusals = await listAll(this.#api, ({ core }, page) =>
+        core.listNamespacedEvent({ namespace, fieldSelector: 'reason=FailedCreate', ...page }),
       ).catch(() => []);
       const states = this.#nodes.map((node) => {
         const pod = pods.find(({ spec }) => spec?.nodeName === node);
@@ -157,9 +148,8 @@ export class ProbePods {
   }
 }
 
-/** Path of the probe pods in a namespace. */
-export function podsIn(namespace: string): string {
-  return `${namespace}/pods?labelSelector=app%3D${NAME}`;
+export function probePodsIn(api: Api, namespace: string): Promise<readonly V1Pod[]> {
+  return listPods(api, { namespace, labelSelector: `app=${NAME}` });
 }
 
 /** Replaced by the address of the Service, which is only known when it exists. */

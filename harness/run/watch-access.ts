@@ -1,18 +1,19 @@
-// Access to a watched cluster for as long as the watch lasts: through a proxy if necessary, and with credentials that are renewed.
+// Access to a cluster as its kubeconfig says: through a proxy if necessary, and with credentials that are renewed.
 import { isDeepStrictEqual } from 'node:util';
 import { type Credentials, currentCredentials } from '../cluster/access/credentials.ts';
 import type { KubeconfigChoice } from '../cluster/access/kubeconfig-choice.ts';
-import { apiServerOf, type ApiServer, readKubeconfig } from '../cluster/access/kubeconfig.ts';
+import { type ApiServer, apiServerOf, readKubeconfig } from '../cluster/access/kubeconfig.ts';
 import { openTunnel } from '../cluster/access/proxy.ts';
-import type { ClientIdentity, ProberConfig } from '../probes/protocol.ts';
+import { type ApiConnection, type ClientIdentity, KubeClient } from '../kube/client.ts';
 import { type BackOff, backOffMs } from '../util/back-off.ts';
 import { asError, explainError } from '../util/errors.ts';
 import { hostOf } from '../util/host-of-url.ts';
 
-export interface WatchAccess {
+export interface ApiAccess {
   readonly server: ApiServer;
-  /** For the prober. */
-  readonly config: Pick<ProberConfig, 'caPem' | 'client' | 'connect'>;
+  readonly client: KubeClient;
+  /** For the prober, which has connections of its own. */
+  readonly config: Pick<ApiConnection, 'caPem' | 'client' | 'connect'>;
   readonly credentials: Credentials;
   /** Name or address to which this machine connects: of the API, or of a proxy. */
   readonly target: string;
@@ -20,7 +21,7 @@ export interface WatchAccess {
 }
 
 /** May ask the user to log in. @throws UsageError or EnvironmentError */
-export async function openAccess(choice: KubeconfigChoice): Promise<WatchAccess> {
+export async function openAccess(choice: KubeconfigChoice): Promise<ApiAccess> {
   const server = apiServerOf(readKubeconfig(choice));
   const { caPem, isInsecure, proxy, url } = server;
   const credentials = await currentCredentials(choice, true);
@@ -29,13 +30,10 @@ export async function openAccess(choice: KubeconfigChoice): Promise<WatchAccess>
     ...(tunnel && { path: tunnel.path }),
     ...(isInsecure && { rejectUnauthorized: false as const }),
   };
-  return {
-    server,
-    credentials,
-    target: hostOf(new URL(proxy ?? url)),
-    config: { caPem, client: credentials, ...(Object.keys(connect).length > 0 && { connect }) },
-    close: () => tunnel?.close(),
-  };
+  const config = { caPem, client: credentials, ...(Object.keys(connect).length > 0 && { connect }) };
+  const client = new KubeClient({ url, serverName: server.serverName, ...config });
+  const close = (): void => [client, tunnel].forEach((one) => one?.close());
+  return { server, client, credentials, config, target: hostOf(new URL(proxy ?? url)), close };
 }
 
 /** Credentials are renewed this long before they expire. */

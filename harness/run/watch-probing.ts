@@ -13,7 +13,7 @@ import { explainError } from '../util/errors.ts';
 import type { InsideCluster } from './inside-cluster.ts';
 import { OwnMachine } from './own-machine.ts';
 import type { WakingClock } from './waking-clock.ts';
-import { Renewal, type WatchAccess } from './watch-access.ts';
+import { type ApiAccess, Renewal } from './watch-access.ts';
 import type { WatchedCluster } from './watched-cluster.ts';
 
 /** The prober also ends with this process, so this is only the longest timer of Node.js. */
@@ -21,7 +21,7 @@ const NO_LIMIT_MS = 2 ** 31 - 1;
 
 export interface WatchSubject {
   readonly choice: KubeconfigChoice;
-  readonly access: WatchAccess;
+  readonly access: ApiAccess;
   readonly cluster: WatchedCluster;
   readonly inside: InsideCluster;
   readonly definitions: readonly ProbeDefinition[];

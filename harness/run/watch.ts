@@ -12,8 +12,8 @@ import { InsideCluster } from './inside-cluster.ts';
 import type { RunOutcome } from './outcome.ts';
 import { commandFor, requireKeys, requireMeasured } from './request.ts';
 import { finishRun, startRun } from './run-frame.ts';
-import { openAccess } from './watch-access.ts';
 import { WakingClock } from './waking-clock.ts';
+import { openAccess } from './watch-access.ts';
 import { requireProgram, runCommand } from './watch-command.ts';
 import { startWatchProbing, type WatchSubject } from './watch-probing.ts';
 import { WATCH_KEYS, type WatchRequest } from './watch-request.ts';
@@ -42,7 +42,7 @@ export async function watch(request: WatchRequest = {}, watching: Watching = {})
   const ownProbes = (request.probes ?? []).map(ownProbe);
   const access = await openAccess(request);
   try {
-    const cluster = await findWatchedCluster(access.server, access.config);
+    const cluster = await findWatchedCluster(access);
     const inside = await InsideCluster.plan(request, access, cluster.topology);
     const definitions = [...cluster.definitions, ...inside.definitions, ...ownProbes];
     requireMeasured(request.limits ?? [], subjectsIn([...definitions, ...inside.inPods]));

@@ -1,17 +1,18 @@
 // What the API alone tells of a cluster, and which series can measure it with the rights of the user.
+import type { VersionInfo } from '@kubernetes/client-node';
 import type { ApiServer } from '../cluster/access/kubeconfig.ts';
 import { inUrl, releaseOf } from '../design/facts.ts';
 import type { HostPlan, Topology } from '../design/topology.ts';
-import type { ClusterWatchConfig, ProberConfig } from '../probes/protocol.ts';
-import { exchange } from '../probes/prober/exchange.ts';
+import { call, listNodes, sendTo, StatusError } from '../kube/calls.ts';
+import type { Api } from '../kube/client.ts';
 import { programsFor } from '../probes/prober/programs.ts';
-import type { Reading } from '../probes/prober/series.ts';
-import { targetOf } from '../probes/prober/target.ts';
 import { type TlsMaterial, tlsMaterial } from '../probes/prober/tls-material.ts';
+import type { ClusterWatchConfig } from '../probes/protocol.ts';
 import { selectProbes } from '../probes/selection.ts';
 import type { ProbeDefinition } from '../record/events.ts';
-import { EnvironmentError } from '../util/errors.ts';
+import { asError, EnvironmentError } from '../util/errors.ts';
 import { hostOf } from '../util/host-of-url.ts';
+import type { ApiAccess } from './watch-access.ts';
 
 export interface WatchedCluster {
   readonly topology: Topology;
@@ -24,22 +25,16 @@ export interface WatchedCluster {
 
 /** Exists in every cluster. */
 const READABLE = { collection: '/api/v1/namespaces/default/services', name: 'kubernetes' };
-/** Its endpoints are the apiservers. */
-const APISERVERS = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes';
-const CONTROL_PLANE = '/api/v1/nodes?labelSelector=node-role.kubernetes.io%2Fcontrol-plane';
 const SYSTEM_PODS = '/api/v1/namespaces/kube-system/pods';
-const READ_TIMEOUT_MS = 10_000;
 
 /** @throws EnvironmentError if the API does not answer, or rejects the credentials */
-export async function findWatchedCluster(
-  server: ApiServer,
-  config: Pick<ProberConfig, 'caPem' | 'client' | 'connect'>,
-): Promise<WatchedCluster> {
-  const api = new Api(server, tlsMaterial({ ...config, probes: [], maxDurationMs: 0 }));
-  const version = await api.require<{ readonly gitVersion: string }>('/version');
+export async function findWatchedCluster(access: ApiAccess): Promise<WatchedCluster> {
+  const { server, config, client } = access;
+  const tls = tlsMaterial({ ...config, probes: [], maxDurationMs: 0 });
+  const version = await versionOf(access);
   // Credentials only go to the server itself, or to one that proves to belong to its cluster.
   const isDirect = server.caPem !== undefined && config.connect === undefined;
-  const topology = topologyOf(server, version.gitVersion, isDirect ? await apiserversOf(api) : undefined);
+  const topology = topologyOf(server, version, isDirect ? await apiserversOf(client) : undefined);
   const tried = await Promise.all(
     selectProbes({ topology, readOnly: READABLE }).map(async (one) => {
       const { authenticated, host } = one;
@@ -48,11 +43,11 @@ export async function findWatchedCluster(
         ...(authenticated && { loginExpires: true as const }),
         ...(authenticated && host === undefined && { serverName: server.serverName }),
       };
-      return { definition, problem: await api.problemOf(definition) };
+      return { definition, problem: await problemOf(definition, tls) };
     }),
   );
   const definitions = tried.filter(({ problem }) => !problem).map(({ definition }) => definition);
-  const { clusterWatch, note } = await clusterWatchFor(api, topology, definitions);
+  const { clusterWatch, note } = await clusterWatchFor(access, topology, definitions);
   return {
     topology,
     definitions,
@@ -66,62 +61,39 @@ export async function findWatchedCluster(
   };
 }
 
-/** Requests with the code and the credentials of the probes. */
-class Api {
-  readonly server: ApiServer;
-  readonly #tls: TlsMaterial;
-
-  constructor(server: ApiServer, tls: TlsMaterial) {
-    this.server = server;
-    this.#tls = tls;
-  }
-
-  get(path: string): Promise<Reading> {
-    const { url, serverName } = this.server;
-    const definition = {
-      ...({ name: '', kind: 'https', capability: 'api', connection: 'new', authenticated: true } as const),
-      ...{ url: `${url}${path}`, serverName, intervalMs: 0, timeoutMs: READ_TIMEOUT_MS },
-    };
-    const target = targetOf({ definition, tls: this.#tls });
-    const { request } = target;
-    return exchange(target.open(), { ...target, keepsBody: true }, process.hrtime.bigint(), request);
-  }
-
-  /** undefined if the user may not read it, or it does not exist. */
-  async find<T>(path: string): Promise<T | undefined> {
-    const { failure, body = '' } = await this.get(path);
-    return failure === undefined ? (JSON.parse(body) as T) : undefined;
-  }
-
-  async require<T>(path: string): Promise<T> {
-    const { failure, status, detail, body = '' } = await this.get(path);
-    if (failure === undefined) return JSON.parse(body) as T;
-    const { context, url } = this.server;
+/** @throws EnvironmentError */
+async function versionOf({ client, server: { context, url } }: ApiAccess): Promise<string> {
+  try {
+    return (await sendTo<VersionInfo>(client, 'GET', '/version')).gitVersion;
+  } catch (thrown) {
+    const status = thrown instanceof StatusError ? thrown.answer.status : undefined;
     if (status === 401) {
       throw new EnvironmentError(`context ${context}: ${url} rejects the credentials (HTTP status 401)`, {
         hint: 'log in again; kubectl has to work with this context',
       });
     }
-    const why = [failure === 'status' ? `HTTP status ${status ?? ''}` : failure, detail].filter(Boolean);
-    throw new EnvironmentError(`context ${context}: ${url} does not answer: ${why.join(', ')}`, {
+    const why = status === undefined ? asError(thrown).message : `HTTP status ${status}`;
+    throw new EnvironmentError(`context ${context}: ${url} does not answer: ${why}`, {
       hint: 'check the server and the proxy of this context; kubectl has to work with it',
     });
   }
+}
 
-  /** Why a series would never succeed, found with one sample; undefined if it may. */
-  async problemOf({ task, ...definition }: ProbeDefinition): Promise<string | undefined> {
-    if (definition.capability === 'control') return undefined;
-    // A new connection, because a persistent one would stay open. A watch needs HTTP/2.
-    const once = { ...definition, connection: 'new' as const, ...(task && { httpVersion: '2' as const }) };
-    const config = { probes: [], maxDurationMs: 0 };
-    const [program] = programsFor([{ definition: once, config, tls: this.#tls, say: () => undefined }]);
-    const sample = await program?.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });
-    const { failure, status = 0, detail } = sample ?? {};
-    // Only some apiservers may be reachable from here. Of the API itself, other failures are what holdfast measures.
-    const isPermanent =
-      failure === 'tls' || [401, 403, 404].includes(status) || definition.host !== undefined;
-    return failure !== undefined && isPermanent ? (detail ?? failure) : undefined;
-  }
+/** Why a series would never succeed, found with one sample; undefined if it may. */
+async function problemOf(
+  { task, ...definition }: ProbeDefinition,
+  tls: TlsMaterial,
+): Promise<string | undefined> {
+  if (definition.capability === 'control') return undefined;
+  // A new connection, because a persistent one would stay open. A watch needs HTTP/2.
+  const once = { ...definition, connection: 'new' as const, ...(task && { httpVersion: '2' as const }) };
+  const config = { probes: [], maxDurationMs: 0 };
+  const [program] = programsFor([{ definition: once, config, tls, say: () => undefined }]);
+  const sample = await program?.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });
+  const { failure, status = 0, detail } = sample ?? {};
+  // Only some apiservers may be reachable from here. Of the API itself, other failures are what holdfast measures.
+  const isPermanent = failure === 'tls' || [401, 403, 404].includes(status) || definition.host !== undefined;
+  return failure !== undefined && isPermanent ? (detail ?? failure) : undefined;
 }
 
 interface Apiservers {
@@ -130,24 +102,19 @@ interface Apiservers {
 }
 
 async function apiserversOf(api: Api): Promise<Apiservers | undefined> {
+  // The user may not be allowed to read these.
   const [slice, nodes] = await Promise.all([
-    api.find<{
-      readonly endpoints?: readonly { readonly addresses: readonly string[] }[];
-      readonly ports?: readonly { readonly port?: number }[];
-    }>(APISERVERS),
-    api.find<{
-      readonly items: readonly {
-        readonly metadata: { readonly name: string };
-        readonly status: { readonly addresses?: readonly { readonly address: string }[] };
-      }[];
-    }>(CONTROL_PLANE),
+    call(api, ({ discovery }) =>
+      discovery.readNamespacedEndpointSlice({ namespace: 'default', name: 'kubernetes' }),
+    ).catch(() => undefined),
+    listNodes(api, 'node-role.kubernetes.io/control-plane').catch(() => []),
   ]);
   const port = slice?.ports?.[0]?.port;
   if (port === undefined) return undefined;
   const addresses = (slice?.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
   const nameOf = (address: string): string =>
-    nodes?.items.find(({ status }) => status.addresses?.some((one) => one.address === address))?.metadata
-      .name ?? address;
+    nodes.find(({ status }) => status?.addresses?.some((one) => one.address === address))?.metadata?.name ??
+    address;
   return { port, hosts: addresses.map((address) => ({ name: nameOf(address), address, roles: ['master'] })) };
 }
 
@@ -185,14 +152,16 @@ function topologyOf({ context, url }: ApiServer, version: string, apiservers?: A
  * of them.
  */
 async function clusterWatchFor(
-  api: Api,
+  { client, server: { url, serverName } }: ApiAccess,
   topology: Topology,
   definitions: readonly ProbeDefinition[],
 ): Promise<{ readonly clusterWatch: ClusterWatchConfig | undefined; readonly note?: string }> {
   const { elections } = releaseOf(topology);
   const paths = ['/api/v1/nodes', SYSTEM_PODS, elections];
-  const answers = await Promise.all(paths.map((path) => api.get(`${path}?limit=1`)));
-  const refused = paths.find((_, index) => answers[index]?.failure !== undefined);
+  const answers = await Promise.all(
+    paths.map((path) => client.request('GET', `${path}?limit=1`).catch(() => undefined)),
+  );
+  const refused = paths.find((_, index) => answers[index]?.status !== 200);
   const speaksHttp2 = definitions.some(({ httpVersion }) => httpVersion === '2');
   if (refused !== undefined || !speaksHttp2) {
     const why = refused === undefined ? 'the server does not support HTTP/2' : `${refused} is not readable`;
@@ -204,7 +173,7 @@ async function clusterWatchFor(
       host: name,
       url: `https://${inUrl(address)}:${topology.cluster?.apiPort ?? 443}`,
     }));
-  const { url, serverName } = api.server;
+
   const servers = [...direct, { host: new URL(url).host, url, serverName }];
   return { clusterWatch: { servers, elections, pods: SYSTEM_PODS, withVersion: true } };
 }

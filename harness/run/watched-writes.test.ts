@@ -1,11 +1,11 @@
 // The ledger of a long watch, with a store that can lose records.
 import { expect, test } from 'vitest';
+import type { ApiAnswer } from '../kube/client.ts';
+import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import type { Mark } from '../probes/protocol.ts';
-import type { ApiAnswer } from '../cluster/kube-client.ts';
 import type { JournalEvent, LedgerRead } from '../record/events.ts';
 import { clockOriginNow, runClock } from '../util/clock.ts';
 import { waitFor } from '../util/wait.ts';
-import { OwnNamespace } from './own-namespace.ts';
 import { type Measured, WatchedWrites } from './watched-writes.ts';
 
 interface Store {
@@ -37,7 +37,7 @@ function makeStore(): Store {
     if (method === 'DELETE') records.delete(id);
     return Promise.resolve({ status: 200, body: JSON.stringify({ metadata: {}, items }) });
   };
-  const writes = new WatchedWrites({ request }, new OwnNamespace({ request }));
+  const writes = new WatchedWrites({ request }, new OwnNamespace({ request }, ofThisProcess('watch')));
   const write = (id: string): void => {
     store.ledger = id;
     records.set(id, [(records.get(id) ?? []).length + nextRecord()]);

@@ -1,18 +1,13 @@
 // The ledger of writes of a watch. A watch can last for days, so its records are read back and removed in between.
 import { randomUUID } from 'node:crypto';
-import type { KubeClient } from '../cluster/kube-client.ts';
+import type { Api } from '../kube/client.ts';
+import type { OwnNamespace } from '../kube/namespace.ts';
+import type { Right } from '../kube/rights.ts';
 import type { RunningProbes } from '../probes/sampler.ts';
-import {
-  type ApiCall,
-  LEDGER_KEYS,
-  readLedger,
-  removeLedger,
-  REMOVAL_PAUSE_MS,
-} from '../probes/workload/ledger.ts';
+import { LEDGER_KEYS, readLedger, recordsIn, removeLedger } from '../probes/workload/ledger.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
-import type { OwnNamespace, Right } from './own-namespace.ts';
 
 /** Keeps fewer than 2,000 records on the cluster. */
 const INTERVAL_MS = 5 * 60_000;
@@ -33,7 +28,7 @@ export class WatchedWrites {
   /** For the prober. */
   readonly ledger = { id: randomUUID() as string, keys: LEDGER_KEYS };
   readonly #namespace: OwnNamespace;
-  readonly #ask: ApiCall;
+  readonly #api: Api;
   #current = this.ledger.id;
   /** Ledgers that are complete, with the time until which they contain every acknowledged write. */
   readonly #unread: { readonly id: string; readonly atMs: number }[] = [];
@@ -42,11 +37,13 @@ export class WatchedWrites {
   #work = Promise.resolve();
   #hasEnded = false;
 
-  constructor(api: Pick<KubeClient, 'request'>, namespace: OwnNamespace) {
+  constructor(api: Api, namespace: OwnNamespace) {
     this.#namespace = namespace;
-    this.collection = `${namespace.path}/configmaps`;
-    this.#ask = (...asked) =>
-      this.#hasEnded ? Promise.reject(new HoldfastError('the watch has ended')) : api.request(...asked);
+    this.collection = recordsIn(namespace.name);
+    this.#api = {
+      request: (...asked) =>
+        this.#hasEnded ? Promise.reject(new HoldfastError('the watch has ended')) : api.request(...asked),
+    };
   }
 
   begin(measured: Measured, intervalMs = INTERVAL_MS): void {
@@ -84,12 +81,12 @@ export class WatchedWrites {
     try {
       for (let next = this.#unread[0]; next; next = this.#unread[0]) {
         const { id, atMs } = next;
-        const content = await readLedger(this.#ask, id, this.collection);
+        const content = await readLedger(this.#api, this.#namespace.name, id);
         await this.#namespace.requireIntact();
         journal.append({ type: 'ledger.read', atMs, ...content, removed: true });
         this.#unread.shift();
         // The namespace is removed in the end, with what may be left.
-        void removeLedger(this.#ask, id, REMOVAL_PAUSE_MS, this.collection).catch(() => undefined);
+        void removeLedger(this.#api, this.#namespace.name, id).catch(() => undefined);
       }
       return undefined;
     } catch (thrown) {

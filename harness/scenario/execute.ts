@@ -5,8 +5,8 @@ import { takeFingerprint } from '../cluster/fingerprint.ts';
 import type { HostStates } from '../cluster/host-state.ts';
 import { inspectSteadyState, steadyStateAttempts } from '../cluster/steady.ts';
 import { hasWorkload, isLab, missingRequirement, releaseOf } from '../design/facts.ts';
-import { checksOf } from '../judge/checks/index.ts';
 import type { Topology } from '../design/topology.ts';
+import { checksOf } from '../judge/checks/index.ts';
 import { Logapi } from '../probes/workload/logapi.ts';
 import type {
   FingerprintTaken,
@@ -20,15 +20,15 @@ import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
 import { type Attempt, letTimePass, untilAborted, waitFor, withTimeout } from '../util/wait.ts';
 import { AbortWatch } from './abort-watch.ts';
-import { declaredInjection } from './declared-faults.ts';
 import type { ExecuteOptions } from './context.ts';
+import { declaredInjection } from './declared-faults.ts';
 import type { ScenarioDefinition, Stage } from './definition.ts';
 import { attemptWorkloadAsDeployed, createDemand } from './demands.ts';
+import { FlawRepair, mayRepair } from './flaw-repair.ts';
 import { Injections, UnavailableFaultError } from './injections.ts';
+import { awaitVipMove, outlastFailures, outlastOutage } from './observing.ts';
 import { abortConditions } from './safety/policy.ts';
 import { resolveTargets, type Targets } from './targets.ts';
-import { FlawRepair, mayRepair } from './flaw-repair.ts';
-import { awaitVipMove, outlastFailures, outlastOutage } from './observing.ts';
 
 const STEADY_TIMEOUT_MS = 210_000;
 /** Each look costs a lab CPU time, which it needs for its clients while it recovers. */
@@ -338,5 +338,5 @@ function bodyLimitMs({
 }
 
 function logapiOf(cluster: Cluster): Logapi {
-  return new Logapi(cluster.request.bind(cluster), releaseOf(cluster.topology));
+  return new Logapi(cluster, releaseOf(cluster.topology));
 }

@@ -8,10 +8,10 @@ import type { LintFinding } from '../../harness/design/lint.ts';
 import { loadTopology } from '../../harness/design/read-topology.ts';
 import { hostsWithRole } from '../../harness/design/topology.ts';
 import { lintCluster } from '../../harness/run/lint-cluster.ts';
+import { fakeLab } from '../support/hosts/fake-lab.ts';
 import type { ScriptedApi } from '../support/probes/scripted-api.ts';
 import { makeCertificate } from '../support/probes/scripted-servers.ts';
 import { startWatchedApi, writeKubeconfig } from '../support/probes/watched-api.ts';
-import { fakeLab } from '../support/hosts/fake-lab.ts';
 
 const HOLDFAST = join(import.meta.dirname, '../../bin/holdfast.mjs');
 const LIMIT = { timeout: 60_000 };
@@ -130,9 +130,15 @@ describe('on the hosts of a cluster', () => {
       );
       const alarms = '{"alarms": [{"memberID": "4", "alarm": "NOSPACE"}]}';
       const members = '{"members": [{"name": "etcd01"}, {"peerURLs": ["http://10.0.0.9:2380"]}]}';
-      host.when('sh -c', {
-        stdout: `@@ status\n${status(index)}\n@@ alarms\n${alarms}\n@@ members\n${members}\n@@ quota\n2.147483648e+09\n`,
-      });
+      const answers = {
+        '/status': status(index),
+        '/alarm': alarms,
+        '/list': members,
+        '/metrics': '2.147483648e+09',
+      };
+      host.when('sh -c', ({ argv }) => ({
+        stdout: Object.entries(answers).find(([path]) => argv.join().includes(path))?.[1] ?? '',
+      }));
     });
     const { checked, notChecked, findings } = await lintCluster(lab);
     expect(checked.join('\n')).toContain(

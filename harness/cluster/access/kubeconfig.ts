@@ -5,10 +5,10 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { parse } from 'yaml';
 import { asError, UsageError } from '../../util/errors.ts';
+import { proxyFor } from '../../util/proxy.ts';
 import { unknownName } from '../../util/suggest.ts';
 import type { ExecPlugin } from './exec-plugin.ts';
 import type { KubeconfigChoice } from './kubeconfig-choice.ts';
-import { proxyFor } from '../../util/proxy.ts';
 
 /** The API as the kubeconfig describes it, without credentials. */
 export interface ApiServer {
@@ -88,16 +88,21 @@ function serviceAccount(root: string): KubeConfig | undefined {
 }
 
 function readFile(file: string): KubeConfig {
-  const folder = dirname(resolve(file));
-  const config = new KubeConfig();
   try {
-    const content = (parse(readFileSync(file, 'utf8')) ?? {}) as Content;
-    for (const { user } of content.users ?? []) if (user) adapt(user, file);
-    config.loadFromString(JSON.stringify(content));
+    const config = parseKubeconfig(readFileSync(file, 'utf8'), file);
+    config.makePathsAbsolute(dirname(resolve(file)));
+    return config;
   } catch (thrown) {
     throw new UsageError(`cannot read the kubeconfig ${file}: ${asError(thrown).message}`, { cause: thrown });
   }
-  config.makePathsAbsolute(folder);
+}
+
+/** The files that it names are not read. */
+export function parseKubeconfig(text: string, file: string): KubeConfig {
+  const content = (parse(text) ?? {}) as Content;
+  for (const { user } of content.users ?? []) if (user) adapt(user, file);
+  const config = new KubeConfig();
+  config.loadFromString(JSON.stringify(content));
   return config;
 }
 

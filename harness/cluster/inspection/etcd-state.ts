@@ -1,19 +1,14 @@
 // Version, size, quota, alarms and members of etcd, through its JSON gateway. Each host queries its own member.
-import { etcdCurl, etcdShell, NEEDS_CURL } from '../../design/etcd-shell.ts';
+import { etcdCurl, NEEDS_CURL } from '../../design/etcd-shell.ts';
 import type { EtcdMemberState, EtcdState } from '../../design/inspection.ts';
 import { hostsWithRole } from '../../design/topology.ts';
 import type { Lab } from '../../hosts/provider.ts';
-import { sectionsOf } from '../sections.ts';
+import { alarmsOn, askEtcd } from '../../kube/etcd.ts';
 
-/** The gateway writes 64-bit numbers as strings, and leaves out zeros. */
 interface Status {
-  readonly header?: { readonly member_id?: string };
-  readonly version?: string;
-  readonly dbSize?: string;
-  readonly dbSizeInUse?: string;
-}
-interface Alarms {
-  readonly alarms?: readonly { readonly memberID?: string; readonly alarm?: string }[];
+  readonly version: string;
+  readonly dbSize: string;
+  readonly dbSizeInUse: string;
 }
 interface Members {
   readonly members?: readonly {
@@ -23,64 +18,43 @@ interface Members {
   }[];
 }
 
-interface Answers {
-  readonly host: string;
-  readonly status: Status;
-  readonly alarms: Alarms;
-  readonly members: Members;
-  readonly quotaBytes: number;
-}
-
 /** @throws HoldfastError if a host cannot run a command */
 export async function readEtcdState(lab: Lab): Promise<EtcdState> {
   const hosts = hostsWithRole(lab.descriptor.topology, 'etcd').map(({ name }) => name);
   const answers = await Promise.all(hosts.map((host) => askMember(lab, host)));
   const found = answers.filter((answer) => answer !== undefined);
-  const listed = found[0]?.members.members ?? [];
-  const hostOf = (id: string | undefined): string | undefined =>
-    found.find(({ status }) => id !== undefined && status.header?.member_id === id)?.host;
+  const asked = found[0]?.state.host;
+  const [{ members: listed = [] }, { alarms = [] }] =
+    asked === undefined
+      ? [{}, {}]
+      : await Promise.all([askEtcd<Members>(lab, asked, 'cluster/member/list'), alarmsOn(lab, asked)]);
   return {
-    members: found.map(memberOf),
-    alarms: (found[0]?.alarms.alarms ?? []).map(({ alarm = '', memberID }) => {
-      return { alarm, host: hostOf(memberID) };
-    }),
+    members: found.map(({ state }) => state),
+    alarms: alarms.map(({ alarm = '', memberID }) => ({
+      alarm,
+      host: memberID && found.find(({ id }) => id === memberID)?.state.host,
+    })),
     silent: hosts.filter((_, index) => answers[index] === undefined),
     learners: listed.flatMap(({ name = '', isLearner }) => (isLearner ? [name] : [])),
     unstarted: listed.flatMap(({ name, peerURLs = [] }) => (name ? [] : [peerURLs.join(', ')])),
   };
 }
 
-function memberOf({ host, status, quotaBytes }: Answers): EtcdMemberState {
-  const { version = '', dbSize, dbSizeInUse } = status;
-  return {
-    host,
-    version,
-    sizeBytes: Number(dbSize ?? 0),
+/** undefined if the member does not answer. */
+async function askMember(
+  lab: Lab,
+  host: string,
+): Promise<{ id: string | undefined; state: EtcdMemberState } | undefined> {
+  const metric = `${NEEDS_CURL}\n${etcdCurl(lab.descriptor.topology, host, 'metrics')} | awk '/^etcd_server_quota_backend_bytes / { print $2 }'`;
+  const [{ header, version, dbSize, dbSizeInUse }, quota] = await Promise.all([
+    askEtcd<Status>(lab, host, 'maintenance/status'),
+    lab.host(host).run(['sh', '-c', metric], { timeoutMs: 30_000 }),
+  ]);
+  if (version === undefined) return undefined;
+  const quotaBytes = Number(quota.stdout);
+  const sizes = {
     ...(dbSizeInUse !== undefined && { usedBytes: Number(dbSizeInUse) }),
     ...(quotaBytes > 0 && { quotaBytes }),
   };
-}
-
-/** undefined if the member does not answer. */
-async function askMember(lab: Lab, host: string): Promise<Answers | undefined> {
-  const { topology } = lab.descriptor;
-  const script = `${NEEDS_CURL}
-${etcdShell(topology, host)}
-echo "@@ status"; etcd maintenance/status '{}'; echo
-echo "@@ alarms"; etcd maintenance/alarm '{"action": "GET"}'; echo
-echo "@@ members"; etcd cluster/member/list '{}'; echo
-echo "@@ quota"; ${etcdCurl(topology, host, 'metrics')} | awk '/^etcd_server_quota_backend_bytes / { print $2 }'`;
-  const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: 30_000 });
-  const sections = sectionsOf(stdout);
-  const json = (title: string): unknown => JSON.parse(sections.get(title)?.trim() || '{}');
-  const status = json('status') as Status;
-  if (status.version === undefined) return undefined;
-  const quotaBytes = Number(sections.get('quota') ?? 0);
-  return {
-    host,
-    status,
-    alarms: json('alarms') as Alarms,
-    members: json('members') as Members,
-    quotaBytes,
-  };
+  return { id: header?.member_id, state: { host, version, sizeBytes: Number(dbSize ?? 0), ...sizes } };
 }

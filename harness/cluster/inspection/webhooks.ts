@@ -1,13 +1,12 @@
 // Admission webhooks without which the API rejects writes that a cluster needs to recover.
 import type * as k8s from '@kubernetes/client-node';
 import type { RequiredWebhook } from '../../design/inspection.ts';
-import { findObject, type KubeClient, listObjects } from '../kube-client.ts';
+import { call, listAll } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
 
-type Api = Pick<KubeClient, 'request'>;
 type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
 type Labels = Readonly<Record<string, string>>;
 
-const CONFIGURATIONS = ['validatingwebhookconfigurations', 'mutatingwebhookconfigurations'];
 const SYSTEM = 'kube-system';
 
 export interface Webhooks {
@@ -17,16 +16,18 @@ export interface Webhooks {
 
 /** @throws HoldfastError if the user may not list them */
 export async function readWebhooks(api: Api): Promise<Webhooks> {
-  const lists = await Promise.all(
-    CONFIGURATIONS.map(async (kind) => {
-      const path = `/apis/admissionregistration.k8s.io/v1/${kind}`;
-      const found = await listObjects<k8s.V1ValidatingWebhookConfiguration>(api, path);
-      return found.flatMap(({ metadata, webhooks = [] }) =>
-        webhooks.map((webhook) => ({ webhook, where: `${kind}/${metadata?.name ?? ''} (${webhook.name})` })),
-      );
-    }),
+  const [validating, mutating] = await Promise.all([
+    listAll(api, ({ admission }, page) => admission.listValidatingWebhookConfiguration(page)),
+    listAll(api, ({ admission }, page) => admission.listMutatingWebhookConfiguration(page)),
+  ]);
+  const all = Object.entries({ validating, mutating }).flatMap(([kind, found]) =>
+    found.flatMap(({ metadata, webhooks = [] }) =>
+      webhooks.map((webhook) => ({
+        webhook,
+        where: `${kind}webhookconfigurations/${metadata?.name ?? ''} (${webhook.name})`,
+      })),
+    ),
   );
-  const all = lists.flat();
   const required = await Promise.all(all.map(({ webhook, where }) => requiredWebhook(api, webhook, where)));
   return { total: all.length, required: required.filter((one) => one !== undefined) };
 }
@@ -90,9 +91,7 @@ function hasRule(
 }
 
 async function selects(api: Api, { namespaceSelector }: Webhook, namespace: string): Promise<boolean> {
-  const found = await findObject<k8s.V1Namespace>(api, `/api/v1/namespaces/${namespace}`).catch(
-    () => undefined,
-  );
+  const found = await call(api, ({ core }) => core.readNamespace({ name: namespace })).catch(() => undefined);
   // Every namespace has this label, which the user may not be allowed to read.
   return matches(namespaceSelector, found?.metadata?.labels ?? { 'kubernetes.io/metadata.name': namespace });
 }
@@ -117,8 +116,10 @@ async function hasReadyPod(
   api: Api,
   { namespace, name }: k8s.AdmissionregistrationV1ServiceReference,
 ): Promise<boolean | undefined> {
-  const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?labelSelector=kubernetes.io%2Fservice-name%3D${name}`;
-  const slices = await listObjects<k8s.V1EndpointSlice>(api, path).catch(() => undefined);
+  const labelSelector = `kubernetes.io/service-name=${name}`;
+  const slices = await listAll(api, ({ discovery }, page) =>
+    discovery.listNamespacedEndpointSlice({ namespace, labelSelector, ...page }),
+  ).catch(() => undefined);
   // A missing condition means ready (EndpointConditions).
   return slices?.some(({ endpoints }) =>
     (endpoints as k8s.V1Endpoint[] | undefined)?.some(({ conditions }) => conditions?.ready !== false),

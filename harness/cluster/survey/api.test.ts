@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { releaseFacts } from '../../design/release-facts.ts';
-import { type ApiAsked, leaseSecondsOf, requireApi } from './api.ts';
+import type { Api } from '../../kube/client.ts';
+import { leaseSecondsOf, requireApi } from './api.ts';
 
 type Documents = Record<string, unknown>;
 
@@ -18,7 +19,7 @@ interface Document {
   resources: { name: string; verbs: string[] }[];
 }
 
-function api(change: (documents: Record<string, Document>) => void = () => undefined): ApiAsked {
+function api(change: (documents: Record<string, Document>) => void = () => undefined): Api {
   const documents = JSON.parse(RECORDED) as Documents;
   change(documents as Record<string, Document>);
   return {
@@ -72,8 +73,8 @@ describe('the API that holdfast needs', () => {
   });
 
   test('is not reported as missing when the request itself fails', async () => {
-    const denied: ApiAsked = { request: () => Promise.resolve({ status: 403, body: 'forbidden' }) };
-    await expect(requireApi(denied, CURRENT)).rejects.toThrow('HTTP 403: forbidden');
+    const denied: Api = { request: () => Promise.resolve({ status: 403, body: 'forbidden' }) };
+    await expect(requireApi(denied, CURRENT)).rejects.toThrow('HTTP 403 forbidden');
   });
 });
 
@@ -87,7 +88,7 @@ test('the older API of v1.4 lists no verbs and has no leases', async () => {
     '/apis/extensions/v1beta1': { resources: [{ name: 'deployments' }, { name: 'daemonsets' }] },
     '/api/v1/namespaces/kube-system/endpoints/kube-scheduler': {},
   };
-  const old: ApiAsked = {
+  const old: Api = {
     request: (_, path) =>
       Promise.resolve({ status: path in documents ? 200 : 404, body: JSON.stringify(documents[path] ?? '') }),
   };

@@ -1,11 +1,12 @@
 // Checks that an attached cluster's API serves every resource holdfast uses, so that no scenario fails with a 404 later.
 import type { V1APIGroupList, V1APIResourceList } from '@kubernetes/client-node';
-import { EnvironmentError } from '../../util/errors.ts';
 import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
 import { electionPath } from '../../design/facts.ts';
 import { electionIn, type RenewedObject } from '../../design/heartbeats.ts';
 import type { ReleaseFacts } from '../../design/release-facts.ts';
-import { findObject, type KubeClient } from '../kube-client.ts';
+import { findAt } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
+import { EnvironmentError } from '../../util/errors.ts';
 
 /** API version → resource → verbs that holdfast uses. */
 type Wanted = Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
@@ -30,10 +31,8 @@ function wantedOf({ workloads, elections }: ReleaseFacts): Wanted {
 /** Leases of the leaders that scenarios target. A cluster can be configured to use other locks or names. */
 const ELECTIONS = ['kube-controller-manager', 'kube-scheduler'];
 
-export type ApiAsked = Pick<KubeClient, 'request'>;
-
 /** @throws EnvironmentError that lists what is missing and which versions are available */
-export async function requireApi(api: ApiAsked, release: ReleaseFacts): Promise<void> {
+export async function requireApi(api: Api, release: ReleaseFacts): Promise<void> {
   const wanted = Object.entries(wantedOf(release));
   const lacking = (
     await Promise.all(wanted.map(([path, resources]) => lackingOf(api, path, resources)))
@@ -46,19 +45,19 @@ export async function requireApi(api: ApiAsked, release: ReleaseFacts): Promise<
 
 /** Lease → its duration in seconds, 0 if it has none; undefined without a lease. */
 export async function leaseSecondsOf(
-  api: ApiAsked,
+  api: Api,
   release: ReleaseFacts,
   row: Distribution = DISTRIBUTIONS.kubeadm,
 ): Promise<Readonly<Record<string, number | undefined>>> {
   const found = ELECTIONS.map(async (name) => {
-    const lease = await findObject<RenewedObject>(api, electionPath(release, row, name));
+    const lease = await findAt<RenewedObject>(api, electionPath(release, row, name));
     return [name, lease && electionIn(lease).durationS] as const;
   });
   return Object.fromEntries(await Promise.all(found));
 }
 
-async function lackingOf(api: ApiAsked, path: string, resources: Wanted[string]): Promise<readonly string[]> {
-  const list = await findObject<V1APIResourceList>(api, path);
+async function lackingOf(api: Api, path: string, resources: Wanted[string]): Promise<readonly string[]> {
+  const list = await findAt<V1APIResourceList>(api, path);
   if (!list) return [`${path.replace(/^\/apis?\//, '')} (${await versionsOf(api, path)})`];
   return Object.entries(resources).flatMap(([name, wanted]) => {
     const found = list.resources.find((one) => one.name === name);
@@ -71,8 +70,8 @@ async function lackingOf(api: ApiAsked, path: string, resources: Wanted[string])
 }
 
 /** The versions of the path's group that the API serves. */
-async function versionsOf(api: ApiAsked, path: string): Promise<string> {
-  const list = await findObject<V1APIGroupList>(api, '/apis');
+async function versionsOf(api: Api, path: string): Promise<string> {
+  const list = await findAt<V1APIGroupList>(api, '/apis');
   const found = list?.groups.find(({ name }) => path.startsWith(`/apis/${name}/`));
   return found
     ? `available: ${found.versions.map(({ version }) => version).join(', ')}`

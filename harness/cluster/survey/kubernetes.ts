@@ -1,9 +1,10 @@
 // Reads version, nodes and workload of an existing cluster from its API.
-import type { V1Deployment, V1Node, VersionInfo } from '@kubernetes/client-node';
+import type { V1Deployment, VersionInfo } from '@kubernetes/client-node';
 import type { Distribution } from '../../design/distributions.ts';
 import { releaseFacts } from '../../design/release-facts.ts';
 import type { ClusterDescription } from '../../design/topology.ts';
-import { findObject, type KubeClient, listObjects } from '../kube-client.ts';
+import { findAt, listNodes } from '../../kube/calls.ts';
+import type { KubeClient } from '../../kube/client.ts';
 import { leaseSecondsOf, requireApi } from './api.ts';
 
 export interface FoundNode {
@@ -26,13 +27,13 @@ export interface FoundKubernetes {
 
 /** @throws EnvironmentError when the API lacks resources that holdfast needs */
 export async function readKubernetes(client: KubeClient, row?: Distribution): Promise<FoundKubernetes> {
-  const { gitVersion = 'unknown' } = (await findObject<VersionInfo>(client, '/version')) ?? {};
+  const { gitVersion = 'unknown' } = (await findAt<VersionInfo>(client, '/version')) ?? {};
   const release = releaseFacts(gitVersion);
   await requireApi(client, release);
   const [leases, nodes, logapi] = await Promise.all([
     leaseSecondsOf(client, release, row),
-    listObjects<V1Node>(client, '/api/v1/nodes'),
-    findObject<V1Deployment>(client, `${release.workloads}/namespaces/default/deployments/logapi`),
+    listNodes(client),
+    findAt<V1Deployment>(client, `${release.workloads}/namespaces/default/deployments/logapi`),
   ]);
   return {
     version: gitVersion,

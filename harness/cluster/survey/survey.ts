@@ -5,8 +5,9 @@ import { releaseFacts } from '../../design/release-facts.ts';
 import type { ClusterDescription, HostPlan, ProcessName } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
+import { clientOn } from '../../kube/client.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
-import { kubeClient, readCredentials } from '../kube-client.ts';
+import { readCredentials } from '../host-credentials.ts';
 import { balancerOf } from './balancer.ts';
 import { certifiedName } from './certified-name.ts';
 import { componentsOn, distributionOf, hasProgram, rowOf } from './components.ts';
@@ -71,20 +72,17 @@ export async function inspectCluster({
     });
   }
   const apiPort = Number(flagOf(apiserver, 'secure-port') ?? DEFAULT_API_PORT);
-  const reach = {
-    observer,
-    credentials: await readCredentials(master),
-    requestTimeoutMs: REQUEST_TIMEOUT_MS,
-  };
-  const own = { ...reach, address: flagOf(apiserver, 'advertise-address') ?? master.address, port: apiPort };
+  const credentials = await readCredentials(master);
+  const clientFor = (at: Pick<FoundVip, 'address' | 'port'>) => (name?: string) =>
+    clientOn(at, credentials, { from: observer, serverName: name });
+  const own = clientFor({ address: flagOf(apiserver, 'advertise-address') ?? master.address, port: apiPort });
   const ownName = serverName ?? (await certifiedName(own));
-  const client = kubeClient({ ...own, serverName: ownName });
+  const client = own(ownName);
   const kubernetes = await readKubernetes(client, rowOf(survey)).finally(() => client.close());
   const server = /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;
   const vip = await findVip(endpoint === '' ? survey.server : `https://${server}`, surveys, master);
   const isHealthPublic = await answersAnybody(observer, vip, kubernetes.version);
-  const endpointName =
-    knownName ?? (await certifiedName({ ...reach, address: vip.address, port: vip.port }, vip.name));
+  const endpointName = knownName ?? (await certifiedName(clientFor(vip), vip.name));
   const names = {
     ...(ownName !== serverName && ownName !== undefined && { serverName: ownName }),
     ...(endpointName !== undefined && { endpointName }),

@@ -1,7 +1,7 @@
 // holdfast's own watch on nodes, pods and leader-election leases. It connects directly to one apiserver, and to the next if
 // that one fails, but never through the VIP, which is under test.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type List, type Page, readPages, withQuery } from '../../design/pages.ts';
+import { type List, type Page, readPages, withPage, withQuery } from '../../design/pages.ts';
 import { type BackOff, backOffMs } from '../../util/back-off.ts';
 import { asError } from '../../util/errors.ts';
 import type { ClusterWatchConfig } from '../protocol.ts';
@@ -214,7 +214,8 @@ export class ClusterWatcher {
   #list(session: H2Session, kind: Kind): Promise<ObjectList> {
     const { pageTimeoutMs, leaseTimeoutMs } = this.#timing;
     const timeoutMs = kind === 'lease' ? leaseTimeoutMs : pageTimeoutMs;
-    return readPages(this.#paths[kind], PAGE, async (path) => {
+    return readPages(this.#paths[kind], async (token) => {
+      const path = withPage(this.#paths[kind], PAGE, token);
       const page = (await session.get(path, timeoutMs)) as Page<WatchedObject> | 'expired';
       return page === 'expired' ? page : { ...page, items: (page.items ?? []).map(slim) };
     });

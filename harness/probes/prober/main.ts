@@ -4,11 +4,12 @@ import { once } from 'node:events';
 import { constants, setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbesStopped } from '../../record/events.ts';
-import type { ClientIdentity, Mark, ProberConfig } from '../protocol.ts';
+import type { Mark, ProberConfig } from '../protocol.ts';
 import { LineWriter } from './line-writer.ts';
 import { startProbing } from './probe.ts';
-import { watchCluster, WATCH_ONLY } from './watch-process.ts';
+import { WATCH_ONLY, watchCluster } from './watch-process.ts';
 
 /** Time limit for the last lines if the output is not read. */
 const LAST_LINES_TIMEOUT_MS = 1000;

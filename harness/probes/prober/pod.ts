@@ -2,7 +2,8 @@
 // in the log of its container until holdfast reads them, so an outage of the API loses none.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { ClientIdentity, ProberConfig } from '../protocol.ts';
+import type { ClientIdentity } from '../../kube/client.ts';
+import type { ProberConfig } from '../protocol.ts';
 import { LineWriter } from './line-writer.ts';
 import { batches } from './pod-batches.ts';
 import { startProbing } from './probe.ts';

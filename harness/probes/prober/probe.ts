@@ -1,6 +1,7 @@
 // Runs all series.
+import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
-import type { ClientIdentity, Mark, ProberConfig, ProberLine } from '../protocol.ts';
+import type { Mark, ProberConfig, ProberLine } from '../protocol.ts';
 import { startCadence, type Tick } from './cadence.ts';
 import { msSince } from './exchange.ts';
 import type { LineWriter } from './line-writer.ts';

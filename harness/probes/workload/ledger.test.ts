@@ -1,6 +1,9 @@
 // Preparation, reading and removal of the ledger, with a store that pages like an apiserver.
 import { describe, expect, it, vi } from 'vitest';
-import { type ApiCall, dismantleLedger, prepareLedger, readLedger, removeLedger } from './ledger.ts';
+import type { Api } from '../../kube/client.ts';
+import { dismantleLedger, prepareLedger, readLedger, removeLedger } from './ledger.ts';
+
+type ApiCall = Api['request'];
 
 interface Stored {
   readonly name: string;
@@ -51,7 +54,7 @@ class Store {
   #create(path: string): ReturnType<ApiCall> {
     const isThere = this.created.includes(path);
     if (!isThere) this.created.push(path);
-    return Promise.resolve({ status: isThere ? 409 : 201, body: '' });
+    return Promise.resolve({ status: isThere ? 409 : 201, body: '{}' });
   }
 }
 
@@ -60,12 +63,19 @@ function nameIn(body: object | undefined): string {
 }
 
 /** Reads the ledger without waiting between attempts. */
-async function read(ask: ApiCall, id: string): ReturnType<typeof readLedger> {
+function read(request: ApiCall, id: string): ReturnType<typeof readLedger> {
+  return withoutPauses(() => readLedger({ request }, 'holdfast', id));
+}
+
+async function withoutPauses<T>(work: () => Promise<T>): Promise<T> {
   vi.useFakeTimers();
   try {
-    const reading = readLedger(ask, id);
-    await Promise.allSettled([reading, vi.runAllTimersAsync()]);
-    return await reading;
+    const working = work();
+    let isDone = false;
+    void Promise.allSettled([working]).then(() => (isDone = true));
+    // The first call loads the library, which takes real time.
+    while (!isDone) await Promise.all([vi.runAllTimersAsync(), vi.dynamicImportSettled()]);
+    return await working;
   } finally {
     vi.useRealTimers();
   }
@@ -74,8 +84,8 @@ async function read(ask: ApiCall, id: string): ReturnType<typeof readLedger> {
 describe('the ledger', () => {
   it('can be prepared repeatedly', async () => {
     const store = new Store();
-    await prepareLedger(store.ask);
-    await prepareLedger(store.ask);
+    await prepareLedger({ request: store.ask });
+    await prepareLedger({ request: store.ask });
     expect(store.created).toEqual([
       '/api/v1/namespaces/holdfast',
       '/api/v1/namespaces/holdfast/configmaps/holdfast-probe',
@@ -84,22 +94,25 @@ describe('the ledger', () => {
 
   describe('is dismantled', () => {
     const namespace = (metadata: object) => ({ status: 200, body: JSON.stringify({ metadata }) });
-    const against = async (found: { status: number; body: string }): Promise<[boolean, string[]]> => {
+    /** @param found by each GET, and the last from then on */
+    const against = async (...found: { status: number; body: string }[]): Promise<string[]> => {
       const asked: string[] = [];
-      const isGone = await dismantleLedger((method, path) => {
+      const request: ApiCall = (method, path) => {
         asked.push(`${method} ${path}`);
-        return Promise.resolve(method === 'GET' ? found : { status: 200, body: '{ "metadata": {} }' });
-      });
-      return [isGone, asked];
+        const answer = method === 'GET' && (found.length > 1 ? found.shift() : found[0]);
+        return Promise.resolve(answer || { status: 200, body: '{ "metadata": {} }' });
+      };
+      await dismantleLedger({ request });
+      return asked;
     };
     const GET = 'GET /api/v1/namespaces/holdfast';
     const ours = { labels: { 'holdfast.purpose': 'ledger' } };
 
     it('with its namespace, which takes some time', async () => {
-      expect(await against(namespace(ours))).toEqual([false, [GET, 'DELETE /api/v1/namespaces/holdfast']]);
-      const going = { ...ours, deletionTimestamp: '2026-01-01T00:00:00Z' };
-      expect(await against(namespace(going))).toEqual([false, [GET]]);
-      expect(await against({ status: 404, body: '' })).toEqual([true, [GET]]);
+      const [gone, DELETE] = [{ status: 404, body: '' }, 'DELETE /api/v1/namespaces/holdfast'];
+      const going = namespace({ ...ours, deletionTimestamp: '2026-01-01T00:00:00Z' });
+      expect(await against(namespace(ours), going, gone)).toEqual([GET, DELETE, GET, DELETE, GET]);
+      expect(await against(gone)).toEqual([GET]);
     });
 
     it('but keeps a namespace that already existed', async () => {
@@ -108,14 +121,14 @@ describe('the ledger', () => {
         'DELETE /api/v1/namespaces/holdfast/configmaps/holdfast-probe',
         'DELETE /api/v1/namespaces/holdfast/configmaps?labelSelector=holdfast.ledger&limit=25',
       ];
-      expect(await against(namespace({ labels: { team: 'a' } }))).toEqual([true, requests]);
-      expect(await against(namespace({}))).toEqual([true, requests]);
+      expect(await against(namespace({ labels: { team: 'a' } }))).toEqual(requests);
+      expect(await against(namespace({}))).toEqual(requests);
     });
   });
 
   it('reports why it cannot be prepared', async () => {
     const ask: ApiCall = () => Promise.resolve({ status: 500, body: 'etcdserver: request timed out' });
-    await expect(prepareLedger(ask)).rejects.toThrow(
+    await expect(prepareLedger({ request: ask })).rejects.toThrow(
       'POST /api/v1/namespaces: HTTP 500 etcdserver: request timed out',
     );
   });
@@ -142,7 +155,7 @@ describe('the ledger', () => {
     const store = new Store();
     store.fill('killed', 60);
     store.objects.push({ name: 'kube-root-ca.crt', resourceVersion: '7', labels: {} });
-    await prepareLedger(store.ask);
+    await prepareLedger({ request: store.ask });
     expect(store.objects.map(({ name }) => name)).toEqual(['kube-root-ca.crt']);
   });
 
@@ -165,15 +178,15 @@ describe('the ledger', () => {
   it('is removed completely over several pages, without other objects', async () => {
     const store = new Store();
     store.fill('other', 3);
-    store.fill('mine', 120);
-    await removeLedger(store.ask, 'mine');
+    store.fill('mine', 30);
+    await removeLedger({ request: store.ask }, 'holdfast', 'mine');
     expect(store.objects.map(({ name }) => name)).toEqual(['other-1', 'other-2', 'other-3']);
-    expect(store.requests).toBe(5);
-    await removeLedger(store.ask, 'mine');
+    expect(store.requests).toBe(2);
+    await removeLedger({ request: store.ask }, 'holdfast', 'mine');
   });
 
   it('reports why it cannot be removed', async () => {
     const ask: ApiCall = () => Promise.resolve({ status: 403, body: 'forbidden' });
-    await expect(removeLedger(ask, 'mine')).rejects.toThrow('HTTP 403 forbidden');
+    await expect(removeLedger({ request: ask }, 'holdfast', 'mine')).rejects.toThrow('HTTP 403 forbidden');
   });
 });

@@ -1,7 +1,7 @@
 // The workload driver with a store of one deployment and its pods, including object versions.
 import { describe, expect, it } from 'vitest';
 import { releaseFacts } from '../../design/release-facts.ts';
-import type { ApiCall } from './ledger.ts';
+import type { Api } from '../../kube/client.ts';
 import { Logapi, missingOf } from './logapi.ts';
 
 const CURRENT = releaseFacts('v1.20.2');
@@ -25,7 +25,7 @@ class Store {
   rivals = 0;
   readonly deleted: string[] = [];
 
-  readonly ask: ApiCall = (method, path, body) => {
+  readonly ask: Api['request'] = (method, path, body) => {
     if (method === 'DELETE') {
       this.deleted.push(path);
       return answer(200, {});
@@ -50,7 +50,7 @@ class Store {
   };
 }
 
-function answer(status: number, body: unknown): ReturnType<ApiCall> {
+function answer(status: number, body: unknown): ReturnType<Api['request']> {
   return Promise.resolve({ status, body: JSON.stringify(body) });
 }
 
@@ -73,13 +73,13 @@ const PODS = [
 describe('logapi', () => {
   it('scales without other changes', async () => {
     const store = new Store();
-    await new Logapi(store.ask, CURRENT).scaleTo(12);
+    await new Logapi({ request: store.ask }, CURRENT).scaleTo(12);
     expect(store.deployment.spec).toEqual({ ...new Store().deployment.spec, replicas: 12 });
   });
 
   it('updates to another version without other changes', async () => {
     const store = new Store();
-    await new Logapi(store.ask, CURRENT).rollTo('v2');
+    await new Logapi({ request: store.ask }, CURRENT).rollTo('v2');
     const { template } = store.deployment.spec;
     expect(template.spec).toEqual({
       nodeSelector: { role: 'node' },
@@ -91,15 +91,15 @@ describe('logapi', () => {
   it('retries conflicting changes a limited number of times', async () => {
     const store = new Store();
     store.rivals = 4;
-    await new Logapi(store.ask, CURRENT).scaleTo(3);
+    await new Logapi({ request: store.ask }, CURRENT).scaleTo(3);
     expect(store.deployment.spec.replicas).toBe(3);
     store.rivals = 5;
-    await expect(new Logapi(store.ask, CURRENT).scaleTo(6)).rejects.toThrow('HTTP 409');
+    await expect(new Logapi({ request: store.ask }, CURRENT).scaleTo(6)).rejects.toThrow('HTTP 409');
   });
 
   it('restores its initial state, and changes nothing if that is already the case', async () => {
     const store = new Store();
-    const logapi = new Logapi(store.ask, CURRENT);
+    const logapi = new Logapi({ request: store.ask }, CURRENT);
     expect(await logapi.restore()).toBe(false);
     expect(store.deployment.metadata.generation).toBe(1);
     await logapi.scaleTo(12);
@@ -110,7 +110,7 @@ describe('logapi', () => {
 
   it('is incomplete until the controller has processed the change', async () => {
     const store = new Store();
-    const logapi = new Logapi(store.ask, CURRENT);
+    const logapi = new Logapi({ request: store.ask }, CURRENT);
     expect(missingOf(await logapi.state(), { replicas: 6, version: 'v1' })).toBeUndefined();
     await logapi.rollTo('v2');
     expect(missingOf(await logapi.state(), { replicas: 6, version: 'v2' })).toBe(
@@ -130,12 +130,12 @@ describe('logapi', () => {
     const store = new Store();
     store.deployment.status = { ...status, observedGeneration: 1 };
     expect(
-      missingOf(await new Logapi(store.ask, CURRENT).state(), { replicas: 6, version: 'v1' }),
+      missingOf(await new Logapi({ request: store.ask }, CURRENT).state(), { replicas: 6, version: 'v1' }),
     ).toBeDefined();
   });
 
   it('lists its pods, including those being deleted', async () => {
-    expect(await new Logapi(new Store().ask, CURRENT).pods()).toEqual([
+    expect(await new Logapi({ request: new Store().ask }, CURRENT).pods()).toEqual([
       {
         name: 'logapi-a',
         node: 'n1',
@@ -150,10 +150,10 @@ describe('logapi', () => {
   });
 
   it('reports the error of the apiserver', async () => {
-    const ask: ApiCall = () => Promise.resolve({ status: 403, body: 'forbidden' });
-    await expect(new Logapi(ask, CURRENT).scaleTo(3)).rejects.toThrow(
+    const ask: Api['request'] = () => Promise.resolve({ status: 403, body: 'forbidden' });
+    await expect(new Logapi({ request: ask }, CURRENT).scaleTo(3)).rejects.toThrow(
       'deployments/logapi: HTTP 403 forbidden',
     );
-    await expect(new Logapi(ask, CURRENT).deletePod('x')).rejects.toThrow('HTTP 403 forbidden');
+    await expect(new Logapi({ request: ask }, CURRENT).deletePod('x')).rejects.toThrow('HTTP 403 forbidden');
   });
 });

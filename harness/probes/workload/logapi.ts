@@ -1,11 +1,11 @@
 // The logapi workload, through the same API calls as kubectl: scale, update, delete pods. Never waits for a result; that is up
 // to the scenario.
-import type { V1Deployment, V1PodList, V1PodSpec } from '@kubernetes/client-node';
+import type { V1Deployment, V1PodSpec } from '@kubernetes/client-node';
 import type { ReleaseFacts } from '../../design/release-facts.ts';
-import { type ApiCall, request } from './ledger.ts';
+import { call, listPods, sendTo, unless } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
 
-const NAMESPACE = '/namespaces/default';
-const PODS = `/api/v1${NAMESPACE}/pods`;
+const namespace = 'default';
 const NODE_LOST = 'node.kubernetes.io/unreachable';
 /** From fixtures/manifests/logapi.yaml. */
 export const LOGAPI_AS_DEPLOYED = { replicas: 6, version: 'v1' } as const;
@@ -37,14 +37,14 @@ export interface LogapiPod {
 }
 
 export class Logapi {
-  readonly #ask: ApiCall;
+  readonly #api: Api;
   readonly #podsStayMs: number;
   readonly #deploymentPath: string;
 
-  constructor(ask: ApiCall, { workloads, podsStayMs }: Pick<ReleaseFacts, 'workloads' | 'podsStayMs'>) {
-    this.#ask = ask;
+  constructor(api: Api, { workloads, podsStayMs }: Pick<ReleaseFacts, 'workloads' | 'podsStayMs'>) {
+    this.#api = api;
     this.#podsStayMs = podsStayMs;
-    this.#deploymentPath = `${workloads}${NAMESPACE}/deployments/logapi`;
+    this.#deploymentPath = `${workloads}/namespaces/${namespace}/deployments/logapi`;
   }
 
   async state(): Promise<LogapiState> {
@@ -61,7 +61,7 @@ export class Logapi {
 
   /** All pods including those being deleted, sorted by name. */
   async pods(): Promise<readonly LogapiPod[]> {
-    const { items } = (await this.#get(`${PODS}?labelSelector=app%3Dlogapi`)) as V1PodList;
+    const items = await listPods(this.#api, { namespace, labelSelector: 'app=logapi' });
     return items
       .map(({ metadata, spec, status }) => ({
         name: metadata?.name ?? '',
@@ -85,7 +85,7 @@ export class Logapi {
   }
 
   async deletePod(name: string): Promise<void> {
-    await request(this.#ask, [200, 202], 'DELETE', `${PODS}/${name}`);
+    await call(this.#api, ({ core }) => core.deleteNamespacedPod({ namespace, name }));
   }
 
   /** Restores the initial replicas and version. Returns whether a change was necessary. */
@@ -105,23 +105,18 @@ export class Logapi {
         if (to.version === undefined) continue;
         container.image = container.image?.replace(/:[^:/]+$/, `:${to.version}`) ?? '';
       }
-      const accepted = attempt < CHANGE_ATTEMPTS ? [200, 409] : [200];
-      const { status } = await request(this.#ask, accepted, 'PUT', this.#deploymentPath, deployment);
-      if (status === 200) return;
+      const change = sendTo<V1Deployment>(this.#api, 'PUT', this.#deploymentPath, deployment);
+      if (await (attempt < CHANGE_ATTEMPTS ? change.catch(unless(409)) : change)) return;
     }
   }
 
-  async #deployment(): Promise<V1Deployment> {
-    return (await this.#get(this.#deploymentPath)) as V1Deployment;
+  #deployment(): Promise<V1Deployment> {
+    return sendTo(this.#api, 'GET', this.#deploymentPath);
   }
 
   #staysMs(spec: V1PodSpec | undefined): number {
     const seconds = spec?.tolerations?.find(({ key }) => key === NODE_LOST)?.tolerationSeconds;
     return seconds === undefined ? this.#podsStayMs : 1000 * seconds;
-  }
-
-  async #get(path: string): Promise<unknown> {
-    return JSON.parse((await request(this.#ask, [200], 'GET', path)).body) as unknown;
   }
 }
 

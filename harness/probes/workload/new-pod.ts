@@ -1,12 +1,13 @@
 // The small pod that the probe `new-pod` creates again and again (prober/new-pod.ts).
+import type { V1Pod } from '@kubernetes/client-node';
 import type { NewPods } from '../protocol.ts';
 
 const NAMESPACE = 'holdfast';
 export const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
 const LABEL = 'holdfast.purpose';
 const PURPOSE = 'new-pod';
-/** All of them. */
-export const NEW_PODS = `${PODS}?labelSelector=${LABEL}%3D${PURPOSE}`;
+/** Selects all of them. */
+export const NEW_PODS = `${LABEL}=${PURPOSE}`;
 const PREFIX = 'holdfast-new-pod-';
 /** Then it ends, even if holdfast can no longer delete it. */
 const LONGEST_S = 120;
@@ -22,7 +23,7 @@ export function newPodName(suffix: string): string {
 }
 
 /** It may run wherever Pod Security allows only restricted pods. Its owner keeps it from stopping `kubectl drain`. */
-export function newPod(name: string, { image, owner }: NewPods): object {
+export function newPod(name: string, { image, owner }: NewPods): V1Pod {
   const securityContext = {
     allowPrivilegeEscalation: false,
     capabilities: { drop: ['ALL'] },

@@ -1,14 +1,11 @@
 // The part of `holdfast down` for pods that stay on a cluster.
-import type { V1Pod } from '@kubernetes/client-node';
-import { findObject } from '../../cluster/kube-client.ts';
 import { ACCESS_PORT, REMOVAL } from '../../hosts/pod-access/host-access.ts';
 import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
-import { HoldfastError, UsageError, EXIT_CODES } from '../../util/errors.ts';
-import { deleteNamespace } from '../own-namespace.ts';
+import { call, unless } from '../../kube/calls.ts';
+import { OwnNamespace } from '../../kube/namespace.ts';
+import { EXIT_CODES, HoldfastError, UsageError } from '../../util/errors.ts';
 import { openAccess } from '../watch-access.ts';
-import { watchClient } from '../watch-client.ts';
 import { runInPod } from './command-in-pod.ts';
-import { PODS } from './pod-outcomes.ts';
 import { type PodsRecord, removePodsRecord } from './records.ts';
 
 interface Options {
@@ -24,10 +21,12 @@ interface Options {
 export async function removePods(record: PodsRecord, options: Options): Promise<string> {
   const { cluster, choice, fromNode } = record;
   const access = await openAccess(choice);
-  const client = watchClient(access);
+  const { client } = access;
   try {
     if (fromNode !== undefined) {
-      const pod = await findObject<V1Pod>(client, `${PODS}/${COMMAND_POD}`);
+      const pod = await call(client, ({ core }) =>
+        core.readNamespacedPod({ namespace: NAMESPACE, name: COMMAND_POD }),
+      ).catch(unless(404));
       if (pod?.status?.phase === 'Running') await detachInPod(record, options);
       else {
         options.note(
@@ -36,9 +35,8 @@ export async function removePods(record: PodsRecord, options: Options): Promise<
         );
       }
     }
-    await deleteNamespace(client, NAMESPACE);
+    await new OwnNamespace(client, { name: NAMESPACE, labels: {} }).remove();
   } finally {
-    client.close();
     access.close();
   }
   removePodsRecord(cluster);

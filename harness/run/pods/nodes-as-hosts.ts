@@ -4,14 +4,14 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { V1Node } from '@kubernetes/client-node';
-import { type KubeClient, listObjects } from '../../cluster/kube-client.ts';
 import { type Inventory, inventoryFrom } from '../../cluster/survey/inventory.ts';
 import type { SshSettings } from '../../design/topology.ts';
 import { ACCESS_PORT } from '../../hosts/pod-access/host-access.ts';
+import { listNodes } from '../../kube/calls.ts';
+import type { KubeClient } from '../../kube/client.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
-import type { WatchAccess } from '../watch-access.ts';
+import type { ApiAccess } from '../watch-access.ts';
 
 /** The file of holdfast's private key. */
 export const KEY = 'id_ed25519';
@@ -24,9 +24,8 @@ interface Node {
 }
 
 /** @throws EnvironmentError */
-export async function readyNodes({ server }: WatchAccess, client: KubeClient): Promise<readonly Node[]> {
-  const path = '/api/v1/nodes?labelSelector=kubernetes.io%2Fos%3Dlinux';
-  const nodes = await listObjects<V1Node>(client, path).catch((cause: unknown) => {
+export async function readyNodes({ server }: ApiAccess, client: KubeClient): Promise<readonly Node[]> {
+  const nodes = await listNodes(client, 'kubernetes.io/os=linux').catch((cause: unknown) => {
     throw new EnvironmentError(`context ${server.context}: cannot read the nodes from ${server.url}`, {
       cause,
       hint: 'check with: kubectl get nodes',

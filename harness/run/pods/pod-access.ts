@@ -15,13 +15,14 @@ import {
   podsStay,
   STATE_IN_POD,
 } from '../../hosts/pod-access/manifest.ts';
+import type { KubeClient } from '../../kube/client.ts';
+import { OwnNamespace } from '../../kube/namespace.ts';
+import { requireRights, type Right } from '../../kube/rights.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
 import { ABOUT } from '../../util/version.ts';
 import { PROBE_IMAGE } from '../inside-cluster.ts';
 import { isAttached } from '../labs.ts';
-import { deleteNamespace, OwnNamespace, type Right } from '../own-namespace.ts';
-import { openAccess, type WatchAccess } from '../watch-access.ts';
-import { watchClient, type WatchClient } from '../watch-client.ts';
+import { type ApiAccess, openAccess } from '../watch-access.ts';
 import { createNamespace, createObject } from './access-namespace.ts';
 import { type PodCommand, runInPod } from './command-in-pod.ts';
 import {
@@ -63,8 +64,8 @@ export interface PodAccessRequest {
 }
 
 interface Parts extends Pick<PodAccessRequest, 'note'> {
-  readonly access: WatchAccess;
-  readonly client: WatchClient;
+  readonly access: ApiAccess;
+  readonly client: KubeClient;
   readonly plan: AccessPlan;
   readonly objects: readonly KubeObject[];
   readonly record: PodsRecord;
@@ -90,10 +91,10 @@ export class PodAccess {
     }
   }
 
-  static async #planWith(access: WatchAccess, request: PodAccessRequest): Promise<PodAccess> {
+  static async #planWith(access: ApiAccess, request: PodAccessRequest): Promise<PodAccess> {
     const { name, inventory, image, fromNode, choice, note } = request;
     const { context } = access.server;
-    const client = watchClient(access);
+    const { client } = access;
     const nodes = await readyNodes(access, client);
     const cluster = name ?? inventory?.name ?? context.toLowerCase().replaceAll(/[^a-z0-9.-]+/g, '-');
     if (!clusterName.safeParse(cluster).success) {
@@ -140,7 +141,7 @@ export class PodAccess {
       ...(plan.fromNode === undefined ? [] : COMMAND_RIGHTS),
     ];
     const otherwise = 'list the hosts with their SSH settings in an inventory';
-    await new OwnNamespace(client).requireRights('access through pods', rights, otherwise);
+    await requireRights(client, 'access through pods', rights, otherwise);
   }
 
   /**
@@ -216,7 +217,7 @@ export class PodAccess {
     if (!this.#hasNamespace) return;
     this.#hasNamespace = false;
     try {
-      await deleteNamespace(client, NAMESPACE);
+      await new OwnNamespace(client, { name: NAMESPACE, labels: {} }).remove();
       if (podsStay(plan)) removePodsRecord(record.cluster);
     } catch (thrown) {
       const removal = podsStay(plan)
@@ -227,7 +228,6 @@ export class PodAccess {
   }
 
   close(): void {
-    this.#parts.client.close();
     this.#parts.access.close();
   }
 }
@@ -236,7 +236,7 @@ export class PodAccess {
 async function requireFit(
   places: Pick<AccessPlan, 'staying' | 'fromNode'>,
   { image }: PodAccessRequest,
-  { cluster, access }: { readonly cluster: string; readonly access: WatchAccess },
+  { cluster, access }: { readonly cluster: string; readonly access: ApiAccess },
 ): Promise<void> {
   if (!podsStay(places)) return;
   const isTalos = places.staying.length > 0;
@@ -264,7 +264,7 @@ async function requireFit(
 }
 
 /** With everything in it, for hosts that have none of an administrator. */
-function kubeconfigOf({ server, credentials }: WatchAccess): string {
+function kubeconfigOf({ server, credentials }: ApiAccess): string {
   const data = (pem = ''): string => Buffer.from(pem).toString('base64');
   const name = 'holdfast';
   const user = {

@@ -1,12 +1,13 @@
 // Waits until the pods of an access have done their work, and says why some have not.
 import type { V1Pod } from '@kubernetes/client-node';
-import { type KubeClient, listObjects } from '../../cluster/kube-client.ts';
 import { type AccessPlan, COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
+import { listPods } from '../../kube/calls.ts';
+import type { KubeClient } from '../../kube/client.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { type Attempt, waitFor } from '../../util/wait.ts';
 import { LASTING } from '../probe-pods.ts';
 
-export const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
+const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
 /** The nodes may have to pull the image first. */
 const START_TIMEOUT_MS = 120_000;
 const HOST_KEY = /^ssh-\S+ \S+/m;
@@ -31,7 +32,7 @@ export async function awaitPods(
   const wanted = [...opened, ...staying, ...(fromNode === undefined ? [] : [COMMAND_POD])];
   const outcomes = new Map<string, Outcome>();
   const look = async (): Promise<Attempt<true>> => {
-    for (const pod of await listObjects<V1Pod>(client, PODS)) {
+    for (const pod of await listPods(client, { namespace: NAMESPACE })) {
       const name = pod.metadata?.ownerReferences ? (pod.spec?.nodeName ?? '') : (pod.metadata?.name ?? '');
       if (!outcomes.get(name)?.isFinal) outcomes.set(name, await outcomeOf(client, pod));
     }

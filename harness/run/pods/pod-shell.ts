@@ -8,8 +8,7 @@ import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
 import { type BackOff, backOffMs } from '../../util/back-off.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
-import { openAccess, type WatchAccess } from '../watch-access.ts';
-import { agentFor } from '../watch-client.ts';
+import { type ApiAccess, openAccess } from '../watch-access.ts';
 
 /** A connection without data for this long has died in an outage. */
 const SILENT_MS = 10_000;
@@ -30,7 +29,7 @@ interface Socket {
 
 export class PodShell {
   readonly #choice: KubeconfigChoice;
-  #access: WatchAccess | undefined;
+  #access: ApiAccess | undefined;
 
   constructor(choice: KubeconfigChoice) {
     this.#choice = choice;
@@ -64,10 +63,10 @@ export class PodShell {
   }
 
   /** @returns the error of the script. @throws those of the connection */
-  async #attempt(access: WatchAccess, script: string, connectMs: number): Promise<Buffer | Error> {
-    const { agent, tls } = agentFor(access);
+  async #attempt(access: ApiAccess, script: string, connectMs: number): Promise<Buffer | Error> {
+    const { agent, identity } = access.client;
     const applyToHTTPSOptions = (options: RequestOptions): Promise<void> => {
-      Object.assign(options, { agent, headers: tls.client.headers });
+      Object.assign(options, { agent, headers: identity.headers });
       return Promise.resolve();
     };
     const exec = new Exec(Object.assign(readKubeconfig(this.#choice), { applyToHTTPSOptions }));

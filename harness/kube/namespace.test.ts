@@ -5,15 +5,17 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ScriptedApi } from '../../test/support/probes/scripted-api.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
+import { KubeClient } from '../kube/client.ts';
+import { OwnNamespace } from '../kube/namespace.ts';
 import { waitFor } from '../util/wait.ts';
-import { OwnNamespace } from './own-namespace.ts';
-import { watchClient, type WatchClient } from './watch-client.ts';
+import { ofThisProcess } from './namespace.ts';
+import { requireRights } from './rights.ts';
 
 const NAMESPACES = '/api/v1/namespaces';
 const PACE = { beatMs: 50, silentMs: 1_500 };
 const LABELS = { 'holdfast.purpose': 'watch' };
 
-async function start(): Promise<{ api: ScriptedApi; client: WatchClient; names: () => readonly string[] }> {
+async function start(): Promise<{ api: ScriptedApi; client: KubeClient; names: () => readonly string[] }> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-namespace-'));
   const certificate = await makeCertificate(folder, 'api');
   const api = await ScriptedApi.start(certificate);
@@ -22,10 +24,10 @@ async function start(): Promise<{ api: ScriptedApi; client: WatchClient; names: 
     rmSync(folder, { recursive: true });
   });
   api.token = 'secret';
-  const server = { context: 'prod', url: api.url, caPem: certificate.cert, isInsecure: false };
-  const client = watchClient({
-    server: { ...server, serverName: undefined, proxy: undefined },
-    config: { caPem: certificate.cert, client: { headers: { Authorization: 'Bearer secret' } } },
+  const client = new KubeClient({
+    url: api.url,
+    caPem: certificate.cert,
+    client: { headers: { Authorization: 'Bearer secret' } },
   });
   return { api, client, names: () => api.objects(NAMESPACES).map(({ metadata }) => metadata.name) };
 }
@@ -33,28 +35,31 @@ async function start(): Promise<{ api: ScriptedApi; client: WatchClient; names: 
 test('missing rights are named, and nothing is created', async () => {
   const { api, client, names } = await start();
   api.denied.add('create namespaces').add('get pods/log');
-  const namespace = new OwnNamespace(client, PACE);
+
   const rights = [{ verb: 'get', resource: 'pods/log' }];
-  await expect(namespace.requireRights('--writes', rights)).rejects.toThrow(
+  await expect(requireRights(client, '--writes', rights)).rejects.toThrow(
     /^--writes needs rights .*: create namespaces, get pods\/log$/,
   );
   expect(names()).toEqual([]);
   api.denied.clear();
-  await namespace.requireRights('--writes', rights);
+  await requireRights(client, '--writes', rights);
 });
 
 test('the namespace of a killed watch is removed, that of a running one and others are not', async () => {
   const { api, client, names } = await start();
   api.put(NAMESPACES, { metadata: { name: 'holdfast-watch-killed', labels: LABELS } });
   api.put(NAMESPACES, { metadata: { name: 'holdfast', labels: { 'holdfast.purpose': 'ledger' } } });
-  const [running, own] = [new OwnNamespace(client, PACE), new OwnNamespace(client, PACE)];
+  const [running, own] = [
+    new OwnNamespace(client, ofThisProcess('watch'), PACE),
+    new OwnNamespace(client, ofThisProcess('watch'), PACE),
+  ];
   await running.create();
   await own.create();
   await waitFor('removal of the abandoned one', { timeoutMs: 20_000 }, () =>
     Promise.resolve(names().includes('holdfast-watch-killed') ? { missing: 'it exists' } : { done: true }),
   );
   expect(names()).toEqual(['holdfast', running.name, own.name]);
-  expect(await own.remove()).toBeUndefined();
+  await own.remove();
   expect(names()).toEqual(['holdfast', running.name]);
   await running.remove();
 });
@@ -62,7 +67,7 @@ test('the namespace of a killed watch is removed, that of a running one and othe
 test('a short watch removes what a killed one left before it ends', async () => {
   const { api, client, names } = await start();
   api.put(NAMESPACES, { metadata: { name: 'holdfast-watch-killed', labels: LABELS } });
-  const own = new OwnNamespace(client, PACE);
+  const own = new OwnNamespace(client, ofThisProcess('watch'), PACE);
   await own.create();
   await own.remove();
   expect(names()).toEqual([]);
@@ -70,7 +75,7 @@ test('a short watch removes what a killed one left before it ends', async () => 
 
 test('a namespace that someone deleted is not intact, even if there is a new one', async () => {
   const { api, client } = await start();
-  const own = new OwnNamespace(client, PACE);
+  const own = new OwnNamespace(client, ofThisProcess('watch'), PACE);
   await own.create();
   await own.requireIntact();
   api.remove(NAMESPACES, own.name);

@@ -1,0 +1,39 @@
+// The administrator's credentials, from the kubeconfig of a control-plane node. They stay in memory.
+import { KUBECONFIG } from '../design/facts.ts';
+import type { Host } from '../hosts/host.ts';
+import type { KubeCredentials } from '../kube/client.ts';
+import { asError, HoldfastError } from '../util/errors.ts';
+
+const READ_TIMEOUT_MS = 10_000;
+
+export async function readCredentials(master: Host): Promise<KubeCredentials> {
+  const [{ stdout }, { parseKubeconfig }] = await Promise.all([
+    master.run(['sh', '-c', `cat "${KUBECONFIG}"`], { timeoutMs: READ_TIMEOUT_MS }),
+    import('./access/kubeconfig.ts'),
+  ]);
+  const config = parseKubeconfig(stdout, `${master.name}:kubeconfig`);
+  const [cluster, user] = [config.getCurrentCluster(), config.getCurrentUser()];
+  const pem = async (key: string, data?: string, path?: string): Promise<string> => {
+    if (data) return Buffer.from(data, 'base64').toString();
+    if (path) return (await master.download(path)).toString();
+    throw new Error(`${master.name}: no ${key} in its kubeconfig`);
+  };
+  const [caPem, certPem, keyPem] = await Promise.all([
+    pem('certificate-authority', cluster?.caData, cluster?.caFile),
+    pem('client-certificate', user?.certData, user?.certFile),
+    pem('client-key', user?.keyData, user?.keyFile),
+  ]);
+  return { caPem, certPem, keyPem };
+}
+
+/** From the first master that answers. @throws HoldfastError with one master's error */
+export async function readAnyCredentials(masters: readonly Host[]): Promise<KubeCredentials> {
+  try {
+    return await Promise.any(masters.map(readCredentials));
+  } catch (thrown) {
+    const [first] = thrown instanceof AggregateError ? (thrown.errors as readonly unknown[]) : [thrown];
+    throw new HoldfastError(`cannot read API credentials from any master: ${asError(first).message}`, {
+      cause: thrown,
+    });
+  }
+}

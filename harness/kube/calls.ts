@@ -1,0 +1,115 @@
+// Requests to the API, as the typed calls of @kubernetes/client-node. Paths are written out only where the library has no call: for
+// what differs between releases, such as the leases of v1.4.5, and for what is no object, such as /readyz.
+import type * as k8s from '@kubernetes/client-node';
+import { type Page, readPages, withPage } from '../design/pages.ts';
+import { HoldfastError } from '../util/errors.ts';
+import type { Api, ApiAnswer } from './client.ts';
+
+const PAGE = 250;
+
+interface Groups {
+  readonly core: k8s.CoreV1Api;
+  readonly apps: k8s.AppsV1Api;
+  readonly batch: k8s.BatchV1Api;
+  readonly admission: k8s.AdmissionregistrationV1Api;
+  readonly authorization: k8s.AuthorizationV1Api;
+  readonly discovery: k8s.DiscoveryV1Api;
+}
+
+/** The API has answered, but not with success. */
+export class StatusError extends HoldfastError {
+  readonly answer: ApiAnswer;
+
+  constructor(method: string, path: string, answer: ApiAnswer) {
+    super(`${method} ${path}: HTTP ${answer.status} ${answer.body.slice(0, 300)}`);
+    this.answer = answer;
+  }
+}
+
+/** @returns the body. @throws StatusError */
+async function send(api: Api, method: string, path: string, body?: object): Promise<string> {
+  const answer = await api.request(method, path, body);
+  if (answer.status >= 200 && answer.status < 300) return answer.body;
+  throw new StatusError(method, path, answer);
+}
+
+/** @throws StatusError */
+export async function call<T>(api: Api, ask: (groups: Groups) => Promise<T>): Promise<T> {
+  // Imported on demand: it takes a third of a second, and many commands never ask an API.
+  const library = await import('@kubernetes/client-node');
+  const httpApi = library.wrapHttpLibrary({
+    send: async (request) => {
+      const { pathname, search } = new URL(request.getUrl());
+      const json = request.getBody();
+      const body = typeof json === 'string' ? (JSON.parse(json) as object) : undefined;
+      const text = await send(api, request.getHttpMethod(), `${pathname}${search}`, body);
+      const content = { text: () => Promise.resolve(text), binary: () => Promise.resolve(Buffer.from(text)) };
+      return new library.ResponseContext(200, { 'content-type': 'application/json' }, content);
+    },
+  });
+  const baseServer = new library.ServerConfiguration('https://api', {});
+  const configuration = library.createConfiguration({ baseServer, httpApi });
+  return ask({
+    core: new library.CoreV1Api(configuration),
+    apps: new library.AppsV1Api(configuration),
+    batch: new library.BatchV1Api(configuration),
+    admission: new library.AdmissionregistrationV1Api(configuration),
+    authorization: new library.AuthorizationV1Api(configuration),
+    discovery: new library.DiscoveryV1Api(configuration),
+  });
+}
+
+/** For `catch`: answers with these statuses are no errors. */
+export function unless(...statuses: readonly number[]): (thrown: unknown) => undefined {
+  return (thrown) => {
+    if (thrown instanceof StatusError && statuses.includes(thrown.answer.status)) return undefined;
+    throw thrown;
+  };
+}
+
+type ListCall<T> = (
+  groups: Groups,
+  page: { readonly limit: number; readonly _continue?: string },
+) => Promise<{ readonly items: readonly T[]; readonly metadata?: k8s.V1ListMeta }>;
+
+/** All objects of a collection that can be large, at one revision. @throws HoldfastError if it cannot be read completely */
+export async function listAll<T>(api: Api, list: ListCall<T>, limit = PAGE): Promise<readonly T[]> {
+  const { items } = await readPages<T>('a list', async (token) => {
+    const page = { limit, ...(token !== undefined && { _continue: token }) };
+    const found = await call(api, (groups) => list(groups, page)).catch(unless(410));
+    return found
+      ? { items: found.items, metadata: { continue: found.metadata?._continue ?? '' } }
+      : 'expired';
+  });
+  return items;
+}
+
+export function listNodes(api: Api, labelSelector?: string): Promise<readonly k8s.V1Node[]> {
+  return listAll(api, ({ core }, page) =>
+    core.listNode({ ...page, ...(labelSelector && { labelSelector }) }),
+  );
+}
+
+export function listPods(
+  api: Api,
+  which: k8s.CoreV1ApiListNamespacedPodRequest,
+): Promise<readonly k8s.V1Pod[]> {
+  return listAll(api, ({ core }, page) => core.listNamespacedPod({ ...which, ...page }));
+}
+
+/** @throws StatusError */
+export async function sendTo<T>(api: Api, method: string, path: string, body?: object): Promise<T> {
+  return JSON.parse(await send(api, method, path, body)) as T;
+}
+
+/** undefined if it does not exist. */
+export function findAt<T>(api: Api, path: string): Promise<T | undefined> {
+  return sendTo<T>(api, 'GET', path).catch(unless(404));
+}
+
+/** Like `listAll`. */
+export async function listAt<T>(api: Api, path: string): Promise<readonly T[]> {
+  const read = (token?: string): Promise<Page<T> | undefined> =>
+    sendTo<Page<T>>(api, 'GET', withPage(path, PAGE, token)).catch(unless(410));
+  return (await readPages<T>(path, async (token) => (await read(token)) ?? 'expired')).items;
+}

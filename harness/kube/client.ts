@@ -1,0 +1,166 @@
+// The connection to an API server, for everything that is no measurement. calls.ts makes the typed calls of @kubernetes/client-node
+// over it. That library's own transport falls short of kubectl: it has no timeout, does not wait for a busy server, and can reach
+// neither a lab's network nor, for every request anew, a proxy.
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { Agent, request } from 'node:https';
+import { isIP } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { checkServerIdentity, connect, type ConnectionOptions } from 'node:tls';
+import { inUrl } from '../design/facts.ts';
+import type { Host } from '../hosts/host.ts';
+import { backOffMs, retryAfterMs } from '../util/back-off.ts';
+import { asError, HoldfastError } from '../util/errors.ts';
+import { hostOf } from '../util/host-of-url.ts';
+import { letTimePass } from '../util/wait.ts';
+
+const TIMEOUT_MS = 10_000;
+/** Pauses before a request is repeated that a busy apiserver did not accept. */
+const BUSY = { baseMs: 250, maxMs: 4_000 };
+/** Then its answer counts. */
+const BUSY_LIMIT_MS = 15_000;
+/** A fault can leave an idle connection dead, on which the next request would only time out. Longer than the pauses between requests. */
+const IDLE_MS = 4_000;
+
+export interface Api {
+  /** Sends any request; returns the body regardless of the status. Waits while the apiserver is busy. */
+  request(method: string, path: string, body?: object): Promise<ApiAnswer>;
+}
+
+export interface ApiAnswer {
+  readonly status: number;
+  readonly body: string;
+  /** The host that answered, if there was a choice. */
+  readonly host?: string;
+}
+
+/** How authenticated requests identify their client. */
+export interface ClientIdentity {
+  readonly certPem?: string | undefined;
+  readonly keyPem?: string | undefined;
+  /** Such as Authorization. */
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Options of tls.connect. */
+export interface ApiConnect {
+  /** A Unix socket that leads to the API. */
+  readonly path?: string;
+  readonly rejectUnauthorized?: false;
+}
+
+/** Client certificate, its key and the trusted CA. */
+export interface KubeCredentials {
+  readonly caPem: string;
+  readonly certPem: string;
+  readonly keyPem: string;
+}
+
+export interface ApiConnection {
+  /** May have a path. */
+  readonly url: string;
+  /** Checked in the certificate instead of the host in the URL. */
+  readonly serverName?: string | undefined;
+  /** Default: public certificate authorities. */
+  readonly caPem?: string | undefined;
+  readonly client: ClientIdentity;
+  readonly connect?: ApiConnect | undefined;
+  /** The host from which connections are opened. Default: this machine. */
+  readonly from?: Pick<Host, 'dial'>;
+  readonly timeoutMs?: number;
+}
+
+export class KubeClient implements Api {
+  readonly agent: Agent;
+  /** Of later requests; credentials expire. */
+  identity: ClientIdentity;
+  readonly #connection: ApiConnection;
+  readonly #server: { readonly host: string; readonly port: number };
+
+  constructor(connection: ApiConnection) {
+    const url = new URL(connection.url);
+    this.#connection = connection;
+    this.#server = { host: hostOf(url), port: Number(url.port || 443) };
+    this.identity = connection.client;
+    // Only connections through a host are kept, because each starts a process there.
+    this.agent = new Agent(connection.from && { keepAlive: true, maxSockets: 2, timeout: IDLE_MS });
+    this.agent.createConnection = (_, callback) => {
+      this.#connect().then(
+        (socket) => callback?.(null, socket),
+        (error: unknown) => callback?.(asError(error), undefined as never),
+      );
+      return null;
+    };
+  }
+
+  async request(method: string, path: string, body?: object): Promise<ApiAnswer> {
+    const untilMs = performance.now() + BUSY_LIMIT_MS;
+    for (let failures = 1; ; failures += 1) {
+      const [answer, retryAfter] = await this.#send(method, path, body);
+      const pauseMs = backOffMs(BUSY, failures, retryAfterMs(retryAfter));
+      // Neither status means that the request had an effect.
+      const isBusy = answer.status === 429 || answer.status === 503;
+      if (!isBusy || performance.now() + pauseMs > untilMs) return answer;
+      await letTimePass(pauseMs);
+    }
+  }
+
+  close(): void {
+    this.agent.destroy();
+  }
+
+  async #connect(): Promise<Duplex> {
+    const { host, port } = this.#server;
+    const { from, caPem: ca, serverName: name = host } = this.#connection;
+    const { certPem: cert, keyPem: key } = this.identity;
+    const way = from ? { socket: await from.dial(host, port) } : { port, ...this.#connection.connect };
+    // SNI does not allow IP addresses (RFC 6066 §3).
+    const expected: ConnectionOptions = {
+      ...(isIP(name) === 0 && { servername: name }),
+      checkServerIdentity: (_, found) => checkServerIdentity(name, found),
+    };
+    // An idle connection has no request that would handle its errors.
+    return connect({ host, ca, cert, key, ...expected, ...way }).on('error', () => undefined);
+  }
+
+  async #send(
+    method: string,
+    path: string,
+    body?: object,
+  ): Promise<[ApiAnswer, retryAfter: string | undefined]> {
+    const { url, timeoutMs = TIMEOUT_MS } = this.#connection;
+    const signal = AbortSignal.timeout(timeoutMs);
+    const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+    const headers = {
+      ...this.identity.headers,
+      accept: 'application/json',
+      ...(body && { 'content-type': type }),
+    };
+    const whole = `${new URL(url).pathname.replace(/\/$/, '')}${path}`;
+    const outgoing = request({ ...this.#server, agent: this.agent, method, path: whole, headers, signal });
+    outgoing.end(body && JSON.stringify(body));
+    try {
+      const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
+      return [
+        { status: response.statusCode ?? 0, body: await text(response) },
+        response.headers['retry-after'],
+      ];
+    } catch (cause) {
+      if (!signal.aborted) throw cause;
+      throw new HoldfastError(
+        `${method} ${path}: no answer from ${this.#server.host} within ${timeoutMs} ms`,
+        { cause },
+      );
+    }
+  }
+}
+
+/** A client of one apiserver, with the credentials of its administrator. */
+export function clientOn(
+  { address, port }: { readonly address: string; readonly port: number },
+  { caPem, ...client }: KubeCredentials,
+  more: Pick<ApiConnection, 'from' | 'serverName' | 'timeoutMs'>,
+): KubeClient {
+  return new KubeClient({ url: `https://${inUrl(address)}:${port}`, caPem, client, ...more });
+}

@@ -1,0 +1,57 @@
+// Asks etcd through its JSON gateway. Each host asks its own member, so that certificate and key do not leave the host.
+import { etcdShell, NEEDS_CURL } from '../design/etcd-shell.ts';
+import type { Lab } from '../hosts/provider.ts';
+import { asError, CommandError } from '../util/errors.ts';
+
+const TIMEOUT_MS = 10_000;
+
+/** The gateway writes 64-bit numbers as strings, and leaves out zeros and empty lists. */
+export interface EtcdAnswer {
+  readonly header?: { readonly member_id?: string; readonly revision?: string };
+  /** Why there is no other answer. */
+  readonly message?: string;
+}
+
+/** Never rejects. @param path below /v3 */
+export async function askEtcd<Answer = unknown>(
+  lab: Lab,
+  host: string,
+  path: string,
+  body = '{}',
+): Promise<Partial<Answer> & EtcdAnswer> {
+  const script = `${NEEDS_CURL}\n${etcdShell(lab.descriptor.topology, host)}\netcd ${path} '${body}' || true`;
+  const answer = await lab
+    .host(host)
+    .run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })
+    .then(
+      ({ stdout }) => answerIn(stdout),
+      (thrown: unknown) => ({ message: reasonIn(thrown) }),
+    );
+  return answer as Partial<Answer> & EtcdAnswer;
+}
+
+/** @param text as curl printed it */
+export function answerIn(text: string): EtcdAnswer {
+  if (text.trim() === 'Not Found') return { message: 'etcd before version 3.5 does not offer it' };
+  try {
+    const answer = JSON.parse(text) as EtcdAnswer & { readonly error?: string };
+    return answer.error === undefined ? answer : { message: answer.error, ...answer };
+  } catch {
+    return { message: text.trim().slice(0, 200) || 'no answer' };
+  }
+}
+
+function reasonIn(thrown: unknown): string {
+  if (!(thrown instanceof CommandError)) return asError(thrown).message;
+  const { stderr, reason = 'the command failed' } = thrown.failure;
+  return stderr.trim().split('\n').at(-1) || reason;
+}
+
+interface Alarms {
+  readonly alarms?: readonly { readonly memberID?: string; readonly alarm?: string }[];
+}
+
+/** Of all members. */
+export function alarmsOn(lab: Lab, host: string): Promise<Alarms & EtcdAnswer> {
+  return askEtcd<Alarms>(lab, host, 'maintenance/alarm', '{"action": "GET"}');
+}

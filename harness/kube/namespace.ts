@@ -1,0 +1,152 @@
+// The life cycle of holdfast's namespaces: one is created, what a killed holdfast has left goes, and it is removed at the end.
+import { randomBytes } from 'node:crypto';
+import type { V1ObjectMeta } from '@kubernetes/client-node';
+import { HoldfastError } from '../util/errors.ts';
+import { letTimePass, waitFor, withTimeout } from '../util/wait.ts';
+import { call, listAll, unless } from './calls.ts';
+import type { Api } from './client.ts';
+
+const PURPOSE = 'holdfast.purpose';
+/** Of namespaces that belong to one process. docs/watch.md has a command with this label. */
+const OF_A_PROCESS = { [PURPOSE]: 'watch' };
+const TIDYING_TIMEOUT_MS = 30_000;
+const DELETION_TIMEOUT_MS = 30_000;
+
+export interface Purpose {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** Of the objects that the probes of a run read and write. An administrator may have created it, and it then stays. */
+export const OF_RUNS: Purpose = { name: 'holdfast', labels: { [PURPOSE]: 'ledger' } };
+
+/** With a new name, so that several can exist. */
+export function ofThisProcess(what: 'watch' | 'load'): Purpose {
+  return { name: `holdfast-${what}-${randomBytes(4).toString('hex')}`, labels: OF_A_PROCESS };
+}
+
+interface Pace {
+  /** A process changes its namespace this often, so that others see that it is running. */
+  readonly beatMs: number;
+  /** If a namespace does not change for this long although the API answers, its process was killed. */
+  readonly silentMs: number;
+}
+
+const PACE: Pace = { beatMs: 3_000, silentMs: 12_000 };
+
+export class OwnNamespace {
+  readonly name: string;
+  readonly #api: Api;
+  readonly #labels: Purpose['labels'];
+  readonly #pace: Pace;
+  readonly #ending = new AbortController();
+  #uid: string | undefined;
+  #beat: NodeJS.Timeout | undefined;
+  #tidying = Promise.resolve();
+
+  constructor(api: Api, { name, labels }: Purpose, pace = PACE) {
+    this.name = name;
+    this.#api = api;
+    this.#labels = labels;
+    this.#pace = pace;
+  }
+
+  /** @throws StatusError, with the status 409 if it exists */
+  async create(): Promise<void> {
+    const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.name, labels: this.#labels } };
+    this.#uid = (await call(this.#api, ({ core }) => core.createNamespace({ body }))).metadata?.uid;
+    if (this.#labels !== OF_A_PROCESS) return;
+    this.#beat = setInterval(() => void this.#showLife(), this.#pace.beatMs);
+    this.#tidying = removeAbandoned(this.#api, this.name, this.#pace, this.#ending.signal);
+  }
+
+  /** undefined if it does not exist. */
+  async find(): Promise<V1ObjectMeta | undefined> {
+    return (await call(this.#api, ({ core }) => core.readNamespace({ name: this.name })).catch(unless(404)))
+      ?.metadata;
+  }
+
+  /** @throws HoldfastError if someone has deleted it, and with it everything in it */
+  async requireIntact(): Promise<void> {
+    const found = await this.find();
+    if (found?.uid === this.#uid && !found?.deletionTimestamp) return;
+    throw new HoldfastError(`the namespace ${this.name} was deleted during the measurement`);
+  }
+
+  /**
+   * Idempotent, and works from any process. Kubernetes deletes the content afterwards.
+   * @param goneWithinMs waits for that
+   * @throws WaitTimeoutError
+   */
+  async remove(goneWithinMs?: number): Promise<void> {
+    clearInterval(this.#beat);
+    // A short watch may not know yet which other namespaces are abandoned.
+    await withTimeout('other watches', TIDYING_TIMEOUT_MS, this.#tidying).catch(() => undefined);
+    this.#ending.abort();
+    const limit = { timeoutMs: goneWithinMs ?? DELETION_TIMEOUT_MS, intervalMs: 500 };
+    await waitFor(`the deletion of the namespace ${this.name}`, limit, async () => {
+      await deleteNamespace(this.#api, this.name);
+      return goneWithinMs !== undefined && (await this.find())
+        ? { missing: 'it still exists' }
+        : { done: true };
+    });
+  }
+
+  async #showLife(): Promise<void> {
+    const body = { metadata: { annotations: { 'holdfast.alive': new Date().toISOString() } } };
+    await call(this.#api, ({ core }) => core.patchNamespace({ name: this.name, body })).catch(
+      () => undefined,
+    );
+  }
+}
+
+async function deleteNamespace(api: Api, name: string): Promise<void> {
+  // 409: it is being deleted.
+  await call(api, ({ core }) => core.deleteNamespace({ name })).catch(unless(404, 409));
+}
+
+async function ofProcesses(api: Api): Promise<readonly V1ObjectMeta[]> {
+  const labelSelector = `${PURPOSE}=${OF_A_PROCESS[PURPOSE]}`;
+  const found = await listAll(api, ({ core }, page) => core.listNamespace({ labelSelector, ...page }));
+  return found.flatMap(({ metadata }) => metadata ?? []);
+}
+
+/** Without waiting for signs of life, so not for a cluster that a run is using. @returns their names */
+export async function removeNamespacesOfLoad(api: Api): Promise<readonly string[]> {
+  // A user who may not list namespaces cannot start a load either.
+  const found = (await ofProcesses(api).catch(unless(403))) ?? [];
+  const left = found.flatMap(({ name = '', deletionTimestamp }) =>
+    name.startsWith('holdfast-load-') && !deletionTimestamp ? name : [],
+  );
+  for (const name of left) await deleteNamespace(api, name);
+  return left;
+}
+
+/** Removes the namespaces of processes that were killed. Ends when no other is left, or all others are in use. */
+async function removeAbandoned(
+  api: Api,
+  own: string,
+  { beatMs, silentMs }: Pace,
+  signal: AbortSignal,
+): Promise<void> {
+  const settled = new Set([own]);
+  const unchanged = new Map<string, { readonly version: string; readonly sinceMs: number }>();
+  while (!signal.aborted) {
+    const others = (await ofProcesses(api).catch(() => undefined))?.filter(
+      ({ name = '' }) => !settled.has(name),
+    );
+    if (others?.length === 0) return;
+    // While the API does not answer, a running process cannot change its namespace either.
+    if (!others) unchanged.clear();
+    for (const { name = '', resourceVersion: version = '' } of others ?? []) {
+      const before = unchanged.get(name);
+      if (!before) unchanged.set(name, { version, sinceMs: performance.now() });
+      else if (before.version !== version) settled.add(name);
+      else if (performance.now() - before.sinceMs >= silentMs) {
+        settled.add(name);
+        await deleteNamespace(api, name).catch(() => undefined);
+      }
+    }
+    await letTimePass(beatMs, signal).catch(() => undefined);
+  }
+}
