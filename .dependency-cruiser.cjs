@@ -5,7 +5,7 @@ const mayImport = {
   record: ['design', 'util'],
   judge: ['record', 'design', 'util'],
   report: ['judge', 'record', 'design', 'util'],
-  hosts: ['design', 'util'],
+  hosts: ['record', 'design', 'util'],
   kube: ['hosts', 'design', 'util'],
   images: ['hosts', 'design', 'util'],
   cluster: ['kube', 'images', 'hosts', 'record', 'design', 'util'],

@@ -42,7 +42,7 @@ export default scenario({
   needs: ['vrrp'],
   async body({ cluster, durationMs = DURATION_MS, hosts, inject, note, observe, random }) {
     // Without a lab's dedicated etcd hosts, a seed gives the same schedule for two and for three etcd members.
-    const included = await hosts(cluster.topology.cluster?.isLab === false ? 'all' : ['masters', 'nodes']);
+    const included = await hosts(cluster.topology.cluster.isLab ? ['masters', 'nodes'] : 'all');
     const choices = await Promise.all(
       Object.entries(FAULTS).map(async ([fault, { oneOf = [] }]) => {
         // An attached cluster may use etcd members that are not among its hosts.

@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import type * as k8s from '@kubernetes/client-node';
 import { controlPlanePods, type PodStates } from '../design/control-plane-pods.ts';
+import { type Description, hostsWithRole } from '../design/description.ts';
 import {
   apiPort,
   electionPath,
@@ -17,7 +18,6 @@ import { electionIn, lastHeartbeatMs, type RenewedObject } from '../design/heart
 import { parseKeepalivedConf } from '../design/keepalived-conf.ts';
 import { LOGAPI_NODE_PORT } from '../design/ports.ts';
 import type { ReleaseFacts } from '../design/release-facts.ts';
-import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { type VrrpInstance, withoutPasswords } from '../design/vrrp.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
@@ -67,7 +67,7 @@ export interface Replicas {
 
 export class Cluster {
   readonly lab: Lab;
-  readonly topology: Topology;
+  readonly topology: Description;
   readonly credentials: KubeCredentials;
   readonly #release: ReleaseFacts;
   readonly #clients: readonly { readonly host: string; readonly client: KubeClient }[];
@@ -113,7 +113,7 @@ export class Cluster {
   }
 
   async controlPlanePods(): Promise<ControlPlanePods> {
-    const components = this.topology.cluster?.components ?? [];
+    const { components } = this.topology.cluster;
     const namespaces = new Set(['kube-system', ...components.flatMap(({ namespace }) => namespace ?? [])]);
     // Not all pods of kube-system, of which large clusters have several on every node.
     const lists = [...namespaces].flatMap((namespace) =>

@@ -3,12 +3,15 @@ import { basename, dirname } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
+import { type HostPlan, hostsWithRole } from '../design/description.ts';
+import { etcdEndpoints } from '../design/etcd-shell.ts';
+import { preferredHolder } from '../design/facts.ts';
 import { parseKeepalivedConf } from '../design/keepalived-conf.ts';
 import { loadTopology } from '../design/read-topology.ts';
-import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 import { releaseProfile } from '../images/profiles/index.ts';
-import { etcdDefaults, etcdEndpoints } from './etcd.ts';
-import { keepalivedConf, preferredHolder } from './keepalived.ts';
+import { etcdDefaults } from './etcd.ts';
+import { keepalivedConf } from './keepalived.ts';
 import { initConfiguration, joinConfiguration, podPatches } from './kubeadm.ts';
 import { cniConfiguration, podRoutesUnit, podSubnet } from './pod-network.ts';
 import { dnsAddress } from './steps/dns.ts';
@@ -18,7 +21,7 @@ const { topology } = loadTopology();
 const profile = releaseProfile('v1.20.2');
 const secrets = { bootstrapToken: 'abcdef.0123456789abcdef', certificateKey: 'f'.repeat(64) };
 
-function host(plan: Topology, name: string): HostPlan {
+function host(plan: Plan, name: string): HostPlan {
   const found = plan.hosts.find((one) => one.name === name);
   if (!found) throw new Error(`no host ${name}`);
   return found;
@@ -88,7 +91,7 @@ describe("keepalived's configuration", () => {
 
   it('enables repeated gratuitous ARP if the topology sets it', () => {
     const asked = { ...topology, keepalived: { ...topology.keepalived, garpMasterRefreshS: 0 } };
-    const refreshOf = (plan: Topology): number | undefined =>
+    const refreshOf = (plan: Plan): number | undefined =>
       parseKeepalivedConf(keepalivedConf(plan, preferredHolder(plan), profile, 'eth0'), {
         host: 'm1',
         address: '10.10.102.91',

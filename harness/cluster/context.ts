@@ -1,15 +1,16 @@
 // The context passed to every step of cluster creation.
-import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
+import { type HostPlan, hostsWithRole } from '../design/description.ts';
+import { preferredHolder } from '../design/facts.ts';
+import type { Plan } from '../design/topology.ts';
 import type { Host, RunOptions, RunResult } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { Profile } from '../images/profiles/profile.ts';
-import { preferredHolder } from './keepalived.ts';
 import type { JoinSecrets } from './kubeadm.ts';
 
 /** The part of the context that steps need on an existing cluster. */
 export interface Place {
   readonly lab: Lab;
-  readonly topology: Topology;
+  readonly topology: Plan;
   /** Aborted at the step's limit, or when another step fails. */
   readonly signal: AbortSignal;
   /** Work on one host at a time, for comparison. */
@@ -24,8 +25,8 @@ export interface ClusterContext extends Place {
 }
 
 /** The master where kubeadm init runs: the preferred holder of the VIP. */
-export function initMaster({ lab, topology }: Pick<Place, 'lab' | 'topology'>): Host {
-  return lab.host(preferredHolder(topology).name);
+export function initMaster({ lab }: Pick<Place, 'lab'>): Host {
+  return lab.host(preferredHolder(lab.descriptor.topology).name);
 }
 
 /** The masters that join after kubeadm init. */

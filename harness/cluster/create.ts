@@ -1,6 +1,7 @@
 // The steps that create a Kubernetes cluster on existing hosts, with their dependencies.
 import { randomBytes } from 'node:crypto';
-import { clusterMembers, hostsWithRole, type Topology } from '../design/topology.ts';
+import { clusterMembers, hostsWithRole } from '../design/description.ts';
+import { type Plan, planIn } from '../design/topology.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 import { runSteps, type RunStepsOptions, type Step, type StepTime } from '../util/steps.ts';
@@ -87,7 +88,7 @@ const KUBE_VIP_STEPS: readonly ClusterStep[] = [
   step('kube-vip on the other masters', ['other masters joined'], 30, kubeVip.startOtherKubeVips),
 ];
 
-function keeperSteps({ kubeVip: plan }: Topology): readonly ClusterStep[] {
+function keeperSteps({ kubeVip: plan }: Plan): readonly ClusterStep[] {
   if (!plan) return CLUSTER_STEPS;
   const common = CLUSTER_STEPS.filter(({ name }) => !name.startsWith('keepalived '));
   return common.flatMap((one) => [
@@ -100,7 +101,7 @@ function keeperSteps({ kubeVip: plan }: Topology): readonly ClusterStep[] {
 const OF_WORKERS = ['workload deployed', 'nodes joined', 'nodes labelled', 'workload answering'];
 
 /** The common steps, plus the optional ones that the topology enables. */
-export function stepsFor(topology: Topology): readonly ClusterStep[] {
+export function stepsFor(topology: Plan): readonly ClusterStep[] {
   const { guard, dns = 'none' } = topology;
   const steps = [...keeperSteps(topology)];
   const needsOfGuard = ['keepalived on the other masters', 'all hosts Ready'];
@@ -145,7 +146,7 @@ export async function restoreCluster(lab: Lab, options: RunStepsOptions): Promis
  * again (kubernetes/kubernetes#87795): half a minute on a busy machine. Older ones report their static pods a minute later.
  */
 async function restartKubelets(lab: Lab, signal: AbortSignal): Promise<void> {
-  const { topology } = lab.descriptor;
+  const topology = planIn(lab.descriptor.topology);
   const argv = ['bash', '-c', RESTART_KUBELET];
   const limit = { timeoutMs: RESTORE_TIMEOUT_MS, signal };
   await onEach({ lab, topology, signal }, clusterMembers(topology), (host) => host.run(argv, limit));
@@ -160,7 +161,7 @@ export async function createCluster(
   profile: Profile,
   options: RunStepsOptions & Pick<ClusterContext, 'kubeVipImage'>,
 ): Promise<readonly StepTime[]> {
-  const { topology } = lab.descriptor;
+  const topology = planIn(lab.descriptor.topology);
   const { kubeVipImage } = options;
   const secrets = { bootstrapToken: randomToken(), certificateKey: randomBytes(32).toString('hex') };
   const sequential = options.sequential === true;

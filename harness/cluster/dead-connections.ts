@@ -1,5 +1,5 @@
 // Ends connections that are dead, but that their client or the kernel would keep for minutes after a fault.
-import { hostsWithRole } from '../design/topology.ts';
+import { hostsWithRole } from '../design/description.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { filterAsync } from '../util/filter-async.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
+import { hostsWithRole } from '../design/description.ts';
 import { loadTopology } from '../design/read-topology.ts';
-import { hostsWithRole } from '../design/topology.ts';
 import { compareEtcdMembers } from './etcd-hashes.ts';
 
 const { topology } = loadTopology('fixtures/topologies/three-etcd.yaml');

@@ -1,5 +1,5 @@
 // Compares what etcd's members store. Each host queries its own member.
-import { hostsWithRole } from '../design/topology.ts';
+import { hostsWithRole } from '../design/description.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { askEtcd } from '../kube/etcd.ts';
 import type { EtcdHashes } from '../record/observations.ts';

@@ -1,15 +1,14 @@
 // Queries the health and leader of etcd members. With plain HTTP the observer sends the requests. Otherwise each host
 // queries its own member, so that certificate and key do not leave the host.
-import { etcdCurl, NEEDS_CURL } from '../design/etcd-shell.ts';
+import { type Description, hostsWithRole } from '../design/description.ts';
+import { etcdCurl, etcdEndpoint, NEEDS_CURL } from '../design/etcd-shell.ts';
 import { etcdTls } from '../design/facts.ts';
-import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { KubeCredentials } from '../kube/client.ts';
 import { answerIn, type EtcdAnswer } from '../kube/etcd.ts';
 import { CommandError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
-import { etcdEndpoint } from './etcd.ts';
 
 const TIMEOUT_MS = 10_000;
 const ANSWER_S = 3;
@@ -17,12 +16,12 @@ const ANSWER_S = 3;
 const NOT_FOUND = 127;
 
 /** For hosts that lack the client's certificate. Older records do not have it; the default is kubeadm's. */
-function metricsUrl({ cluster }: Topology): string {
+function metricsUrl({ cluster }: Description): string {
   return cluster?.etcd.metricsUrl ?? 'http://127.0.0.1:2381';
 }
 
-function isAskedOnHosts(topology: Topology): boolean {
-  return etcdTls(topology) !== undefined || topology.cluster?.etcd.httpUrl !== undefined;
+function isAskedOnHosts(topology: Description): boolean {
+  return etcdTls(topology) !== undefined || topology.cluster.etcd.httpUrl !== undefined;
 }
 
 /** Endpoints of healthy members. etcd's health check includes committing a proposal. */

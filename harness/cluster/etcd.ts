@@ -1,26 +1,18 @@
 // etcd configuration as in the design document (chapter 3.2): named members, plain HTTP on the lab network.
-import { etcdUrl } from '../design/facts.ts';
+import { type HostPlan, hostsWithRole } from '../design/description.ts';
+import { etcdEndpoints } from '../design/etcd-shell.ts';
 import { ETCD_PORT } from '../design/ports.ts';
-import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 
 const PEER_PORT = 2380;
 
-/** Client URLs of all members, in the order of the hosts. */
-export function etcdEndpoints(topology: Topology): readonly string[] {
-  return hostsWithRole(topology, 'etcd').map((host) => etcdEndpoint(topology, host));
-}
-
 /** The URLs that every apiserver uses (--etcd-servers). */
-export function etcdServers(topology: Topology): readonly string[] {
+export function etcdServers(topology: Plan): readonly string[] {
   return topology.etcdServers === 'local' ? [`http://127.0.0.1:${ETCD_PORT}`] : etcdEndpoints(topology);
 }
 
-export function etcdEndpoint(topology: Topology, { address }: HostPlan): string {
-  return etcdUrl(topology, address);
-}
-
 /** Content of Debian's /etc/default/etcd, with the variables of the design document's /etc/etcd/etcd.conf. */
-export function etcdDefaults(topology: Topology, host: HostPlan): string {
+export function etcdDefaults(topology: Plan, host: HostPlan): string {
   const members = hostsWithRole(topology, 'etcd')
     .map((member) => `${etcdMemberName(member)}=http://${member.address}:${PEER_PORT}`)
     .join(',');

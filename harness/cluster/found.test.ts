@@ -3,12 +3,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { BALANCED, FOUND, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
+import { BALANCED, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
-import { problemsOf } from '../design/rules.ts';
-import type { Topology } from '../design/topology.ts';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
+import { etcdEndpoints } from '../design/etcd-shell.ts';
+import { preferredHolder } from '../design/facts.ts';
+import type { Plan } from '../design/topology.ts';
 import { withScriptContents } from './check-scripts.ts';
 import { Cluster } from './cluster.ts';
 import {
@@ -17,8 +18,6 @@ import {
   readEtcdCredentials,
   unreachableMembers,
 } from './etcd-members.ts';
-import { etcdEndpoints } from './etcd.ts';
-import { preferredHolder } from './keepalived.ts';
 import { inspectSteadyState } from './steady.ts';
 
 const PEM = Buffer.from('pem').toString('base64');
@@ -30,7 +29,7 @@ clusters: [{ name: k, cluster: { server: 'https://x', certificate-authority-data
 users: [{ name: u, user: { client-certificate-data: ${PEM}, client-key-data: ${PEM} } }]
 `;
 
-async function clusterOn(topology: Topology): Promise<{ lab: FakeLab; cluster: Cluster }> {
+async function clusterOn(topology: Plan): Promise<{ lab: FakeLab; cluster: Cluster }> {
   const lab = fakeLab(topology);
   lab.host(topology.hosts[0]?.name ?? '').when("sh -c 'cat ", { stdout: ADMIN_CONF });
   return { lab, cluster: await Cluster.attach(lab) };
@@ -162,7 +161,7 @@ test('leaders are identified by the hostnames of the masters', async () => {
 });
 
 describe('steady state', () => {
-  const demandsOn = async (topology: Topology): Promise<string[]> => {
+  const demandsOn = async (topology: Plan): Promise<string[]> => {
     const { cluster } = await clusterOn(topology);
     return (await inspectSteadyState(cluster)).findings.map((line) => line.split(':')[0] ?? '');
   };
@@ -192,20 +191,4 @@ describe('steady state', () => {
       'control-plane pods of every master Ready: not checked, no master runs its control plane as static pods',
     );
   });
-});
-
-test('rules for topologies do not apply to attached clusters, except unique names', () => {
-  const odd: Topology = {
-    ...STACKED,
-    vip: { address: '192.0.2.7', prefixLength: 32 },
-    hosts: STACKED.hosts.map((host) => ({ ...host, ...(host.priority !== undefined && { priority: 100 }) })),
-    cluster: FOUND,
-  };
-  expect(problemsOf(odd, 'lab')).toEqual([]);
-  const { cluster, ...ours } = odd;
-  expect(cluster && problemsOf(ours, 'lab').length).toBeGreaterThan(0);
-  const twice: Topology = { ...odd, hosts: [...odd.hosts, ...odd.hosts.slice(0, 1)] };
-  expect(problemsOf(twice, 'lab').map(({ text }) => text)).toContainEqual(
-    expect.stringContaining('already used by'),
-  );
 });

@@ -1,5 +1,5 @@
 // The network of a host: what a scenario must leave unchanged.
-import type { Topology } from '../design/topology.ts';
+import type { Description } from '../design/description.ts';
 
 /** For POSIX sh; `vipViewScript` prints the links and the IPv4 addresses. */
 export const HOST_NETWORK_SCRIPT = `echo '@@ queues'; tc qdisc show
@@ -14,7 +14,7 @@ type Lines = (title: string) => readonly string[];
 export function networkParts(
   linesOf: Lines,
   address: string,
-  { vip, cluster }: Topology,
+  { vip, cluster }: Description,
 ): Readonly<Record<string, string>> {
   const devices = devicesOf(linesOf, address);
   const isOnDevice = (line: string): boolean =>

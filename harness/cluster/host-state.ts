@@ -1,8 +1,8 @@
 // The state of one host: what a scenario must leave unchanged, when processes started, and what steady state needs. One command
 // reads it all, and hosts only print, because each command and process costs CPU time on the cluster under test.
+import { type Description, PROCESSES, type ProcessName } from '../design/description.ts';
 import { MANIFEST_FOLDERS, PARENT_UNITS } from '../design/distributions.ts';
 import { hasVrrp, keepalivedConf, supervisorOf } from '../design/facts.ts';
-import { type ProcessName, PROCESSES, type Topology } from '../design/topology.ts';
 import { YIELD } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { BOOT, OOM_KILLS, SINCE } from '../record/lives.ts';
@@ -40,7 +40,7 @@ const PASSING =
 const NAME_LENGTH = 15;
 
 /** For POSIX sh. */
-export function hostStateScript(topology: Topology): string {
+export function hostStateScript(topology: Description): string {
   const names = withoutUnit(topology).map((name) => name.slice(0, NAME_LENGTH));
   return `exec 2> /dev/null
 ${YIELD}
@@ -117,7 +117,7 @@ export async function inspectHosts(
 }
 
 /** @param output of the script */
-export function readHostState(output: string, address: string, topology: Topology): HostState {
+export function readHostState(output: string, address: string, topology: Description): HostState {
   const sections = sectionsOf(output);
   const linesOf = (title: string): readonly string[] =>
     (sections.get(title) ?? '').split('\n').filter((line) => line !== '');
@@ -154,7 +154,7 @@ function otherParts(linesOf: Lines, services: readonly Properties[]): Properties
   };
 }
 
-function livesOf(linesOf: Lines, services: readonly Properties[], topology: Topology): Properties {
+function livesOf(linesOf: Lines, services: readonly Properties[], topology: Description): Properties {
   const [init = '', bootId = ''] = linesOf('boot');
   const lives: Record<string, string> = { [BOOT]: `${statOf(init).since} ${bootId}` };
   for (const {
@@ -195,12 +195,12 @@ function kubeletAge(linesOf: Lines, services: readonly Properties[]): KubeletAge
   return { ageS: uptimeS - startedS, nowS: Number(btime?.split(' ')[1]) + uptimeS };
 }
 
-function withoutUnit(topology: Topology): readonly ProcessName[] {
+function withoutUnit(topology: Description): readonly ProcessName[] {
   return PROCESSES.filter((process) => supervisorOf(process, topology) !== 'systemd');
 }
 
 /** With the units of distributions that run several programs in one, such as k3s. */
-function servicesOf({ cluster }: Topology): readonly string[] {
+function servicesOf({ cluster }: Description): readonly string[] {
   const used = PARENT_UNITS.filter((parent) => cluster?.components.some(({ unit }) => unit === parent));
   return [...SERVICES, ...used.map((unit) => `${unit}.service`)];
 }

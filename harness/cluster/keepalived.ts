@@ -1,24 +1,14 @@
 // keepalived.conf as in the design document (chapter 3.3.10): one MASTER, the others BACKUP, and a health check that lowers
 // the priority.
+import { type HostPlan, vipHosts } from '../design/description.ts';
+import { endpointPort, preferredHolder } from '../design/facts.ts';
 import type { ConfSource } from '../design/keepalived-conf.ts';
-import { endpointPort } from '../design/facts.ts';
-import { type HostPlan, type KeepalivedPlan, type Topology, vipHosts } from '../design/topology.ts';
-import { compareAddresses, needsVersion3 } from '../design/vrrp.ts';
+import type { KeepalivedPlan, Plan } from '../design/topology.ts';
+import { needsVersion3 } from '../design/vrrp.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 
-/** The host that holds the VIP while all are healthy. */
-export function preferredHolder(topology: Topology): HostPlan {
-  // Without keepalived there are no priorities, and any master will do.
-  const [first] = vipHosts(topology).toSorted(
-    ({ priority: one = 0, address }, { priority: other = 0, address: otherAddress }) =>
-      other - one || (one === 0 ? 0 : compareAddresses(otherAddress, address)),
-  );
-  if (!first) throw new Error(`topology ${topology.name} has no master`);
-  return first;
-}
-
 /** @param device the interface that carries the host's own address */
-export function keepalivedConf(topology: Topology, host: HostPlan, profile: Profile, device: string): string {
+export function keepalivedConf(topology: Plan, host: HostPlan, profile: Profile, device: string): string {
   const { keepalived, vip } = topology;
   const { check } = keepalived;
   const setting = (name: string, value?: number): string =>
@@ -56,7 +46,7 @@ vrrp_instance VI_1 {
 
 /** The configurations that `up` would write, with the host of each; none if kube-vip has the VIP. */
 export function plannedConfs(
-  topology: Topology,
+  topology: Plan,
   profile: Profile,
 ): readonly (ConfSource & { readonly text: string })[] {
   const hosts = topology.kubeVip ? [] : vipHosts(topology);
@@ -84,7 +74,7 @@ function garpMasterRefresh({ garpMasterRefreshS = 0 }: KeepalivedPlan): string {
  * Corrects the design document's `curl -k http://127.0.0.1:8080/healthz`: v1.20 has no insecure port, without -f an
  * HTTP 500 counts as healthy, and without -m a hanging apiserver blocks the check.
  */
-function healthCheckCommand(topology: Topology, { apiServer }: Profile): string {
+function healthCheckCommand(topology: Plan, { apiServer }: Profile): string {
   return `/usr/bin/curl -fsk -m 2 -o /dev/null https://127.0.0.1:${endpointPort(topology)}${apiServer.healthPath}`;
 }
 

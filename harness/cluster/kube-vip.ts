@@ -2,13 +2,13 @@
 import { stringify } from 'yaml';
 import { KUBE_VIP_LEASE } from '../design/kube-vip.ts';
 import { API_PORT } from '../design/ports.ts';
-import type { KubeVipPlan, Topology } from '../design/topology.ts';
+import type { KubeVipPlan, Plan } from '../design/topology.ts';
 
 export const KUBE_VIP_MANIFEST = '/etc/kubernetes/manifests/kube-vip.yaml';
 const CREDENTIALS = '/etc/kubernetes/admin.conf';
 
 /** @param device the interface that carries the host's own address */
-export function kubeVipManifest({ vip }: Topology, plan: KubeVipPlan, device: string): string {
+export function kubeVipManifest({ vip }: Plan, plan: KubeVipPlan, device: string): string {
   const settings = {
     address: vip.address,
     port: API_PORT,

@@ -2,8 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { stringify } from 'yaml';
 import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
+import { type HostPlan, hostsWithRole } from '../design/description.ts';
 import { API_PORT } from '../design/ports.ts';
-import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 import { etcdServers } from './etcd.ts';
 
@@ -39,12 +40,12 @@ export function randomToken(): string {
   return `${randomBytes(3).toString('hex')}.${randomBytes(8).toString('hex')}`;
 }
 
-export function controlPlaneEndpoint(topology: Topology): string {
+export function controlPlaneEndpoint(topology: Plan): string {
   return `${topology.vip.address}:${API_PORT}`;
 }
 
 export function initConfiguration(
-  topology: Topology,
+  topology: Plan,
   host: HostPlan,
   profile: Profile,
   secrets: JoinSecrets,
@@ -66,7 +67,7 @@ export function initConfiguration(
 }
 
 export function joinConfiguration(
-  topology: Topology,
+  topology: Plan,
   host: HostPlan,
   profile: Profile,
   secrets: JoinSecrets,
@@ -112,7 +113,7 @@ function nodeRegistration(host: HostPlan, { kubeadm, kubelet }: Profile): object
   };
 }
 
-function clusterConfiguration(topology: Topology, profile: Profile): object {
+function clusterConfiguration(topology: Plan, profile: Profile): object {
   const masters = hostsWithRole(topology, 'master').flatMap((master) => [master.name, master.address]);
   return {
     apiVersion: profile.kubeadm.apiVersion,
@@ -150,7 +151,7 @@ function kubeletConfiguration({ kubelet }: Profile): object {
   };
 }
 
-function kubeProxyConfiguration(topology: Topology, { kubeProxy }: Profile): object {
+function kubeProxyConfiguration(topology: Plan, { kubeProxy }: Profile): object {
   return {
     apiVersion: kubeProxy.apiVersion,
     kind: 'KubeProxyConfiguration',

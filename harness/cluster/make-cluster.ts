@@ -1,7 +1,7 @@
 // Creates a new cluster: hosts from a provider, then Kubernetes on them.
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import type { Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 import type { ClusterNeeds, Lab, Provider, ProvisionOptions } from '../hosts/provider.ts';
 import { readContext } from '../images/context.ts';
 import type { Profile } from '../images/profiles/profile.ts';
@@ -15,7 +15,7 @@ import { neededImages } from './steps/hosts.ts';
 
 export interface NewClusterOptions {
   readonly provider: Provider;
-  readonly topology: Topology;
+  readonly topology: Plan;
   readonly runId: string;
   readonly instance?: number;
   readonly sequential?: boolean;

@@ -1,6 +1,6 @@
 // A step of maintenance. It changes the cluster for good, so it is completed and not undone.
+import { type Description, hostsWithRole, type ProcessName } from '../design/description.ts';
 import { supervisorOf, vipKeeper } from '../design/facts.ts';
-import { hostsWithRole, type ProcessName, type Topology } from '../design/topology.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 
 export interface Operation {
@@ -24,13 +24,13 @@ export function restarting(host: string, programs: readonly ProcessName[]): Faul
 }
 
 /** etcd, if it is one of the static pods that kubeadm manages on this host. */
-export function stackedEtcd(topology: Topology, host: string): readonly 'etcd'[] {
+export function stackedEtcd(topology: Description, host: string): readonly 'etcd'[] {
   const isMember = hostsWithRole(topology, 'etcd').some(({ name }) => name === host);
   return isMember && supervisorOf('etcd', topology, host) === 'static-pod' ? ['etcd'] : [];
 }
 
 /** The program that moves the VIP between control-plane nodes, if there is one. */
-export function keeperOf(topology: Topology): readonly ('keepalived' | 'kube-vip')[] {
+export function keeperOf(topology: Description): readonly ('keepalived' | 'kube-vip')[] {
   const keeper = vipKeeper(topology);
   return keeper === 'other' || keeper === 'Talos' ? [] : [keeper];
 }

@@ -1,12 +1,13 @@
 // The pod network: the standard CNI plugins `bridge` and `host-local` on every host, and static routes to the pods of the
 // other hosts. Being static, it works again after a power cycle without any other component.
 import ipaddr from 'ipaddr.js';
-import type { HostPlan, Topology } from '../design/topology.ts';
+import type { HostPlan } from '../design/description.ts';
+import type { Plan } from '../design/topology.ts';
 
 const POD_SUBNET_PREFIX_LENGTH = 24;
 
 /** The n-th /24 of the pod network for the n-th host of the topology. */
-export function podSubnet(topology: Topology, host: HostPlan): string {
+export function podSubnet(topology: Plan, host: HostPlan): string {
   const index = topology.hosts.indexOf(host);
   if (index < 0) throw new Error(`${host.name} is not in topology ${topology.name}`);
   const [base] = ipaddr.IPv4.parseCIDR(topology.podNetwork);
@@ -16,7 +17,7 @@ export function podSubnet(topology: Topology, host: HostPlan): string {
   return `${octets[0]}.${octets[1]}.${third}.0/${POD_SUBNET_PREFIX_LENGTH}`;
 }
 
-export function cniConfiguration(topology: Topology, host: HostPlan): string {
+export function cniConfiguration(topology: Plan, host: HostPlan): string {
   const configuration = {
     cniVersion: '0.4.0',
     name: 'holdfast',
@@ -42,7 +43,7 @@ export function cniConfiguration(topology: Topology, host: HostPlan): string {
 }
 
 /** A oneshot unit that sets the routes to the other hosts' pods at every boot. */
-export function podRoutesUnit(topology: Topology, host: HostPlan): string {
+export function podRoutesUnit(topology: Plan, host: HostPlan): string {
   const routes = topology.hosts
     .filter((other) => other !== host)
     .map((other) => `ExecStart=/sbin/ip route replace ${podSubnet(topology, other)} via ${other.address}`);

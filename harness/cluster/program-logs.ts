@@ -1,6 +1,6 @@
 // Reads what the programs of a cluster logged on one host in a certain period, whatever supervises them. Read-only.
+import type { Description } from '../design/description.ts';
 import { rowOf } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
 import type { LoggingProgram } from '../record/events.ts';
 import { printable } from '../util/escape.ts';
@@ -88,7 +88,7 @@ done`;
 /** @param agoS the period, in seconds before now. @throws CommandError when the host does not answer in time */
 export async function readProgramLogs(
   host: Host,
-  topology: Topology,
+  topology: Description,
   agoS: { readonly from: number; readonly to: number },
 ): Promise<ProgramLogs> {
   const sources = sourcesOn(host.name, topology);
@@ -118,8 +118,8 @@ export async function readProgramLogs(
   return { lines, begins, missing };
 }
 
-function sourcesOn(host: string, topology: Topology): readonly LogSource[] {
-  const components = topology.cluster?.components.filter((one) => one.host === host) ?? [];
+function sourcesOn(host: string, topology: Description): readonly LogSource[] {
+  const components = topology.cluster.components.filter((one) => one.host === host);
   const { kubeletLog, podsWithoutManifests = [] } = rowOf(topology);
   return [
     ...components.flatMap(({ program, supervisor, unit, pod = `${program}-${host}` }): LogSource[] => {

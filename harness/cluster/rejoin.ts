@@ -1,5 +1,6 @@
 // Removes nodes from the cluster and joins them again.
-import { hostsWithRole } from '../design/topology.ts';
+import { hostsWithRole } from '../design/description.ts';
+import { planIn } from '../design/topology.ts';
 import { profileNamed } from '../images/profiles/index.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 import { letTimePass } from '../util/wait.ts';
@@ -76,12 +77,15 @@ async function joinWith(
     throw new HoldfastError(`${name} cannot join: it is not a node of a cluster that holdfast created`);
   const profile = profileNamed(profileName);
   // Only joining masters need the certificate key.
-  await join({ lab, topology, profile, secrets: { ...secrets, certificateKey: '' }, signal }, [plan]);
+  await join(
+    { lab, topology: planIn(topology), profile, secrets: { ...secrets, certificateKey: '' }, signal },
+    [plan],
+  );
 }
 
 /** Sets the node labels that the workload's nodeSelector needs; a rejoined node has lost them. Idempotent. */
 export async function labelAllNodes({ lab, topology }: Cluster): Promise<void> {
-  await label({ lab, topology, signal: new AbortController().signal }, 'node');
+  await label({ lab, topology: planIn(topology), signal: new AbortController().signal }, 'node');
 }
 
 /** For waitFor: undefined when the node is Ready. */

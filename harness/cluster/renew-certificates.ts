@@ -3,9 +3,9 @@
 // kubeadm's page restarts them by moving their manifests away for 20 s. Here they are ended instead, so that a node never stays without its
 // manifests, whatever happens meanwhile.
 import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
+import type { ProcessName } from '../design/description.ts';
 import { apiPort } from '../design/facts.ts';
 import { restartStaticPods, staticPodPids } from '../design/static-pods.ts';
-import type { ProcessName } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Evidence } from '../record/events.ts';
 import { waitFor } from '../util/wait.ts';

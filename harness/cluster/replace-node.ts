@@ -7,10 +7,10 @@
 import type { V1Node } from '@kubernetes/client-node';
 import { stringify } from 'yaml';
 import { CONTROL_PLANE } from '../design/control-plane-pods.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../design/description.ts';
 import { etcdCurl, remoteEtcdCurl } from '../design/etcd-shell.ts';
 import { apiPort, endpointUrl, supervisorOf, unitOf } from '../design/facts.ts';
 import { restartStaticPods } from '../design/static-pods.ts';
-import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { releaseProfile } from '../images/profiles/index.ts';
 import { call, unless } from '../kube/calls.ts';
@@ -103,7 +103,7 @@ function keptOf({ metadata, spec }: V1Node): object {
   };
 }
 
-async function requireKeys(topology: Topology, host: Host): Promise<void> {
+async function requireKeys(topology: Description, host: Host): Promise<void> {
   const keys = [...KEYS, ...stackedEtcd(topology, host.name).map(() => 'etcd/ca')];
   const script = 'for key; do [ -s "$key" ] || echo "$key"; done';
   const { stdout } = await host.run([
@@ -122,7 +122,7 @@ async function requireKeys(topology: Topology, host: Host): Promise<void> {
 
 /** With the taints and the flags of kubelet that the node has now. */
 async function joinConfiguration(
-  topology: Topology,
+  topology: Description,
   host: Host,
   node: V1Node,
   token: string,
@@ -159,7 +159,7 @@ async function joinConfiguration(
   });
 }
 
-function replacement(topology: Topology, plan: HostPlan, token: string): string {
+function replacement(topology: Description, plan: HostPlan, token: string): string {
   const { name } = plan;
   const [keeper] = keeperOf(topology);
   const isUnit = keeper && supervisorOf(keeper, topology, name) === 'systemd';
@@ -192,7 +192,7 @@ touch ${JOINED}`;
 }
 
 /** Shell. Another member removes this one, because a member that removes itself ends before it answers. */
-function leaveEtcd(topology: Topology, { name, etcdDataDir = '/var/lib/etcd' }: HostPlan): string {
+function leaveEtcd(topology: Description, { name, etcdDataDir = '/var/lib/etcd' }: HostPlan): string {
   const other = hostsWithRole(topology, 'etcd').find((member) => member.name !== name);
   const ofOther = (path: string): string => {
     const curl = remoteEtcdCurl(topology, other?.name ?? name, `v3/cluster/member/${path}`);

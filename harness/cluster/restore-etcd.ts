@@ -3,9 +3,9 @@
 // Each member gets new data from the same file, so it forgets everything written afterwards. Kubernetes clients rely on revisions that
 // only grow: the restored ones continue far above those that were given out, and older ones count as compacted, so that every watch
 // starts again (etcd.io, "Disaster recovery", "Restoring with revision bump").
+import { type HostPlan, hostsWithRole } from '../design/description.ts';
 import { etcdctlFlags, etcdShell } from '../design/etcd-shell.ts';
 import { staticPodPids } from '../design/static-pods.ts';
-import { type HostPlan, hostsWithRole } from '../design/topology.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import type { Evidence } from '../record/events.ts';
 import { EnvironmentError } from '../util/errors.ts';

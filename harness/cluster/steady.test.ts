@@ -2,12 +2,13 @@
 import { describe, expect, test } from 'vitest';
 import { BALANCED, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
-import { controlPlanePods } from '../design/control-plane-pods.ts';
-import type { HostPlan, Topology } from '../design/topology.ts';
-import type { VrrpInstance } from '../design/vrrp.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
+import { controlPlanePods } from '../design/control-plane-pods.ts';
+import type { HostPlan } from '../design/description.ts';
+import { etcdEndpoints } from '../design/etcd-shell.ts';
+import type { Plan } from '../design/topology.ts';
+import type { VrrpInstance } from '../design/vrrp.ts';
 import type { Cluster, PodContainers } from './cluster.ts';
-import { etcdEndpoints } from './etcd.ts';
 import { steadyStateAttempts } from './steady.ts';
 
 describe('steady state', () => {
@@ -55,7 +56,7 @@ ${RUNNING_CONTAINER}
     readonly notReady?: readonly string[];
   }
 
-  const clusterWith = (topology: Topology, seen: Seen) => {
+  const clusterWith = (topology: Plan, seen: Seen) => {
     const { holder = 'cp-1', instances = STACKED_INSTANCES, running = {}, pods = {} } = seen;
     const allPods = Object.fromEntries(
       controlPlanePods(topology, new Map()).notReady.map((pod) => [pod, true]),
@@ -88,7 +89,7 @@ ${RUNNING_CONTAINER}
   };
 
   /** Each call returns the first condition that does not hold, and the hosts that got a command. */
-  const attemptsOn = (topology: Topology, seen: Seen) => {
+  const attemptsOn = (topology: Plan, seen: Seen) => {
     const { cluster, lab } = clusterWith(topology, seen);
     const next = steadyStateAttempts(cluster);
     return async (): Promise<{ readonly missing: string; readonly asked: readonly string[] }> => {
@@ -101,7 +102,7 @@ ${RUNNING_CONTAINER}
     };
   };
 
-  const firstMissing = async (topology: Topology, seen: Seen): Promise<string> =>
+  const firstMissing = async (topology: Plan, seen: Seen): Promise<string> =>
     (await attemptsOn(topology, seen)()).missing;
 
   test('requires the VIP on the master that the live configuration prefers', async () => {

@@ -1,11 +1,11 @@
 // Steady state: the conditions that must hold before a fault is injected, and again afterwards.
+import { clusterMembers, type HostPlan, hostsWithRole } from '../design/description.ts';
+import { etcdEndpoints } from '../design/etcd-shell.ts';
 import { isLab, missingRequirement, type Need, releaseOf, supervisorOf } from '../design/facts.ts';
-import { clusterMembers, type HostPlan, hostsWithRole } from '../design/topology.ts';
 import { effectivePriority, electMaster } from '../design/vrrp.ts';
 import { asError } from '../util/errors.ts';
 import type { Attempt } from '../util/wait.ts';
 import type { Cluster } from './cluster.ts';
-import { etcdEndpoints } from './etcd.ts';
 import { type HostStates, inspectHosts } from './host-state.ts';
 import { askForVip, misledBy } from './vip-neighbours.ts';
 

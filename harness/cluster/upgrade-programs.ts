@@ -1,10 +1,10 @@
 // Prepares the control-plane nodes for an upgrade: the script that installs the new programs and runs kubeadm, and in a lab these programs.
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { UpgradePlan } from '../design/topology.ts';
+import type { UpgradePlan } from '../design/description.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
-import { releaseProfile } from '../images/profiles/index.ts';
 import { nextRelease } from '../images/next-release.ts';
+import { releaseProfile } from '../images/profiles/index.ts';
 import { releaseFolder } from '../images/release/index.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import type { Cluster } from './cluster.ts';

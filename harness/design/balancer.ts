@@ -1,10 +1,10 @@
 // The HAProxy through which clients reach the apiservers.
 import { servesApi } from './api-backends.ts';
+import type { BalancerTimes } from './description.ts';
 import { type Backend, parseHaproxyCfg } from './haproxy-cfg.ts';
-import type { BalancerTimes, Topology } from './topology.ts';
 
 /** @returns undefined if no backend of this haproxy.cfg serves the Kubernetes API */
-export function apiBalancerIn(cfg: string): Topology['balancer'] {
+export function apiBalancerIn(cfg: string): (BalancerTimes & { readonly port: number }) | undefined {
   const [backend] = parseHaproxyCfg(cfg).backends.filter(servesApi);
   const [port] = backend?.frontends.flatMap(({ ports }) => ports) ?? [];
   if (!backend || port === undefined) return undefined;

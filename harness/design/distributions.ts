@@ -1,7 +1,7 @@
 // How each distribution of Kubernetes lays out a host: where its files are, and what runs the programs of the cluster. Everything else
 // is found on the hosts. To support another distribution, add a row.
 import { CONTROL_PLANE } from './control-plane-pods.ts';
-import type { DistributionName, ProcessName } from './topology.ts';
+import type { DistributionName, ProcessName } from './description.ts';
 
 export interface Distribution {
   /** Active units or existing files by which control-plane hosts and workers are recognised. */

@@ -2,7 +2,7 @@
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
 import { UsageError } from '../util/errors.ts';
-import { type HostPlan, hostsWithRole, type Topology } from './topology.ts';
+import { type Description, type HostPlan, hostsWithRole } from './description.ts';
 
 /** etcd recommends no more: each write waits for a majority (https://etcd.io/docs/v3.5/faq/). */
 const MEMBERS_MAX = 7;
@@ -10,8 +10,13 @@ const EXPECTED = `a whole number of up to ${MEMBERS_MAX} members, such as 3`;
 
 export const etcdMembers = z.int(EXPECTED).min(1, EXPECTED).max(MEMBERS_MAX, EXPECTED);
 
-/** @throws UsageError if there are more members already: which of them to remove is a decision of the user */
-export function withEtcdMembers(topology: Topology, members: number): Topology {
+type Hosts = Pick<Description, 'name' | 'hosts' | 'observer' | 'vip'>;
+
+/**
+ * @param standIn address of new hosts that only predictions use, as on existing clusters; default: a free one
+ * @throws UsageError if there are more members already: which of them to remove is a decision of the user
+ */
+export function withEtcdMembers<T extends Hosts>(topology: T, members: number, standIn?: string): T {
   const present = hostsWithRole(topology, 'etcd').length;
   if (members < present) {
     throw new UsageError(
@@ -21,16 +26,15 @@ export function withEtcdMembers(topology: Topology, members: number): Topology {
       },
     );
   }
-  return Array.from({ length: members - present }).reduce<Topology>(withEtcdHost, topology);
+  return Array.from({ length: members - present }).reduce<T>((one) => withEtcdHost(one, standIn), topology);
 }
 
-function withEtcdHost(topology: Topology): Topology {
-  const { hosts, cluster, observer } = topology;
+function withEtcdHost<T extends Hosts>(topology: T, standIn: string | undefined): T {
+  const { hosts } = topology;
   const etcdName = freeName(hosts);
-  // On existing clusters, only predictions use the new host.
-  const address = cluster ? observer.address : freeAddress(topology);
+  const address = standIn ?? freeAddress(topology);
   const host: HostPlan = {
-    name: `${cluster ? etcdName : address.replaceAll('.', '-')}.etcd`,
+    name: `${standIn === undefined ? address.replaceAll('.', '-') : etcdName}.etcd`,
     address,
     roles: ['etcd'],
     etcdName,
@@ -39,14 +43,14 @@ function withEtcdHost(topology: Topology): Topology {
   return { ...topology, hosts: [...hosts, host] };
 }
 
-function freeName(hosts: Topology['hosts']): string {
+function freeName(hosts: Hosts['hosts']): string {
   const taken = hosts.map(({ etcdName }) => etcdName);
   const names = [...hosts, undefined].map((_, index) => `etcd${String(index + 1).padStart(2, '0')}`);
   return names.find((name) => !taken.includes(name)) ?? '';
 }
 
 /** The first after that of the last host. */
-function freeAddress({ hosts, observer, vip }: Topology): string {
+function freeAddress({ hosts, observer, vip }: Hosts): string {
   const taken = [...hosts, observer, vip].map(({ address }) => address);
   const bytes = ipaddr.IPv4.parse(hosts.at(-1)?.address ?? observer.address).toByteArray();
   const last = bytes.reduce((number, byte) => 256 * number + byte, 0);

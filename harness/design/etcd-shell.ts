@@ -1,6 +1,6 @@
 // Shell code with which a host queries its own etcd member, through the JSON gateway that etcd has since version 3.4.
+import { type Description, type HostPlan, hostsWithRole } from './description.ts';
 import { etcdHttpUrl, etcdTls, etcdUrl } from './facts.ts';
-import type { Topology } from './topology.ts';
 
 const TIMEOUT_S = 5;
 
@@ -8,46 +8,55 @@ const TIMEOUT_S = 5;
  * Shell: a command line of curl, to which a path and options are added. The certificate stays on the host.
  * @param host one that runs etcd
  */
-export function etcdCurl(topology: Topology, host: string, path: string, timeoutS = TIMEOUT_S): string {
+export function etcdCurl(topology: Description, host: string, path: string, timeoutS = TIMEOUT_S): string {
   return `curl -s -m ${timeoutS} ${loginFlags(topology)}${ownHttpUrl(topology, host)}/${path}`;
 }
 
 /** Shell: the same for the member on another host; undefined if it does not let others speak HTTP. */
-export function remoteEtcdCurl(topology: Topology, host: string, path: string): string | undefined {
+export function remoteEtcdCurl(topology: Description, host: string, path: string): string | undefined {
   const url = etcdHttpUrl(topology, addressOf(topology, host));
   return url && `curl -s -m ${TIMEOUT_S} ${loginFlags(topology)}${url}/${path}`;
 }
 
 /** Shell: the flags with which etcdctl reaches the member on its own host. */
-export function etcdctlFlags(topology: Topology, host: string): string {
+export function etcdctlFlags(topology: Description, host: string): string {
   return `${loginFlags(topology)}--endpoints ${ownUrl(topology, host)}`;
 }
 
 /** curl and etcdctl have the same. */
-function loginFlags(topology: Topology): string {
+function loginFlags(topology: Description): string {
   const tls = etcdTls(topology);
   return tls ? `--cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key} ` : '';
 }
 
-function ownUrl(topology: Topology, host: string): string {
-  return topology.cluster?.etcd.localUrl ?? etcdUrl(topology, addressOf(topology, host));
+function ownUrl(topology: Description, host: string): string {
+  return topology.cluster.etcd.localUrl ?? etcdUrl(topology, addressOf(topology, host));
 }
 
-function ownHttpUrl(topology: Topology, host: string): string {
-  const listener = topology.cluster?.etcd.httpUrl;
+function ownHttpUrl(topology: Description, host: string): string {
+  const listener = topology.cluster.etcd.httpUrl;
   if (listener === undefined) return ownUrl(topology, host);
   return etcdHttpUrl(topology, addressOf(topology, host)) ?? listener;
 }
 
-function addressOf({ hosts }: Topology, host: string): string {
+function addressOf({ hosts }: Description, host: string): string {
   return hosts.find(({ name }) => name === host)?.address ?? '127.0.0.1';
 }
 
 /** Shell: defines `etcd <path> <JSON>`, which prints the answer of the gateway. */
-export function etcdShell(topology: Topology, host: string): string {
+export function etcdShell(topology: Description, host: string): string {
   return `etcd() { ${etcdCurl(topology, host, 'v3/"$1"')} -d "$2"; }`;
 }
 
 /** Shell: fails with a reason on hosts without curl. */
 export const NEEDS_CURL =
   'command -v curl > /dev/null || { echo "curl is missing, which is needed to query etcd" >&2; exit 127; }';
+
+/** Client URLs of all members, in the order of the hosts. */
+export function etcdEndpoints(topology: Description): readonly string[] {
+  return hostsWithRole(topology, 'etcd').map((host) => etcdEndpoint(topology, host));
+}
+
+export function etcdEndpoint(topology: Description, { address }: HostPlan): string {
+  return etcdUrl(topology, address);
+}

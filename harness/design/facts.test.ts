@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
-import { hostsWithRole } from './topology.ts';
+import { hostsWithRole } from './description.ts';
 import {
   apiPort,
   asksOwnMemberOnly,
@@ -15,6 +15,7 @@ import {
   supervisorOf,
   unitOf,
 } from './facts.ts';
+import { describePlan } from './topology.ts';
 
 test('a topology without detected facts has the properties of a lab', () => {
   expect([apiPort(TOPOLOGY), hasWorkload(TOPOLOGY), hasVrrp(TOPOLOGY)]).toEqual([6443, true, true]);
@@ -28,25 +29,25 @@ test('a topology without detected facts has the properties of a lab', () => {
 });
 
 test('a lab without workers has no workload', () => {
-  const withoutWorkers = { ...TOPOLOGY, hosts: hostsWithRole(TOPOLOGY, 'master') };
+  const withoutWorkers = describePlan({ ...TOPOLOGY, hosts: hostsWithRole(TOPOLOGY, 'master') });
   expect(missingRequirement(withoutWorkers, ['workload'])).toContain('logapi is not deployed');
 });
 
 test('the time until a silent node is NotReady is the default of its release', () => {
   expect(nodeGraceMs(TOPOLOGY)).toBe(40_000);
-  expect(nodeGraceMs({ kubernetesVersion: 'v1.31.14' })).toBe(40_000);
-  expect(nodeGraceMs({ kubernetesVersion: 'v1.32.0' })).toBe(50_000);
+  expect(nodeGraceMs(describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.31.14' }))).toBe(40_000);
+  expect(nodeGraceMs(describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.32.0' }))).toBe(50_000);
   expect(nodeGraceMs(STACKED)).toBe(40_000);
   const unknown = { ...FOUND, kubernetesVersion: 'v1.36.2', timers: {} };
-  expect(nodeGraceMs({ cluster: unknown })).toBe(50_000);
+  expect(nodeGraceMs({ ...TOPOLOGY, cluster: unknown })).toBe(50_000);
 });
 
 test('a cluster of v1.4.5 has the API, the runtime and the limits of that release', () => {
-  const seed = { kubernetesVersion: 'v1.4.5' };
+  const seed = describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.4.5' });
   expect(releaseOf(seed)).toMatchObject({ readyPath: '/healthz', workloads: '/apis/extensions/v1beta1' });
   expect([unitOf('containerd', seed), isHealthSecret(seed)]).toEqual(['docker', true]);
   expect(missingRequirement(seed, ['own build'])).toContain('no way to replace its hosts');
-  expect(releaseOf({ kubernetesVersion: 'v1.36.2' })).toMatchObject({
+  expect(releaseOf(describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.36.2' }))).toMatchObject({
     readyPath: '/readyz',
     workloads: '/apis/apps/v1',
     nodeGraceMs: 50_000,
@@ -67,7 +68,7 @@ describe('an attached cluster', () => {
     ['docker', 'docker'],
     ['cri-o', 'crio'],
   ] as const)('with %s has the systemd unit %s', (runtime, unit) => {
-    expect(unitOf('containerd', { cluster: { ...FOUND, runtime } })).toBe(unit);
+    expect(unitOf('containerd', { ...TOPOLOGY, cluster: { ...FOUND, runtime } })).toBe(unit);
   });
 
   test('has apiservers that only use their stacked etcd member', () => {
@@ -87,7 +88,10 @@ describe('an attached cluster', () => {
     expect(missingRequirement(led({}), ['vip limit'])).toBeUndefined();
     expect(missingRequirement(led({ isGuess: true }), ['vip limit'])).toContain('how long the VIP');
     expect(missingRequirement(STACKED, ['vip apiserver'])).toBeUndefined();
-    const behindHaproxy = { cluster: { ...STACKED.cluster, endpointPort: 16443 } } as typeof STACKED;
+    const behindHaproxy = {
+      ...TOPOLOGY,
+      cluster: { ...STACKED.cluster, endpointPort: 16443 },
+    } as typeof STACKED;
     expect(missingRequirement(behindHaproxy, ['vip apiserver'])).toContain('a load balancer behind the VIP');
     expect(missingRequirement(STACKED, ['vrrp'])).toBeUndefined();
     expect(missingRequirement(STACKED, ['workload'])).toContain('logapi');

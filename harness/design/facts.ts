@@ -1,27 +1,21 @@
-// What a cluster is made of, as its survey found it. Before there is a cluster, as holdfast would build it.
-import { type Distribution, DISTRIBUTIONS } from './distributions.ts';
-import { KUBE_VIP_LEASE } from './kube-vip.ts';
-import { API_PORT, ETCD_PORT } from './ports.ts';
-import { type ReleaseFacts, releaseFacts } from './release-facts.ts';
+// What follows from the description of a cluster.
 import {
   type BalancerTimes,
   type ClusterDescription,
   type ClusterTimers,
   type Component,
-  hostsWithRole,
+  type Description,
+  type HostPlan,
   type KubeVipLease,
   type ProcessName,
   type SourcedMs,
   type Supervisor,
-  type Topology,
-} from './topology.ts';
-
-/** The part of a topology that these functions read. */
-export type Facts = Pick<
-  Topology,
-  'cluster' | 'kubernetesVersion' | 'balancer' | 'etcd' | 'kubeVip' | 'upgrade'
-> &
-  Partial<Pick<Topology, 'hosts'>>;
+  vipHosts,
+} from './description.ts';
+import { type Distribution, DISTRIBUTIONS } from './distributions.ts';
+import { ETCD_PORT } from './ports.ts';
+import { type ReleaseFacts, releaseFacts } from './release-facts.ts';
+import { compareAddresses } from './vrrp.ts';
 
 const ADMIN_CONF = DISTRIBUTIONS.kubeadm.kubeconfig;
 const OTHER_CONFS = [...new Set(Object.values(DISTRIBUTIONS).map(({ kubeconfig }) => kubeconfig))]
@@ -34,30 +28,32 @@ const OWN_CONF = '/etc/kubernetes/holdfast.conf';
 /** Shell: path of the kubeconfig on a control-plane host of any distribution. */
 export const KUBECONFIG = `$(for conf in ${OWN_CONF} ${ADMIN_CONF} ${OTHER_CONFS}; do [ ! -e $conf ] || break; conf=${ADMIN_CONF}; done; echo $conf)`;
 
-export function rowOf({ cluster }: Facts): Distribution {
-  return DISTRIBUTIONS[cluster?.distribution ?? 'kubeadm'];
+export function rowOf({ cluster }: Description): Distribution {
+  return DISTRIBUTIONS[cluster.distribution ?? 'kubeadm'];
 }
 
 /** Shell: the same on a host of this cluster. */
-export function kubeconfigOf(facts: Facts): string {
-  return `$(ls ${OWN_CONF} 2> /dev/null || echo ${rowOf(facts).kubeconfig})`;
+export function kubeconfigOf(description: Description): string {
+  return `$(ls ${OWN_CONF} 2> /dev/null || echo ${rowOf(description).kubeconfig})`;
 }
 
 /** Shell: kubectl on a control-plane host of this cluster, with that kubeconfig. */
-export function kubectlOf(facts: Facts): string {
-  return `${rowOf(facts).kubectl ?? 'kubectl'} --kubeconfig "${kubeconfigOf(facts)}"`;
+export function kubectlOf(description: Description): string {
+  return `${rowOf(description).kubectl ?? 'kubectl'} --kubeconfig "${kubeconfigOf(description)}"`;
 }
 
 /** What must be installed for that. */
-export function kubectlProgram(facts: Facts): string {
-  return kubectlOf(facts).replace(/ .*/s, '');
+export function kubectlProgram(description: Description): string {
+  return kubectlOf(description).replace(/ .*/s, '');
 }
 
 /** etcd's defaults. */
 export const DEFAULT_ETCD_TIMES = { electionTimeoutMs: 1_000, heartbeatIntervalMs: 100 } as const;
 
 /** Defaults of etcd, and of controller-manager and scheduler (k8s.io/component-base, config/v1alpha1). */
-export const DEFAULT_TIMERS_MS: Readonly<Record<Exclude<keyof ClusterTimers, 'nodeGrace'>, number>> = {
+export const DEFAULT_TIMERS_MS: Readonly<
+  Record<Exclude<keyof ClusterTimers, 'nodeGrace' | 'etcdHeartbeat'>, number>
+> = {
   etcdElection: DEFAULT_ETCD_TIMES.electionTimeoutMs,
   leaseDuration: 15_000,
   leaseRenewDeadline: 10_000,
@@ -70,13 +66,13 @@ const KEEPALIVED_CONF = '/etc/keepalived/keepalived.conf';
 export const RUNTIME_UNITS = { containerd: 'containerd', docker: 'docker', 'cri-o': 'crio' } as const;
 
 /** Whether holdfast made the cluster, or would make it, so that it may also rebuild it. */
-export function isLab({ cluster }: Facts): boolean {
-  return cluster?.isLab ?? true;
+export function isLab({ cluster }: Description): boolean {
+  return cluster.isLab;
 }
 
 /** What is particular to the cluster's Kubernetes release. */
-export function releaseOf({ cluster, kubernetesVersion }: Facts): ReleaseFacts {
-  return releaseFacts(cluster?.kubernetesVersion ?? kubernetesVersion);
+export function releaseOf({ cluster }: Description): ReleaseFacts {
+  return releaseFacts(cluster.kubernetesVersion);
 }
 
 /** Path of the object by which controller-manager or scheduler elect their leader. */
@@ -90,31 +86,31 @@ export function electionPath(
 }
 
 /** Path of a short list that contains both. */
-export function electionsOf(facts: Facts): string {
-  return rowOf(facts).schedulerLeases === undefined
-    ? releaseOf(facts).elections
+export function electionsOf(description: Description): string {
+  return rowOf(description).schedulerLeases === undefined
+    ? releaseOf(description).elections
     : '/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace!%3Dkube-node-lease';
 }
 
 /** The port of every apiserver. */
-export function apiPort({ cluster }: Facts): number {
-  return cluster?.apiPort ?? API_PORT;
+export function apiPort({ cluster }: Description): number {
+  return cluster.apiPort;
 }
 
 /** The port of the VIP. A load balancer may use a different port than the apiservers behind it. */
-export function endpointPort(facts: Facts): number {
-  return facts.cluster?.endpointPort ?? facts.balancer?.port ?? apiPort(facts);
+export function endpointPort(description: Description): number {
+  return description.cluster.endpointPort ?? apiPort(description);
 }
 
 /** What clients use for the API. */
-export function endpointUrl(topology: Topology): string {
+export function endpointUrl(topology: Description): string {
   const { cluster, vip } = topology;
-  return cluster?.endpointUrl ?? `https://${inUrl(vip.address)}:${endpointPort(topology)}`;
+  return cluster.endpointUrl ?? `https://${inUrl(vip.address)}:${endpointPort(topology)}`;
 }
 
 /** What is checked in the certificate of each apiserver; undefined: its address. */
-export function serverNameOf(facts: Facts): string | undefined {
-  return facts.cluster?.serverName ?? releaseOf(facts).serverName;
+export function serverNameOf(description: Description): string | undefined {
+  return description.cluster.serverName ?? releaseOf(description).serverName;
 }
 
 /** IPv6 addresses have brackets in URLs. */
@@ -123,85 +119,78 @@ export function inUrl(address: string): string {
 }
 
 /** Whether the apiservers' health endpoints require a client certificate. */
-export function isHealthSecret(facts: Facts): boolean {
-  const { cluster } = facts;
-  return cluster ? cluster.health === 'authenticated' : !releaseOf(facts).isHealthPublic;
+export function isHealthSecret({ cluster }: Description): boolean {
+  return cluster.health === 'authenticated';
 }
 
 /** Whether the test workload logapi is deployed. holdfast deploys it on every cluster with workers. */
-export function hasWorkload({ cluster, hosts }: Facts): boolean {
-  return cluster?.hasWorkload ?? hosts?.some(({ roles }) => roles.includes('node')) ?? true;
+export function hasWorkload({ cluster }: Description): boolean {
+  return cluster.hasWorkload;
 }
 
 /** Whether keepalived manages the VIP; expectations about takeovers need its timers. */
-export function hasVrrp(facts: Facts): boolean {
-  return vipKeeper(facts) === 'keepalived';
+export function hasVrrp(description: Description): boolean {
+  return vipKeeper(description) === 'keepalived';
 }
 
 /** Whether every control-plane node announces the VIP to routers, whose times are known. */
-export function isRouted({ cluster }: Facts): boolean {
-  return cluster?.vip.bgp === 'all' && cluster.balancer !== undefined;
+export function isRouted({ cluster }: Description): boolean {
+  return cluster.vip.bgp === 'all' && cluster.balancer !== undefined;
 }
 
 /** Whether one control-plane node at a time holds the VIP. */
-export function hasVipHolder(facts: Facts): boolean {
-  return vipKeeper(facts) !== 'other';
+export function hasVipHolder(description: Description): boolean {
+  return vipKeeper(description) !== 'other';
 }
 
 /** What manages the VIP. */
-export function vipKeeper({ cluster, kubeVip }: Facts): ClusterDescription['vip']['by'] {
-  return cluster?.vip.by ?? (kubeVip ? 'kube-vip' : 'keepalived');
+export function vipKeeper({ cluster }: Description): ClusterDescription['vip']['by'] {
+  return cluster.vip.by;
 }
 
 /** Its holder has the VIP; undefined without kube-vip. */
-export function vipLease({ cluster, kubeVip }: Facts): KubeVipLease | undefined {
-  if (cluster || !kubeVip) return cluster?.vip.lease;
-  const { durationS, renewDeadlineS, retryPeriodS } = kubeVip;
-  return { name: KUBE_VIP_LEASE, durationS, renewDeadlineS, retryPeriodS, from: 'topology' };
+export function vipLease({ cluster }: Description): KubeVipLease | undefined {
+  return cluster.vip.lease;
 }
 
 /**
  * The same, or the lease that Talos has in etcd, with the default of etcd's client (Talos, network/operator/vip.go). It was never measured, so
  * it counts as a guess.
  */
-export function holderLease(facts: Facts): KubeVipLease | undefined {
+export function holderLease(description: Description): KubeVipLease | undefined {
   const ofTalos = { name: 'of Talos in etcd', durationS: 60, retryPeriodS: 1, isGuess: true } as const;
-  return vipKeeper(facts) === 'Talos' ? ofTalos : vipLease(facts);
+  return vipKeeper(description) === 'Talos' ? ofTalos : vipLease(description);
 }
 
 /** undefined: unknown. */
-export function timerOf(facts: Facts, name: keyof ClusterTimers): SourcedMs | undefined {
-  if (facts.cluster) return facts.cluster.timers[name];
-  const electionMs = facts.etcd?.electionTimeoutMs;
-  if (name === 'etcdElection' && electionMs !== undefined) return { value: electionMs, from: 'topology' };
-  const value = name === 'nodeGrace' ? releaseOf(facts).nodeGraceMs : DEFAULT_TIMERS_MS[name];
-  return { value, from: 'default' };
+export function timerOf({ cluster }: Description, name: keyof ClusterTimers): SourcedMs | undefined {
+  return cluster.timers[name];
 }
 
 /** Time after which a silent node is NotReady. If it is unknown, the default of the release. */
-export function nodeGraceMs(facts: Facts): number {
-  return timerOf(facts, 'nodeGrace')?.value ?? releaseOf(facts).nodeGraceMs;
+export function nodeGraceMs(description: Description): number {
+  return timerOf(description, 'nodeGrace')?.value ?? releaseOf(description).nodeGraceMs;
 }
 
 /** Path of keepalived.conf on every master. */
-export function keepalivedConf({ cluster }: Facts): string {
-  return cluster?.vip.conf ?? KEEPALIVED_CONF;
+export function keepalivedConf({ cluster }: Description): string {
+  return cluster.vip.conf ?? KEEPALIVED_CONF;
 }
 
 /** Files on every etcd host with which clients authenticate; undefined when they use plain HTTP. */
-export function etcdTls({ cluster }: Facts): ClusterDescription['etcd']['tls'] {
-  return cluster?.etcd.tls;
+export function etcdTls({ cluster }: Description): ClusterDescription['etcd']['tls'] {
+  return cluster.etcd.tls;
 }
 
 /** Where the etcd member with this address serves clients. */
-export function etcdUrl(facts: Facts, address: string): string {
-  return `${etcdTls(facts) ? 'https' : 'http'}://${inUrl(address)}:${facts.cluster?.etcd.port ?? ETCD_PORT}`;
+export function etcdUrl(description: Description, address: string): string {
+  return `${etcdTls(description) ? 'https' : 'http'}://${inUrl(address)}:${description.cluster.etcd.port ?? ETCD_PORT}`;
 }
 
 /** Where other hosts reach that member with HTTP; undefined if only its own host does, as in k3s and RKE2. */
-export function etcdHttpUrl(facts: Facts, address: string): string | undefined {
-  const listener = facts.cluster?.etcd.httpUrl;
-  if (listener === undefined) return etcdUrl(facts, address);
+export function etcdHttpUrl(description: Description, address: string): string | undefined {
+  const listener = description.cluster.etcd.httpUrl;
+  if (listener === undefined) return etcdUrl(description, address);
   const { protocol, port } = new URL(listener);
   return isLoopbackUrl(listener) ? undefined : `${protocol}//${inUrl(address)}:${port}`;
 }
@@ -214,57 +203,58 @@ export function isLoopbackUrl(url: string): boolean {
 const UNITS: readonly ProcessName[] = ['kubelet', 'containerd', 'etcd', 'keepalived'];
 
 /** On any host, unless one is given on which it runs. */
-function componentOf(process: ProcessName, { cluster }: Facts, host?: string): Component | undefined {
-  const found = cluster?.components.filter(({ program }) => program === process) ?? [];
+function componentOf(process: ProcessName, { cluster }: Description, host?: string): Component | undefined {
+  const found = cluster.components.filter(({ program }) => program === process);
   return found.find((one) => one.host === host) ?? found[0];
 }
 
 /** What restarts the process when it ends. */
-export function supervisorOf(process: ProcessName, facts: Facts, host?: string): Supervisor {
-  const found = componentOf(process, facts, host)?.supervisor;
+export function supervisorOf(process: ProcessName, description: Description, host?: string): Supervisor {
+  const found = componentOf(process, description, host)?.supervisor;
   return found ?? (UNITS.includes(process) ? 'systemd' : 'static-pod');
 }
 
-export function runtimeOf(facts: Facts): ClusterDescription['runtime'] {
-  return facts.cluster?.runtime ?? releaseOf(facts).runtime;
+export function runtimeOf(description: Description): ClusterDescription['runtime'] {
+  return description.cluster.runtime;
 }
 
 /** The systemd unit of the process, or of its parent, without ".service". "containerd" stands for any container runtime. */
-export function unitOf(process: ProcessName, facts: Facts, host?: string): string {
-  const unit = componentOf(process, facts, host)?.unit;
-  return unit ?? (process === 'containerd' ? RUNTIME_UNITS[runtimeOf(facts)] : process);
+export function unitOf(process: ProcessName, description: Description, host?: string): string {
+  const unit = componentOf(process, description, host)?.unit;
+  return unit ?? (process === 'containerd' ? RUNTIME_UNITS[runtimeOf(description)] : process);
 }
 
 /**
  * The programs on a host that end when one of them does: itself, and what else its unit contains or starts, such as all of k3s.
  */
-export function endingWith(process: ProcessName, facts: Facts, host: string): readonly ProcessName[] {
-  const here = facts.cluster?.components.filter((one) => one.host === host) ?? [];
+export function endingWith(
+  process: ProcessName,
+  description: Description,
+  host: string,
+): readonly ProcessName[] {
+  const here = description.cluster.components.filter((one) => one.host === host);
   const own = here.find(({ program }) => program === process);
-  const inRuntime = process === 'containerd' ? (rowOf(facts).endWithRuntime ?? []) : [];
+  const inRuntime = process === 'containerd' ? (rowOf(description).endWithRuntime ?? []) : [];
   if (own?.supervisor !== 'systemd' || own.unit === undefined)
     return [process, ...inRuntime.filter((name) => here.some(({ program }) => program === name))];
   return here.filter(({ unit }) => unit === own.unit).map(({ program }) => program);
 }
 
 /** The HAProxy behind the VIP, and how long it takes to notice that an apiserver is down. */
-export function balancerOf({ cluster, balancer }: Facts): BalancerTimes | undefined {
-  return cluster ? cluster.balancer : balancer;
+export function balancerOf({ cluster }: Description): BalancerTimes | undefined {
+  return cluster.balancer;
 }
 
 /**
  * The hosts of the etcd members that an apiserver uses; undefined: unknown. With stacked etcd, kubeadm configures only the local one
  * (kubeadm, "Stacked etcd topology").
  */
-export function etcdMembersOf(topology: Topology, master: string): readonly string[] | undefined {
-  const { cluster, etcdServers } = topology;
-  if (cluster) return cluster.etcd.servers[master];
-  const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
-  return etcdServers === 'local' && members.includes(master) ? [master] : members;
+export function etcdMembersOf({ cluster }: Description, master: string): readonly string[] | undefined {
+  return cluster.etcd.servers[master];
 }
 
 /** Whether an apiserver uses only the etcd member on its own host. */
-export function asksOwnMemberOnly(topology: Topology, master: string): boolean {
+export function asksOwnMemberOnly(topology: Description, master: string): boolean {
   const members = etcdMembersOf(topology, master);
   return members?.length === 1 && members[0] === master;
 }
@@ -290,32 +280,48 @@ export type Need =
   | 'upgrade';
 
 /** The reason why a cluster does not meet the needs; undefined when it does. */
-export function missingRequirement(facts: Facts, needs: readonly Need[] = []): string | undefined {
-  const isAnnounced = facts.cluster?.vip.bgp !== undefined;
+export function missingRequirement(
+  description: Description,
+  needs: readonly Need[] = [],
+): string | undefined {
+  const isAnnounced = description.cluster.vip.bgp !== undefined;
   if (isAnnounced && needs.some((need) => need === 'vip' || need === 'kube-vip'))
     return 'routers choose the control-plane node for each connection to the VIP of this cluster (BGP)';
-  if (needs.includes('vip') && !hasVipHolder(facts))
+  if (needs.includes('vip') && !hasVipHolder(description))
     return 'no control-plane node of this cluster holds the address of the API';
-  const isBalanced = balancerOf(facts) !== undefined || endpointPort(facts) !== apiPort(facts);
+  const isBalanced =
+    balancerOf(description) !== undefined || endpointPort(description) !== apiPort(description);
   if (needs.includes('vip apiserver') && isBalanced)
     return 'a load balancer behind the VIP sends clients to any apiserver, so the VIP does not depend on that of its holder';
-  const lease = vipLease(facts);
-  if (needs.includes('vip limit') && !hasVrrp(facts) && (!lease || lease.isGuess))
+  const lease = vipLease(description);
+  if (needs.includes('vip limit') && !hasVrrp(description) && (!lease || lease.isGuess))
     return 'it is unknown how long the VIP of this cluster may take to move';
-  if (needs.includes('vrrp') && !hasVrrp(facts)) return 'keepalived does not manage the VIP of this cluster';
-  if (needs.includes('kube-vip') && vipKeeper(facts) !== 'kube-vip')
+  if (needs.includes('vrrp') && !hasVrrp(description))
+    return 'keepalived does not manage the VIP of this cluster';
+  if (needs.includes('kube-vip') && vipKeeper(description) !== 'kube-vip')
     return 'kube-vip does not manage the VIP of this cluster';
-  if (needs.includes('workload') && !hasWorkload(facts))
+  if (needs.includes('workload') && !hasWorkload(description))
     return 'the test workload logapi is not deployed on this cluster';
-  if (needs.includes('own build') && !isLab(facts))
+  if (needs.includes('own build') && !isLab(description))
     return 'holdfast did not build this cluster and does not know how its parts are installed';
   const needsKubeadm = needs.includes('kubeadm') || needs.includes('upgrade');
-  const { distribution = 'kubeadm' } = facts.cluster ?? {};
+  const { distribution = 'kubeadm' } = description.cluster;
   if (needsKubeadm && distribution !== 'kubeadm')
     return `${distribution} has its own commands for this; measure them with holdfast watch`;
-  if (needs.includes('upgrade') && !isLab(facts) && !facts.upgrade)
+  if (needs.includes('upgrade') && !isLab(description) && !description.upgrade)
     return 'no commands are configured that install a newer release ("upgrade" in the inventory)';
-  if ((needsKubeadm || needs.includes('own build')) && !releaseOf(facts).hasOwnSteps)
+  if ((needsKubeadm || needs.includes('own build')) && !releaseOf(description).hasOwnSteps)
     return 'this cluster was installed as in the design document, which describes no way to replace its hosts';
   return undefined;
+}
+
+/** The host that holds the VIP while all are healthy. */
+export function preferredHolder(topology: Description): HostPlan {
+  // Without keepalived there are no priorities, and any master will do.
+  const [first] = vipHosts(topology).toSorted(
+    ({ priority: one = 0, address }, { priority: other = 0, address: otherAddress }) =>
+      other - one || (one === 0 ? 0 : compareAddresses(otherAddress, address)),
+  );
+  if (!first) throw new Error(`topology ${topology.name} has no master`);
+  return first;
 }

@@ -1,10 +1,10 @@
 // The names users can give a host: its own name, its position (master1, node2), its etcd member or its address.
 import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
-import { hostsWithRole, type Topology } from './topology.ts';
+import { type Description, hostsWithRole } from './description.ts';
 
 /** Alias → host name. A host's own name takes precedence over aliases. */
-export function hostAliases(topology: Topology): ReadonlyMap<string, string> {
+export function hostAliases(topology: Description): ReadonlyMap<string, string> {
   const aliases = new Map<string, string>();
   const add = (alias: string | undefined, name: string): void => {
     if (alias !== undefined && !aliases.has(alias)) aliases.set(alias, name);
@@ -22,7 +22,7 @@ export function hostAliases(topology: Topology): ReadonlyMap<string, string> {
 }
 
 /** @throws UsageError that lists the valid names */
-export function resolveHostName(topology: Topology, typed: string): string {
+export function resolveHostName(topology: Description, typed: string): string {
   const aliases = hostAliases(topology);
   const name = aliases.get(typed);
   if (name !== undefined) return name;

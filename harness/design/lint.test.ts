@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { NODES, TOPOLOGY, VRRP_INSTANCES } from '../../fixtures/runs/good-run-plan.ts';
 import { lintConfFiles, lintInstances } from '../judge/lint/lint-keepalived.ts';
 import { UsageError } from '../util/errors.ts';
+import type { HostPlan } from './description.ts';
 import { bySeverity, type LintFinding, lintTopology } from './lint.ts';
-import type { HostPlan, Topology } from './topology.ts';
+import type { Plan } from './topology.ts';
 import type { TrackScript, VrrpInstance } from './vrrp.ts';
 
 /** The reference design with repeated gratuitous ARP, which makes it free of findings. */
@@ -24,7 +25,7 @@ describe('lintTopology', () => {
     expect(lintTopology(goodTopology())).toEqual([]);
   });
 
-  test.each<[string, Partial<Topology>, string, LintFinding['severity']]>([
+  test.each<[string, Partial<Plan>, string, LintFinding['severity']]>([
     ['one etcd member', { hosts: withEtcd(1) }, 'etcd-tolerates-nothing', 'weakness'],
     ['four etcd members', { hosts: withEtcd(4) }, 'etcd-even', 'note'],
     ['two masters', { hosts: withEtcd(3).slice(1) }, 'two-masters', 'note'],
@@ -183,7 +184,7 @@ function withEtcd(members: number): HostPlan[] {
   return [...others, ...own];
 }
 
-function goodTopology(): Topology {
+function goodTopology(): Plan {
   return { ...TOPOLOGY, hosts: withEtcd(3), vip: { ...TOPOLOGY.vip, prefixLength: 32 } };
 }
 

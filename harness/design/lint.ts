@@ -1,7 +1,7 @@
 // Finds weaknesses of a design from its topology alone.
 import { count } from '../util/text.ts';
+import { type Description, type HostRole, hostsWithRole } from './description.ts';
 import { quorumOf, toleratedFailures } from './quorum.ts';
-import { type HostRole, hostsWithRole, type Topology } from './topology.ts';
 
 /** mistake: does not work as intended. weakness: works until something fails. note: for information. */
 export type Severity = 'mistake' | 'weakness' | 'note';
@@ -35,7 +35,7 @@ export function bySeverity(findings: readonly LintFinding[]): LintFinding[] {
   );
 }
 
-export function lintTopology(topology: Topology): LintFinding[] {
+export function lintTopology(topology: Description): LintFinding[] {
   const { hosts } = topology;
   const findings = etcdFindings(topology);
   const withRoles = (...roles: readonly HostRole[]): string[] =>
@@ -97,7 +97,7 @@ export function lintTopology(topology: Topology): LintFinding[] {
 }
 
 /** Reports an etcd cluster that tolerates no failure, or has a member that adds no tolerance. */
-export function etcdFindings(topology: Topology): LintFinding[] {
+export function etcdFindings(topology: Description): LintFinding[] {
   const members = hostsWithRole(topology, 'etcd').length;
   const tolerated = toleratedFailures(members);
   const isEven = members % 2 === 0;
@@ -120,7 +120,8 @@ export function etcdFindings(topology: Topology): LintFinding[] {
 }
 
 /** Linux adds a route for the network of every address, except for /32. */
-function vipFindings({ vip, network }: Topology): LintFinding[] {
+function vipFindings({ vip, network }: Description): LintFinding[] {
+  if (network === undefined) return [];
   const hostsPrefix = Number(network.split('/')[1]);
   if (vip.prefixLength <= hostsPrefix || vip.prefixLength === 32) return [];
   return [

@@ -8,21 +8,22 @@ import type { z } from 'zod';
 import { asError, UsageError } from '../util/errors.ts';
 import { isStaticProgram } from '../util/static-program.ts';
 import { nearestName } from '../util/suggest.ts';
-import { LocatedYaml } from './located-yaml.ts';
 import { apiBalancerIn } from './balancer.ts';
+import { type SshSettings, vipHosts } from './description.ts';
 import { currentName } from './former-names.ts';
+import { KUBE_VIP_IMAGE, KUBE_VIP_OF_PROGRAM, KUBE_VIP_TIMES } from './kube-vip.ts';
 import { etcdFindings } from './lint.ts';
+import { LocatedYaml } from './located-yaml.ts';
 import { API_PORT } from './ports.ts';
 import { type Problem, problemsOf, type Purpose } from './rules.ts';
-import { KUBE_VIP_IMAGE, KUBE_VIP_OF_PROGRAM, KUBE_VIP_TIMES } from './kube-vip.ts';
 import { type kubeVip, kubeVipTopologySchema, topologySchema } from './schema.ts';
-import { type SshSettings, type Topology, vipHosts } from './topology.ts';
+import { describePlan, type Plan, type Topology } from './topology.ts';
 
 const TOPOLOGIES = fileURLToPath(new URL('../../fixtures/topologies/', import.meta.url));
 const REFERENCE = join(TOPOLOGIES, 'reference.yaml');
 
 export interface LoadedTopology {
-  readonly topology: Topology;
+  readonly topology: Plan;
   /** Valid settings that reduce availability, one sentence each. */
   readonly warnings: readonly string[];
 }
@@ -66,7 +67,7 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
         overlay({ ...defaults, vip: defaultKubeVip(defaults.vip) }, file.value),
       )
     : file.parse(topologySchema, overlay(defaults, file.value));
-  const topology = completed(data, dirname(resolve(fileName)));
+  const topology = describePlan(completed(data, dirname(resolve(fileName))));
   const problems = [
     ...problemsOf(topology, purpose),
     ...(purpose === 'lab' ? programProblems(topology) : []),

@@ -1,5 +1,5 @@
 // What changed between Kubernetes releases, as far as holdfast depends on it. Code reads it from here instead of comparing versions.
-import type { ClusterDescription } from './topology.ts';
+import type { ClusterDescription } from './description.ts';
 
 export interface ReleaseFacts {
   /** GET succeeds while the apiserver can serve clients. */
@@ -84,8 +84,11 @@ const V1_4: ReleaseFacts = {
   kubeletSettlesS: 12,
 };
 
-/** @param version for example "v1.20.2"; undefined in old records, which are of v1.20.2 */
-export function releaseFacts(version = 'v1.20.2'): ReleaseFacts {
+/** Of a topology for which none has been chosen. */
+export const DEFAULT_VERSION = 'v1.20.2';
+
+/** @param version for example "v1.20.2" */
+export function releaseFacts(version = DEFAULT_VERSION): ReleaseFacts {
   const minor = Number(/^v1\.(\d+)/.exec(version)?.[1] ?? 20);
   return CHANGES.filter(([since]) => since <= minor).reduce<ReleaseFacts>(
     (facts, [, changed]) => ({ ...facts, ...changed }),

@@ -1,8 +1,9 @@
 // Rules for topologies beyond the schema: those of the reference design, kubeadm, etcd and keepalived.
 import ipaddr from 'ipaddr.js';
+import { type HostPlan, type HostRole, hostsWithRole, vipHosts } from './description.ts';
 import { DEFAULT_ETCD_TIMES } from './facts.ts';
 import { wrongTimeOf } from './kube-vip.ts';
-import { type HostPlan, type HostRole, hostsWithRole, type Topology, vipHosts } from './topology.ts';
+import type { Topology } from './topology.ts';
 
 export interface Problem {
   /** Position in the file as keys and list indexes: ["hosts", 2, "address"]. */
@@ -24,8 +25,6 @@ export function problemsOf(topology: Topology, purpose: Purpose): readonly Probl
   checkRoles(topology, report);
   checkDuplicates(topology, report);
   checkEtcdTimes(topology, report);
-  // A cluster that exists already works the way it is built; only its hosts must be distinguishable.
-  if (topology.cluster) return problems;
   for (const [index, host] of topology.hosts.entries()) checkHost(topology, host, index, report);
   checkEtcdServers(topology, report);
   checkKubeVip(topology, report);

@@ -14,6 +14,7 @@ import {
   valueText,
   withChanges,
 } from './settings.ts';
+import { planIn } from './topology.ts';
 
 const reference = designOf(loadTopology().topology);
 const kubeVip = designOf(loadTopology('kube-vip').topology);
@@ -46,14 +47,14 @@ describe.each(CHANGES)('%s', (text, value) => {
     expect(change).toMatchObject({ value, text });
     if (change) expect(presentValues(design, change.name)).toEqual([value]);
     if (change) expect(presentValues(before, change.name)).not.toEqual([value]);
-    expect(problemsOf(design.topology, 'lab')).toEqual([]);
+    expect(problemsOf(planIn(design.topology), 'lab')).toEqual([]);
   });
 
   test('is the same in the topology and in the keepalived.conf files of a lab', () => {
     // Only version 2 has authentication.
     const plain = ({ instances }: Design): unknown =>
       instances.map((one) => ({ ...one, authentication: '' }));
-    expect(plain(design)).toEqual(plain(designOf(design.topology)));
+    expect(plain(design)).toEqual(plain(designOf(planIn(design.topology))));
   });
 });
 
@@ -93,11 +94,11 @@ test.each([
 });
 
 test('etcd refuses an election timeout of less than five heartbeats', () => {
-  const [problem, ...others] = problemsOf(changed('etcd.electionTimeout=300ms').topology, 'lab');
+  const [problem, ...others] = problemsOf(planIn(changed('etcd.electionTimeout=300ms').topology), 'lab');
   expect(problem?.text).toContain('found 300, expected at least 5 heartbeat intervals of 100 ms');
   expect(others).toEqual([]);
   const both = changed('etcd.electionTimeout=300ms,etcd.heartbeatInterval=60ms');
-  expect(problemsOf(both.topology, 'lab')).toEqual([]);
+  expect(problemsOf(planIn(both.topology), 'lab')).toEqual([]);
 });
 
 test('a third etcd member has a host like that of the topology three-etcd', () => {

@@ -3,16 +3,17 @@ import type { z } from 'zod';
 import { durationOf } from '../util/duration.ts';
 import { UsageError } from '../util/errors.ts';
 import { oneOf } from '../util/suggest.ts';
+import { type ClusterDescription, type Description, hostsWithRole } from './description.ts';
 import { etcdMembers, withEtcdMembers } from './etcd-members.ts';
-import { DEFAULT_ETCD_TIMES, hasVrrp, timerOf, vipLease } from './facts.ts';
+import { hasVrrp, timerOf, vipLease } from './facts.ts';
 import { type KubeVipTimes, wrongTimeOf } from './kube-vip.ts';
 import { etcd, keepalived, kubeVip } from './schema.ts';
-import { type EtcdPlan, hostsWithRole, type KeepalivedPlan, type Topology } from './topology.ts';
+import { describePlan, type EtcdPlan, type KeepalivedPlan, planIn, type Topology } from './topology.ts';
 import { needsVersion3, type TrackScript, type VrrpInstance } from './vrrp.ts';
 
 /** What the outages of a cluster depend on. */
 export interface Design {
-  readonly topology: Topology;
+  readonly topology: Description;
   /** From the keepalived.conf of each host, or as `up` would write them. */
   readonly instances: readonly VrrpInstance[];
 }
@@ -24,7 +25,10 @@ interface Setting {
   readonly schema: z.ZodType;
   /** The present values: one, or one for each host. Empty: unknown, or the design does not use it. */
   readonly of: (design: Design) => readonly number[];
-  readonly change: (design: Design, value: number) => Design;
+  /** Of a topology. */
+  readonly plan: (topology: Topology, value: number) => Topology;
+  /** Of the keepalived.conf files, and of what a survey has found. */
+  readonly change: (design: Design, value: number) => Partial<Design>;
 }
 
 const { advertIntervalS, garpMasterRefreshS, check } = keepalived.shape;
@@ -54,7 +58,10 @@ const SETTINGS = {
     example: '3',
     schema: etcdMembers,
     of: ({ topology }) => [hostsWithRole(topology, 'etcd').length],
-    change: ({ topology, instances }, value) => ({ topology: withEtcdMembers(topology, value), instances }),
+    plan: (topology, value) => withEtcdMembers(topology, value),
+    change: ({ topology }, value) => ({
+      topology: withEtcdMembers(topology, value, topology.observer.address),
+    }),
   },
 } satisfies Readonly<Record<string, Setting>>;
 
@@ -69,8 +76,8 @@ function ofInstance(key: 'advertIntervalS' | 'garpMasterRefreshS', kind: Omit<Ki
     ...kind,
     unit: 's',
     of: ({ instances }) => instances.map((instance) => instance[key] ?? 0),
-    change: ({ topology, instances }, value) => ({
-      topology: withKeepalived(topology, { [key]: value }),
+    plan: (topology, value) => withKeepalived(topology, { [key]: value }),
+    change: ({ instances }, value) => ({
       instances: instances.map((instance) => ({
         ...instance,
         ...{ [key]: value },
@@ -89,8 +96,9 @@ function ofCheck(key: 'intervalS' | 'fall' | 'rise' | 'weight', kind: Kind): Set
   return {
     ...kind,
     of: ({ instances }) => instances.flatMap(({ trackScripts }) => trackScripts.map((script) => script[key])),
-    change: ({ topology, instances }, value) => ({
-      topology: withKeepalived(topology, { check: { ...topology.keepalived.check, [key]: value } }),
+    plan: (topology, value) =>
+      withKeepalived(topology, { check: { ...topology.keepalived.check, [key]: value } }),
+    change: ({ instances }, value) => ({
       instances: instances.map((instance) => ({
         ...instance,
         trackScripts: instance.trackScripts.map((script) => changed(script, value)),
@@ -113,36 +121,35 @@ function ofLease(key: keyof KubeVipTimes, kind: Omit<Kind, 'unit'>): Setting {
       const value = lease?.isGuess ? undefined : lease?.[key];
       return value === undefined ? [] : [value];
     },
-    change: ({ topology, instances }, value) => {
-      const { kubeVip: plan, cluster } = topology;
-      const planned = { ...topology, ...(plan && { kubeVip: { ...plan, [key]: value } }) };
-      const lease = cluster?.vip.lease;
-      if (!cluster || !lease) return { topology: planned, instances };
-      const vip = { ...cluster.vip, lease: { ...lease, [key]: value } };
-      return { topology: { ...planned, cluster: { ...cluster, vip } }, instances };
+    plan: (topology, value) => ({
+      ...topology,
+      ...(topology.kubeVip && { kubeVip: { ...topology.kubeVip, [key]: value } }),
+    }),
+    change: ({ topology }, value) => {
+      const { vip } = topology.cluster;
+      return vip.lease
+        ? withCluster(topology, { vip: { ...vip, lease: { ...vip.lease, [key]: value } } })
+        : {};
     },
   };
 }
 
 function ofEtcd(key: keyof EtcdPlan, kind: Omit<Kind, 'unit'>): Setting {
-  const isElection = key === 'electionTimeoutMs';
+  const name = key === 'electionTimeoutMs' ? 'etcdElection' : 'etcdHeartbeat';
   return {
     ...kind,
     unit: 'ms',
-    of: ({ topology }) => {
-      const timer = timerOf(topology, 'etcdElection');
-      if (isElection) return timer ? [timer.value] : [];
-      // A survey does not read it.
-      return topology.cluster ? [] : [topology.etcd?.[key] ?? DEFAULT_ETCD_TIMES[key]];
-    },
-    change: ({ topology, instances }, value) => {
-      const changed = { ...topology, etcd: { ...topology.etcd, [key]: value } };
-      const { cluster } = topology;
-      if (!cluster || !isElection) return { topology: changed, instances };
-      const timers = { ...cluster.timers, etcdElection: { value, from: 'the change' } };
-      return { topology: { ...changed, cluster: { ...cluster, timers } }, instances };
-    },
+    of: ({ topology }) => [timerOf(topology, name)?.value ?? []].flat(),
+    plan: (topology, value) => ({ ...topology, etcd: { ...topology.etcd, [key]: value } }),
+    change: ({ topology }, value) =>
+      withCluster(topology, {
+        timers: { ...topology.cluster.timers, [name]: { value, from: 'the change' } },
+      }),
   };
+}
+
+function withCluster(topology: Description, changed: Partial<ClusterDescription>): Partial<Design> {
+  return { topology: { ...topology, cluster: { ...topology.cluster, ...changed } } };
 }
 
 export interface Change {
@@ -206,8 +213,18 @@ export function requireUsable(design: Design, changes: readonly Change[]): void 
   });
 }
 
+/** A cluster that is only planned is described anew. */
 export function withChanges(design: Design, changes: readonly Change[]): Design {
-  return changes.reduce((changed, { name, value }) => SETTINGS[name].change(changed, value), design);
+  const changed = changes.reduce(
+    (one, { name, value }) => ({ ...one, ...SETTINGS[name].change(one, value) }),
+    design,
+  );
+  if (!design.topology.cluster.isPlanned) return changed;
+  const planned = changes.reduce<Topology>(
+    (one, { name, value }) => SETTINGS[name].plan(one, value),
+    planIn(design.topology),
+  );
+  return { ...changed, topology: describePlan(planned) };
 }
 
 /** The present values, without repetitions. Empty: unknown, or the design does not use the setting. */

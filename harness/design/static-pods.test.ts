@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import type { ProcessName } from './description.ts';
 import { manifestOf, staticPodPids } from './static-pods.ts';
-import type { ProcessName } from './topology.ts';
 
 const APISERVER = `spec:
   containers:

@@ -1,6 +1,6 @@
 // Shell code for POSIX sh that finds the static pods of a host.
+import type { ProcessName } from './description.ts';
 import { MANIFEST_FOLDERS } from './distributions.ts';
-import type { ProcessName } from './topology.ts';
 
 /** Of kubeadm. It can name another folder (KubeletConfiguration, staticPodPath). */
 const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';

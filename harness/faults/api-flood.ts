@@ -3,14 +3,14 @@
 //
 // It uses the API as a service account, because administrators can be exempt from that. kubectl passes the requests on over one
 // connection. It does less while its host has no free CPU time: in a lab, that host shares its cores with the whole cluster.
+import { hostsWithRole } from '../design/description.ts';
 import { kubectlOf, releaseOf } from '../design/facts.ts';
-import { hostsWithRole } from '../design/topology.ts';
 import type { Evidence } from '../record/events.ts';
 import { createObject, deleteObject, kubectl, whyNoObjects } from './api-objects.ts';
 import { type FaultCall, type FaultPlan, firstReason, impaired, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
-import { startHog, stopHog } from './resources.ts';
 import { independently } from './own-undo.ts';
+import { startHog, stopHog } from './resources.ts';
 
 /** It does not exist. The API needs only its name. */
 const ACCOUNT = { namespace: 'default', name: 'holdfast-flood' };

@@ -1,7 +1,7 @@
 // Objects that a fault creates in the API with the credentials of a control-plane node, and deletes when it is undone.
-import { apiPort, type Facts, inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../design/facts.ts';
+import { type Description, hostsWithRole } from '../design/description.ts';
+import { apiPort, inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../design/facts.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../design/fault-objects.ts';
-import { hostsWithRole, type Topology } from '../design/topology.ts';
 import type { FaultCall } from './fault.ts';
 
 /** kubectl itself takes seconds to start on a busy machine. */
@@ -10,7 +10,7 @@ const TIMEOUT_S = 10;
 type Kind = keyof typeof FAULT_OBJECTS;
 
 /** Shell: the start of a command line. */
-export function kubectl(facts: Facts, timeoutS = TIMEOUT_S): string {
+export function kubectl(facts: Description, timeoutS = TIMEOUT_S): string {
   return `timeout ${timeoutS} ${kubectlOf(facts)}`;
 }
 
@@ -40,7 +40,7 @@ export function createObject(
 
 /** Shell, idempotent. Fails until the object is gone, and is then retried. */
 export function deleteObject(
-  { topology, id }: { readonly topology: Topology; readonly id: string },
+  { topology, id }: { readonly topology: Description; readonly id: string },
   host: string,
   kind: Kind,
 ): string {
@@ -54,7 +54,7 @@ export function deleteObject(
  * Shell: runs an idempotent command of kubectl. Any apiserver will do, because the one that the kubeconfig names may be cut off by another
  * fault, or be that of a host which has just booted.
  */
-export function throughAnyApiserver(topology: Topology, command: string): string {
+export function throughAnyApiserver(topology: Description, command: string): string {
   const name = serverNameOf(topology);
   const servers = hostsWithRole(topology, 'master').map(
     ({ address }) => `https://${inUrl(address)}:${apiPort(topology)}`,

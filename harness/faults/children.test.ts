@@ -4,13 +4,14 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { type Workbench, workbench } from '../../test/support/hosts/stubbed-programs.ts';
-import { type Component, PROCESSES, type Supervisor, type Topology } from '../design/topology.ts';
+import { type Component, PROCESSES, type Supervisor } from '../design/description.ts';
+import type { Plan } from '../design/topology.ts';
 import { letTimePass } from '../util/wait.ts';
 import type { Fault, FaultPlan } from './fault.ts';
 import { killProcess } from './kill-process.ts';
 import { stopProcess } from './stop-process.ts';
 
-function clusterOf(supervisor: Supervisor, unit: string): Topology {
+function clusterOf(supervisor: Supervisor, unit: string): Plan {
   const components = PROCESSES.map((program): Component => ({ host: 'cp-1', program, supervisor, unit }));
   const [first, ...others] = STACKED.hosts;
   if (!first) throw new Error('no host');
@@ -20,7 +21,7 @@ function clusterOf(supervisor: Supervisor, unit: string): Topology {
 const K0S = clusterOf('parent', 'k0scontroller');
 const K3S = clusterOf('systemd', 'k3s');
 
-function planOf(topology: Topology, params: FaultPlan['params']): FaultPlan & { readonly id: string } {
+function planOf(topology: Plan, params: FaultPlan['params']): FaultPlan & { readonly id: string } {
   return { topology, targets: ['cp-1'], params, id: 'fault-1' };
 }
 

@@ -1,6 +1,6 @@
 // Drains a node, as before maintenance: no new pods start there, and its pods move to other nodes.
-import { type Facts, kubeconfigOf, kubectlOf, kubectlProgram, releaseOf } from '../design/facts.ts';
-import { clusterMembers, hostsWithRole, type Topology } from '../design/topology.ts';
+import { clusterMembers, type Description, hostsWithRole } from '../design/description.ts';
+import { kubeconfigOf, kubectlOf, kubectlProgram, releaseOf } from '../design/facts.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { throughAnyApiserver } from './api-objects.ts';
 import { firstReason, impaired, onEachTarget } from './fault.ts';
@@ -10,7 +10,7 @@ import { independently, UNDO_FOLDER, writeDurably } from './own-undo.ts';
 /** Pods take their grace period, and after a move of the VIP, kubelets may notice the eviction 45 s late. */
 const DRAIN_TIMEOUT_S = 120;
 /** The undo also runs at boot, before the API is available, and is retried until it succeeds. */
-function kubectl(facts: Facts): string {
+function kubectl(facts: Description): string {
   return `${kubectlOf(facts)} --request-timeout 5s`;
 }
 
@@ -59,13 +59,13 @@ rm -f ${cordoned(node)}`;
 });
 
 /** Only control-plane hosts have the credentials. */
-function drainedBy(node: string, topology: Topology): string {
+function drainedBy(node: string, topology: Description): string {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   if (masters.includes(node)) return node;
   return masters.find((name) => !topology.protect?.includes(name)) ?? masters[0] ?? node;
 }
 
 /** Shell: prints "true" for a cordoned node. */
-function isUnschedulable(node: string, facts: Facts): string {
+function isUnschedulable(node: string, facts: Description): string {
   return `${kubectl(facts)} get node ${node} -o 'jsonpath={.spec.unschedulable}'`;
 }

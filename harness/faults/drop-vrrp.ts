@@ -143,7 +143,7 @@ timeout ${listeningS(call)} tcpdump -n -v -l --immediate-mode -i "$device" '${fi
 }
 
 function listeningS({ topology }: FaultPlan): string {
-  const advertMs = Math.max(1, topology.keepalived.advertIntervalS) * 1000;
+  const advertMs = Math.max(1, topology.keepalived?.advertIntervalS ?? 1) * 1000;
   return (Math.min(LISTEN_MOST_MS, advertMs + LISTEN_EXTRA_MS) / 1000).toFixed(1);
 }
 

@@ -11,8 +11,8 @@
 // everything.
 //
 // The data and units of the other members are never touched.
+import { type Description, type HostPlan, hostsWithRole } from '../design/description.ts';
 import { missingRequirement } from '../design/facts.ts';
-import { type HostPlan, hostsWithRole, type Topology } from '../design/topology.ts';
 import type { Evidence } from '../record/events.ts';
 import { type FaultCall, type FaultPlan, type HostAction, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
@@ -37,7 +37,7 @@ export const etcdDataLost = onHosts({
   evidence: onEachTarget(checkNothingLeft, checkNoAnswer),
 });
 
-function whyIrreplaceable(topology: Topology, targets: readonly string[]): string | undefined {
+function whyIrreplaceable(topology: Description, targets: readonly string[]): string | undefined {
   // Replacing a member relies on the etcd unit that holdfast writes: configured by environment variables, without TLS.
   const foreign = missingRequirement(topology, ['own build']);
   if (foreign !== undefined) return `${foreign}; an etcd member without its data could not be replaced`;
@@ -65,7 +65,7 @@ printf '[Unit]\\nConditionPathExists=!${lost}\\n' | ${writeDurably(dropIn)}
 systemctl daemon-reload
 ${writeDurably(lost)} < /dev/null
 systemctl kill --kill-who=all --signal=KILL etcd
-for tenth in $(seq 100); do { ${pidsOf('etcd', {})}; } 2> /dev/null | grep -q . || break; sleep 0.1; done
+for tenth in $(seq 100); do { ${pidsOf('etcd', topology)}; } 2> /dev/null | grep -q . || break; sleep 0.1; done
 mv ${member} ${member}.${id}
 rm -rf ${member}.${id}`,
     undo: `rm -rf ${member}.${id} || true
@@ -80,7 +80,7 @@ fi`,
 }
 
 /** Shell, idempotent: makes an empty host a member again. */
-function rejoin(topology: Topology, plan: HostPlan, id: string): string {
+function rejoin(topology: Description, plan: HostPlan, id: string): string {
   const { lost, dropIn } = pathsOf(plan, id);
   const hasOthers = hostsWithRole(topology, 'etcd').length > 2;
   return `${hasOthers ? replaceMember(topology, plan) : ''}
@@ -91,7 +91,7 @@ ${startUnit('etcd')}`;
 }
 
 /** Shell: removes the member only if it is listed as started; a member that was just added again is not. */
-function replaceMember(topology: Topology, { name, address, etcdName }: HostPlan): string {
+function replaceMember(topology: Description, { name, address, etcdName }: HostPlan): string {
   const others = hostsWithRole(topology, 'etcd').filter((other) => other.name !== name);
   const endpoints = others.map((other) => `http://${other.address}:${CLIENT_PORT}`).join(',');
   const etcdctl = `env ETCDCTL_API=3 etcdctl --endpoints=${endpoints} --dial-timeout=2s --command-timeout=3s`;
@@ -102,7 +102,7 @@ old=$(${etcdctl} member list | awk -F', ' '$2 == "started" && $4 == "${peer}" { 
 ${etcdctl} member list | grep -q ' ${peer},' || ${etcdctl} member add ${etcdName ?? name} --peer-urls=${peer}`;
 }
 
-function memberPlan(topology: Topology, target: string): HostPlan {
+function memberPlan(topology: Description, target: string): HostPlan {
   const plan = topology.hosts.find(({ name }) => name === target);
   if (plan?.etcdDataDir === undefined) throw new Error(`${target} does not run etcd`);
   return plan;
@@ -122,7 +122,7 @@ function pathsOf(
 
 async function checkNothingLeft({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
   const { etcdDataDir = '' } = memberPlan(topology, target);
-  const script = `{ ${pidsOf('etcd', {})}; } 2> /dev/null | wc -l; ls -A ${etcdDataDir} | wc -l`;
+  const script = `{ ${pidsOf('etcd', topology)}; } 2> /dev/null | wc -l; ls -A ${etcdDataDir} | wc -l`;
   const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
   const [processes = NaN, files = NaN] = stdout.trim().split('\n').map(Number);
   return {

@@ -1,6 +1,6 @@
 // A fault changes hosts, proves that it did, and can be healed. Everything is identified by name, so that another process can
 // heal it.
-import type { Topology } from '../design/topology.ts';
+import type { Description } from '../design/description.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 
@@ -13,7 +13,7 @@ export interface InjectionTime {
 }
 
 export interface FaultPlan {
-  readonly topology: Topology;
+  readonly topology: Description;
   /** Host names. */
   readonly targets: readonly string[];
   /** Complete, defaults included. */

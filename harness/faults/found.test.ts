@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
-import type { Topology } from '../design/topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
+import type { Plan } from '../design/topology.ts';
 import { crashLoop } from './crash-loop.ts';
 import { dropVrrp } from './drop-vrrp.ts';
 import { etcdDataLost } from './etcd-data-lost.ts';
@@ -18,13 +18,13 @@ import { pauseProcess } from './pause-process.ts';
 import { stopProcess } from './stop-process.ts';
 
 const OF_PROCESSES = [killProcess, stopProcess, pauseProcess, crashLoop];
-const DOCKER: Topology = { ...STACKED, cluster: { ...FOUND, runtime: 'docker' } };
+const DOCKER: Plan = { ...STACKED, cluster: { ...FOUND, runtime: 'docker' } };
 
-function planOf(fault: Fault, topology: Topology, given: FaultParams, target = 'cp-1') {
+function planOf(fault: Fault, topology: Plan, given: FaultParams, target = 'cp-1') {
   return { topology, targets: [target], params: completeParams(fault, given), id: 'fault-1' };
 }
 
-function actionOf(fault: Fault, topology: Topology, given: FaultParams): HostAction {
+function actionOf(fault: Fault, topology: Plan, given: FaultParams): HostAction {
   const target = topology.hosts[0]?.name ?? '';
   const [action] = fault.scripts?.(planOf(fault, topology, given, target)) ?? [];
   if (!action) throw new Error(`${fault.name} has no action`);
@@ -33,7 +33,7 @@ function actionOf(fault: Fault, topology: Topology, given: FaultParams): HostAct
 
 async function refusal(
   fault: Fault,
-  topology: Topology,
+  topology: Plan,
   given: FaultParams = {},
   lab = fakeLab(topology),
 ): Promise<string | undefined> {
@@ -103,7 +103,7 @@ describe('a process', () => {
 describe('a fault is unavailable', () => {
   test('if it deletes the data of an attached etcd', async () => {
     expect(await refusal(etcdDataLost, STACKED)).toContain('holdfast did not build this cluster');
-    const bySystemd: Topology = { ...STACKED, cluster: { ...FOUND, components: [] } };
+    const bySystemd: Plan = { ...STACKED, cluster: { ...FOUND, components: [] } };
     expect(await refusal(etcdDataLost, bySystemd)).toContain('holdfast did not build this cluster');
   });
 
@@ -130,7 +130,7 @@ describe('a fault is unavailable', () => {
 });
 
 test('interface-down stops keepalived only on clusters that have it', () => {
-  const stoppedBy = (topology: Topology): unknown =>
+  const stoppedBy = (topology: Plan): unknown =>
     interfaceDown.effect(planOf(interfaceDown, topology, {})).processesDown;
   expect(stoppedBy(STACKED)).toEqual([{ host: 'cp-1', process: 'keepalived', how: 'stopped' }]);
   expect(stoppedBy(BALANCED)).toEqual([]);

@@ -1,7 +1,7 @@
 // Freezes a host. No process runs, but the kernel of a container still answers pings and accepts connections, on which no reply
 // ever comes. A virtual machine freezes together with its kernel and does not answer at all.
-import { apiPort, etcdUrl, type Facts, releaseOf } from '../design/facts.ts';
-import type { HostRole } from '../design/topology.ts';
+import type { Description, HostRole } from '../design/description.ts';
+import { apiPort, etcdUrl, releaseOf } from '../design/facts.ts';
 import type { Evidence } from '../record/events.ts';
 import { type Fault, type FaultCall, onEachTarget } from './fault.ts';
 import {
@@ -34,12 +34,13 @@ export const freeze = {
 } as const satisfies Fault;
 
 /** A server on every host that answers HTTP immediately when it runs. */
-const HTTP_URLS: Readonly<Record<Exclude<HostRole, 'balancer'>, (address: string, facts: Facts) => string>> =
-  {
-    master: (address, facts) => `https://${address}:${apiPort(facts)}${releaseOf(facts).livePath}`,
-    etcd: (address, facts) => `${etcdUrl(facts, address)}/version`,
-    node: (address) => `https://${address}:10250/healthz`,
-  };
+const HTTP_URLS: Readonly<
+  Record<Exclude<HostRole, 'balancer'>, (address: string, facts: Description) => string>
+> = {
+  master: (address, facts) => `https://${address}:${apiPort(facts)}${releaseOf(facts).livePath}`,
+  etcd: (address, facts) => `${etcdUrl(facts, address)}/version`,
+  node: (address) => `https://${address}:10250/healthz`,
+};
 /** curl exit code for a timeout, before or after the connection was established. */
 const TIMED_OUT = 28;
 

@@ -1,11 +1,11 @@
 // Takes a host's interface down. The host notices: the kernel also removes the routes through it.
+import { hostsWithRole } from '../design/description.ts';
 import { hasVrrp } from '../design/facts.ts';
-import { hostsWithRole } from '../design/topology.ts';
 import type { Evidence } from '../record/events.ts';
 import type { FaultCall } from './fault.ts';
+import { keepNetwork, REFUSE_NEXTHOP_OBJECTS, restoreNetwork } from './interface-network.ts';
 import { cutsBetween, cutsInEffect } from './network-cuts.ts';
 import { checkNoAnswers, refusalOfDown, runningHosts } from './network-evidence.ts';
-import { keepNetwork, REFUSE_NEXTHOP_OBJECTS, restoreNetwork } from './interface-network.ts';
 import { addressOf, machinesOf, ownTargets } from './network-hosts.ts';
 import { findDevice } from './network-rules.ts';
 import { onHosts } from './on-host.ts';

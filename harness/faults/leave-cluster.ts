@@ -1,6 +1,6 @@
 // Makes a host leave the Kubernetes cluster: kubelet is stopped and its credentials are moved away. The undo puts them back,
 // unless the host has joined again.
-import { hostsWithRole } from '../design/topology.ts';
+import { hostsWithRole } from '../design/description.ts';
 import { firstReason, onEachTarget } from './fault.ts';
 import { onHosts } from './on-host.ts';
 import { independently } from './own-undo.ts';

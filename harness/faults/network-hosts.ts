@@ -1,6 +1,6 @@
 // Resolves the hosts named in fault parameters: by name, by place (master1, node2, etcd01) or by role.
+import { type Description, type HostRole, hostsWithRole } from '../design/description.ts';
 import { hostAliases } from '../design/host-names.ts';
-import { type HostRole, hostsWithRole, type Topology } from '../design/topology.ts';
 import { UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 import type { FaultPlan } from './fault.ts';
@@ -13,7 +13,7 @@ const ALL = 'all';
  * @returns host names without duplicates
  * @throws UsageError for an unknown name
  */
-export function hostsMeant(topology: Topology, text: string): readonly string[] {
+export function hostsMeant(topology: Description, text: string): readonly string[] {
   const aliases = hostAliases(topology);
   const hosts = text.split(',').flatMap((part) => {
     const name = part.trim();
@@ -28,11 +28,11 @@ export function hostsMeant(topology: Topology, text: string): readonly string[] 
 }
 
 /** All hosts and the observer, because an isolated host is cut off from the observer too. */
-export function machinesOf({ hosts, observer }: Topology): readonly string[] {
+export function machinesOf({ hosts, observer }: Description): readonly string[] {
   return [...hosts, observer].map(({ name }) => name);
 }
 
-export function addressOf({ hosts, observer }: Topology, name: string): string {
+export function addressOf({ hosts, observer }: Description, name: string): string {
   const machine = [...hosts, observer].find((one) => one.name === name);
   if (!machine) throw new UsageError(`unknown host ${name}: it is not in the topology`);
   return machine.address;

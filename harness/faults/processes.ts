@@ -1,7 +1,7 @@
 // Faults on one process of each target, and the shell to find, stop and start it.
+import { type Description, PROCESSES, type ProcessName } from '../design/description.ts';
 import {
   endingWith,
-  type Facts,
   missingRequirement,
   type Need,
   runtimeOf,
@@ -9,7 +9,6 @@ import {
   unitOf,
 } from '../design/facts.ts';
 import { manifestOf, staticPodPids } from '../design/static-pods.ts';
-import { type ProcessName, PROCESSES } from '../design/topology.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { type Fault, type FaultPlan, type HostAction, impaired, type Parameter } from './fault.ts';
 import { onHosts } from './on-host.ts';
@@ -146,7 +145,7 @@ rm -f ${from}`,
 }
 
 /** Shell, as in ProcessShell. */
-export function pidsOf(process: ProcessName, facts: Facts, host = ''): string {
+export function pidsOf(process: ProcessName, facts: Description, host = ''): string {
   if (supervisorOf(process, facts, host) !== 'systemd') return staticPodPids(process);
   const unit = unitOf(process, facts, host);
   // The control group also contains the shims, which belong to the containers and outlive the runtime.

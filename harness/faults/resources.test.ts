@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
-import type { Topology } from '../design/topology.ts';
 import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
+import type { Plan } from '../design/topology.ts';
 import { clockStep } from './clock-step.ts';
 import { cpuHog } from './cpu-hog.ts';
 import { diskFull } from './disk-full.ts';
@@ -21,7 +21,7 @@ import { completeParams } from './parameters.ts';
 const LIMIT = { timeout: 90_000 };
 const MEMBER = '10-10-103-96.node';
 const THIRD = '10-10-103-98.etcd';
-const THREE_ETCD: Topology = {
+const THREE_ETCD: Plan = {
   ...TOPOLOGY,
   hosts: [
     ...TOPOLOGY.hosts,
@@ -36,7 +36,7 @@ const THREE_ETCD: Topology = {
 };
 
 const TLS = { ca: '/pki/ca.crt', cert: '/pki/client.crt', key: '/pki/client.key' };
-const STATIC_PODS: Topology = {
+const STATIC_PODS: Plan = {
   ...TOPOLOGY,
   cluster: {
     ...{ isLab: false, kubernetesVersion: 'v1.34.3', apiPort: 6443, timers: {}, unknown: [] },
@@ -54,7 +54,7 @@ function scriptsOf(fault: Fault, given: FaultParams = {}, topology = TOPOLOGY): 
 }
 
 describe('inject and undo scripts have valid syntax', () => {
-  test.each<[string, Fault, FaultParams, Topology]>([
+  test.each<[string, Fault, FaultParams, Plan]>([
     ['cpu-hog', cpuHog, { loops: 2 }, TOPOLOGY],
     ['memory-pressure', memoryPressure, {}, TOPOLOGY],
     ['memory-pressure that kills', memoryPressure, { kills: 'anybody' }, TOPOLOGY],
@@ -90,7 +90,7 @@ describe('a member that lost its data', () => {
     expect(inject).toContain('ETCD_INITIAL_CLUSTER_STATE="existing"');
   });
 
-  test.each<[string, readonly string[], Topology]>([
+  test.each<[string, readonly string[], Plan]>([
     ['does not run etcd', ['10-10-102-91.master'], TOPOLOGY],
     ['only one etcd member can lose its data at a time', [MEMBER, '10-10-103-97.node'], THREE_ETCD],
     ['etcd has only one member', [MEMBER], withoutMember('10-10-103-97.node')],
@@ -183,6 +183,6 @@ test('clock-step refuses to set the clock in a container', () => {
   expect(first).toContain('exit 1');
 });
 
-function withoutMember(name: string): Topology {
+function withoutMember(name: string): Plan {
   return { ...TOPOLOGY, hosts: TOPOLOGY.hosts.filter((host) => host.name !== name) };
 }

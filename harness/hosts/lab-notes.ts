@@ -1,8 +1,8 @@
 // Records of labs on this machine, for providers that cannot list their labs otherwise.
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openTopology } from '../design/stored-topology.ts';
-import type { LabDescriptor } from '../design/topology.ts';
+import type { LabDescriptor } from '../design/description.ts';
+import { upgradedLab } from '../record/upgrade.ts';
 import { asError } from '../util/errors.ts';
 
 const EXTENSION = '.json';
@@ -53,7 +53,7 @@ export class LabNotes {
     try {
       const record = JSON.parse(await readFile(this.pathOf(runId), 'utf8')) as Partial<LabDescriptor> | null;
       if (record?.runId === runId && Array.isArray(record.topology?.hosts)) {
-        return { ...(record as LabDescriptor), topology: openTopology(record.topology) };
+        return upgradedLab(record as LabDescriptor);
       }
       return new Error('it does not describe a cluster');
     } catch (thrown) {

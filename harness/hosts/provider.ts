@@ -1,6 +1,7 @@
 // Providers create and remove the hosts of a lab. They do not install Kubernetes.
 import type { Readable } from 'node:stream';
-import type { LabDescriptor, Topology } from '../design/topology.ts';
+import type { LabDescriptor } from '../design/description.ts';
+import type { Plan } from '../design/topology.ts';
 import type { ProgressListener } from '../util/progress.ts';
 import type { Host, Power } from './host.ts';
 
@@ -73,7 +74,7 @@ export interface HostFiles {
 }
 
 export interface ProvisionOptions {
-  readonly topology: Topology;
+  readonly topology: Plan;
   readonly runId: string;
   /**
    * Requirements for existing hosts. Absent: holdfast installs everything but systemd itself.

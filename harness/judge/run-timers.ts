@@ -1,7 +1,7 @@
 // The timers that the limits of a run depend on, each with its source.
 import { z } from 'zod';
+import type { ClusterTimers, Description } from '../design/description.ts';
 import { balancerOf, isRouted, timerOf, vipLease } from '../design/facts.ts';
-import type { ClusterTimers, Topology } from '../design/topology.ts';
 import type { VrrpInstance } from '../design/vrrp.ts';
 
 export const timerResult = z
@@ -14,7 +14,7 @@ export const timerResult = z
 
 type TimerResult = z.infer<typeof timerResult>;
 
-const NAMES: Readonly<Record<keyof ClusterTimers, string>> = {
+const NAMES: Readonly<Partial<Record<keyof ClusterTimers, string>>> = {
   etcdElection: 'etcd: election timeout',
   leaseDuration: 'controller-manager and scheduler: lease duration',
   leaseRenewDeadline: 'controller-manager and scheduler: renew deadline',
@@ -23,7 +23,7 @@ const NAMES: Readonly<Record<keyof ClusterTimers, string>> = {
 };
 
 /** @param instances keepalived's, as last read */
-export function runTimers(topology: Topology, instances: readonly VrrpInstance[]): readonly TimerResult[] {
+export function runTimers(topology: Description, instances: readonly VrrpInstance[]): readonly TimerResult[] {
   const known = Object.entries(NAMES).flatMap(([key, name]) => {
     const timer = timerOf(topology, key as keyof ClusterTimers);
     return timer ? [{ name, ms: timer.value, from: timer.from }] : [];
@@ -36,7 +36,7 @@ export function runTimers(topology: Topology, instances: readonly VrrpInstance[]
   ];
 }
 
-function timersOfKubeVip(topology: Topology): readonly TimerResult[] {
+function timersOfKubeVip(topology: Description): readonly TimerResult[] {
   const lease = vipLease(topology);
   if (!lease || lease.isGuess) return [];
   const { durationS, retryPeriodS, from = 'kube-vip' } = lease;
@@ -46,7 +46,7 @@ function timersOfKubeVip(topology: Topology): readonly TimerResult[] {
   ];
 }
 
-function timersOfBalancer(topology: Topology): readonly TimerResult[] {
+function timersOfBalancer(topology: Description): readonly TimerResult[] {
   const balancer = balancerOf(topology);
   if (!balancer) return [];
   const { noticeMs, hungMs = noticeMs, from = 'haproxy.cfg' } = balancer;

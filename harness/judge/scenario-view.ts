@@ -1,6 +1,6 @@
 // Accessors for a scenario's record: events by type, faults, series and its end.
+import { hostsWithRole } from '../design/description.ts';
 import { hasVrrp } from '../design/facts.ts';
-import { hostsWithRole } from '../design/topology.ts';
 import type { VrrpInstance } from '../design/vrrp.ts';
 import type {
   Evidence,
@@ -13,12 +13,12 @@ import type {
   Sample,
   ScenarioRecord,
 } from '../record/events.ts';
+import { isApiClient } from '../record/live-state.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { memoize } from '../util/remembered.ts';
-import { isApiClient } from '../record/live-state.ts';
-import { awayTimes, isAway, rejectedTimes, type Unmeasured } from './timelines/unmeasured.ts';
 import { timedByEvidence } from './timelines/fault-time.ts';
 import { inOrder, type Outage, outagesOf, stretchesOf } from './timelines/series.ts';
+import { awayTimes, isAway, rejectedTimes, type Unmeasured } from './timelines/unmeasured.ts';
 
 type EventOfType<Event, Type> = Event extends { readonly type: infer Own }
   ? Type extends Own

@@ -1,6 +1,6 @@
 // The series that workers sample themselves (node-probes.ts), if their kubelets have a way of their own to the API.
+import type { Description, KubeletAccess } from '../design/description.ts';
 import { releaseOf } from '../design/facts.ts';
-import type { KubeletAccess, Topology } from '../design/topology.ts';
 import type { ProbeDefinition } from '../record/events.ts';
 
 type SeriesRequest = Omit<ProbeDefinition, 'name' | 'intervalMs' | 'timeoutMs'>;
@@ -9,7 +9,7 @@ type SeriesRequest = Omit<ProbeDefinition, 'name' | 'intervalMs' | 'timeoutMs'>;
 const MOST_NODES = 3;
 
 export function fromNodes(
-  topology: Topology,
+  topology: Description,
   capability: 'node-api' | 'pod-api',
   serverOf: (access: KubeletAccess) => string,
 ): readonly SeriesRequest[] {

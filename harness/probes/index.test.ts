@@ -1,14 +1,15 @@
 // The probes of a topology, and how scenarios select them.
 import { describe, expect, it } from 'vitest';
 import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
-import type { ClusterDescription, Topology } from '../design/topology.ts';
+import type { ClusterDescription } from '../design/description.ts';
+import { describePlan } from '../design/topology.ts';
 import type { ProbeDefinition } from '../record/events.ts';
-import { UsageError } from '../util/errors.ts';
 import { WORKLOAD_FIRST } from '../scenario/workload-probes.ts';
+import { UsageError } from '../util/errors.ts';
 import { probes, type ProbeSelection } from './index.ts';
 import { canSwitch, selectProbes } from './selection.ts';
 
-const topology: Topology = {
+const topology = describePlan({
   name: 'test',
   network: '10.10.102.0/23',
   vip: { address: '10.10.102.21', prefixLength: 24 },
@@ -26,7 +27,7 @@ const topology: Topology = {
     { name: 'c.etcd', address: '10.10.103.97', roles: ['etcd'] },
   ],
   observer: { name: 'observer', address: '10.10.103.250' },
-};
+});
 const context = { topology, serviceAddress: '10.96.0.7', dnsAddress: '10.96.0.10' };
 const CONFIG_MAPS = 'https://10.10.102.21:6443/api/v1/namespaces/holdfast/configmaps';
 

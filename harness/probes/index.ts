@@ -1,4 +1,5 @@
 // All probes. To add one, add an entry here.
+import { type Description, hostsWithRole } from '../design/description.ts';
 import {
   apiPort,
   endpointUrl,
@@ -11,7 +12,6 @@ import {
   serverNameOf,
 } from '../design/facts.ts';
 import { LOGAPI_NODE_PORT } from '../design/ports.ts';
-import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { OF_RUNS } from '../kube/namespace.ts';
 import type { ProbeDefinition } from '../record/events.ts';
 import { hostOf } from '../util/host-of-url.ts';
@@ -26,7 +26,7 @@ export type SeriesRequest = Omit<ProbeDefinition, 'name' | keyof Cadence>;
 
 /** The cluster to be probed. */
 export interface ProbeContext {
-  readonly topology: Topology;
+  readonly topology: Description;
   /** Service address of the workload; without it the service is not probed from pods. */
   readonly serviceAddress?: string | undefined;
   /** Address of the Service "kubernetes". */
@@ -258,8 +258,8 @@ export const probes: readonly Probe[] = [
   },
 ];
 
-function throughVip(topology: Topology, path: string): Pick<SeriesRequest, 'url' | 'serverName'> {
-  const serverName = topology.cluster?.endpointName;
+function throughVip(topology: Description, path: string): Pick<SeriesRequest, 'url' | 'serverName'> {
+  const serverName = topology.cluster.endpointName;
   return { url: `${endpointUrl(topology)}${path}`, ...(serverName !== undefined && { serverName }) };
 }
 
@@ -309,8 +309,8 @@ function eachApiserver(endpoint: 'readyPath' | 'livePath'): Probe['series'] {
 
 function eachEtcdMember({ topology }: ProbeContext): readonly SeriesRequest[] {
   // Its certificate may be valid only for the name that its apiserver uses.
-  const localUrl = etcdTls(topology) && topology.cluster?.etcd.localUrl;
-  const isGrpcOnly = topology.cluster?.etcd.httpUrl !== undefined;
+  const localUrl = etcdTls(topology) && topology.cluster.etcd.localUrl;
+  const isGrpcOnly = topology.cluster.etcd.httpUrl !== undefined;
   return hostsWithRole(topology, 'etcd').map(({ name, address }) => ({
     kind: etcdTls(topology) ? 'https' : 'http',
     url: `${etcdUrl(topology, address)}/${isGrpcOnly ? 'etcdserverpb.KV/Range' : 'health'}`,
@@ -335,7 +335,7 @@ function greetingFromEachNode(connection: 'new' | 'reused'): Probe['series'] {
 
 /** No series without the address that they request. */
 function fromEachPod(
-  topology: Topology,
+  topology: Description,
   address: string | undefined,
   seriesTo: (address: string) => SeriesRequest,
 ): readonly SeriesRequest[] {

@@ -1,5 +1,5 @@
 // Selects the probes for a scenario and their intervals.
-import type { Topology } from '../design/topology.ts';
+import type { Description } from '../design/description.ts';
 import type { ProbeDefinition } from '../record/events.ts';
 import { UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
@@ -74,7 +74,7 @@ export function canSwitch(from: readonly ProbeDefinition[], to: readonly ProbeDe
 }
 
 /** What a limit can be about: capabilities, and names of series. */
-export function subjectsOf(topology: Topology, ownProbes: readonly ProbeDefinition[]): readonly string[] {
+export function subjectsOf(topology: Description, ownProbes: readonly ProbeDefinition[]): readonly string[] {
   // Any address will do for the probes inside pods.
   const { address } = topology.vip;
   return subjectsIn([

@@ -1,6 +1,6 @@
 // The events of a run's journal, one JSON object per line. `atMs` is the time since the start of the run (harness/util/clock.ts).
 // Everything that holdfast reports is computed from these events.
-import type { ClusterDescription, LabDescriptor, ProcessName, Topology } from '../design/topology.ts';
+import type { ClusterDescription, Description, LabDescriptor, ProcessName } from '../design/description.ts';
 import type { VrrpInstance } from '../design/vrrp.ts';
 import type { ClockOrigin } from '../util/clock.ts';
 import type { ChangeTried } from './change-tried.ts';
@@ -22,7 +22,7 @@ export interface RunStarted {
   readonly seed: number;
   readonly holdfast: string;
   readonly command: string;
-  readonly topology: Topology;
+  readonly topology: Description;
   readonly profile: string;
   /** Why holdfast chose this profile; absent if the user did. */
   readonly profileReason?: string;

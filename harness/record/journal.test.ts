@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, test as base } from 'vitest';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { runOf } from '../../fixtures/runs/record-of.ts';
+import { planIn } from '../design/topology.ts';
 import { UsageError } from '../util/errors.ts';
 import type { JournalEvent, Note, RunRecord } from './events.ts';
 import { followJournal, JournalReader, openJournal, readEvents, readRun, sizeOf } from './journal.ts';
@@ -43,7 +44,7 @@ describe('a journal', () => {
     journal.append(JSON.parse(JSON.stringify(started).replace('(not told)', 'sesame12')) as JournalEvent);
     journal.close();
     expect(readFileSync(path, 'utf8')).not.toContain('sesame12');
-    expect(readRun(path).run.topology.keepalived.authPass).toBe('(not told)');
+    expect(planIn(readRun(path).run.topology).keepalived.authPass).toBe('(not told)');
   });
 
   test('rejects events after it is closed, and can be closed twice', ({ path }) => {

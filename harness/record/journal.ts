@@ -9,8 +9,8 @@ import {
   type RunRecord,
   type RunStarted,
 } from './events.ts';
-import { completed } from './older-journals.ts';
 import { ScenarioSplitter } from './scenario-splitter.ts';
+import { upgradedEvent } from './upgrade.ts';
 
 const NEWLINE = 0x0a;
 const CHUNK_BYTES = 4 * 1024 * 1024;
@@ -163,7 +163,7 @@ export function requireRunStarted(first: JournalEvent | undefined, name: string)
 export function parseEvent(line: string): JournalEvent | undefined {
   try {
     const value: unknown = JSON.parse(line);
-    return isEvent(value) ? completed(value) : undefined;
+    return isEvent(value) ? upgradedEvent(value) : undefined;
   } catch {
     return undefined;
   }

@@ -8,6 +8,7 @@ import type {
   ScenarioRecord,
   ScenarioStarted,
 } from './events.ts';
+import { upgradedScenario } from './upgrade.ts';
 
 /** Events that the run writes only between scenarios. A scenario that has not finished by then was killed. */
 const ENDS_KILLED_SCENARIO: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type']>([
@@ -83,7 +84,8 @@ export class ScenarioSplitter {
   }
 
   #record(finished: ScenarioFinished | undefined): ScenarioRecord | undefined {
-    const [run, started, events] = [this.#run, this.#started, this.#events];
+    const [run, started] = [this.#run, this.#started];
+    const events = upgradedScenario(this.#events, run.topology);
     return started && { run, started, events, finished, healedAfterwards: this.#healedAfterwards };
   }
 }

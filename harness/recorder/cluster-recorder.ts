@@ -2,8 +2,8 @@
 // window is its baseline.
 import { Cluster } from '../cluster/cluster.ts';
 import { endConnectionsFromVip, forgetHalfOpenConnections } from '../cluster/dead-connections.ts';
+import { clusterMembers } from '../design/description.ts';
 import { hasWorkload, isLab } from '../design/facts.ts';
-import { clusterMembers } from '../design/topology.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { ProbeSelection } from '../probes/index.ts';
 import type { JournalWriter, ProbeDefinition } from '../record/events.ts';

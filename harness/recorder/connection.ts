@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { LabDescriptor } from '../design/topology.ts';
+import type { LabDescriptor } from '../design/description.ts';
 import type { ProbeSelection } from '../probes/index.ts';
 import type { ProbeDefinition } from '../record/events.ts';
 import { JournalReader, sizeOf } from '../record/journal.ts';

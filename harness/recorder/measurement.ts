@@ -1,7 +1,7 @@
 // Measures a cluster: the VIP on its hosts, on the wire and in the observer's ARP entry, and the probes.
 import { readLinkAddresses } from '../cluster/link-addresses.ts';
+import type { Description } from '../design/description.ts';
 import { hasVipHolder } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
 import type { Host } from '../hosts/host.ts';
 import { type ArpWatchOptions, startArpWatch } from '../probes/arp-watch.ts';
 import { type HostClocks, MeasuredClocks, sharedClock } from '../probes/clock/host-clocks.ts';
@@ -56,7 +56,7 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
   }
 }
 
-function isWithoutLinux({ observer }: Topology): boolean {
+function isWithoutLinux({ observer }: Description): boolean {
   return observer.local === true && process.platform !== 'linux';
 }
 

@@ -1,7 +1,8 @@
 // Reads the results of all runs in a reports folder.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ProbeResult, type RunResultFile, runResultSchema } from '../judge/result.ts';
+import { type RunResultFile, runResultSchema } from '../judge/result.ts';
+import { upgradedResult } from '../record/upgrade.ts';
 import { asError, UsageError } from '../util/errors.ts';
 
 /** Start time and random digits; sorts by time. */
@@ -32,26 +33,12 @@ export function readHistory(reports: string, read: typeof readResult = readResul
   return { results, unreadable };
 }
 
-/** What trends compare. Older results have only the names of the probes. */
-const OLDER_PROBES: readonly (readonly [name: RegExp, subject: Partial<ProbeResult>])[] = [
-  [/^api-vip-new$/, { capability: 'api', connection: 'new' }],
-  [/^api-write$/, { capability: 'api-write' }],
-  [/^(logapi|service-from)-/, { capability: 'service' }],
-];
-
-function withProbeSubjects(result: RunResultFile): RunResultFile {
-  const probeOf = (probe: ProbeResult): ProbeResult =>
-    probe.capability ? probe : { ...probe, ...OLDER_PROBES.find(([name]) => name.test(probe.name))?.[1] };
-  const scenarios = result.scenarios.map((one) => ({ ...one, probes: one.probes.map(probeOf) }));
-  return { ...result, scenarios };
-}
-
 /** The result of a run, or the reason why it is missing. */
 export function readResult(path: string): RunResultFile | { readonly missing: string } {
   if (!existsSync(path)) return { missing: `${path} does not exist` };
   try {
     const parsed = runResultSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
-    if (parsed.success) return withProbeSubjects(parsed.data);
+    if (parsed.success) return upgradedResult(parsed.data);
     const [issue] = parsed.error.issues;
     return {
       missing: `${path} is not a valid result: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,

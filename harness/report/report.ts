@@ -1,5 +1,5 @@
 // Reporters and their input: the judged run, and what is shown of each scenario. Its size does not grow with the number of samples.
-import type { Topology } from '../design/topology.ts';
+import type { Description } from '../design/description.ts';
 import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
 import type { LogsCollected } from '../record/events.ts';
 import type { Chart } from './chart.ts';
@@ -31,7 +31,7 @@ export interface ScenarioReport {
 
 export interface RunReport {
   readonly result: RunResultFile;
-  readonly topology: Topology;
+  readonly topology: Description;
   readonly scenarios: readonly ScenarioReport[];
   /** Names of the planned scenarios, in order. */
   readonly plan: readonly string[];

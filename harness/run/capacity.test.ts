@@ -3,20 +3,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startHoldfast } from '../../test/clusters/holdfast-command.ts';
+import type { LabDescriptor } from '../design/description.ts';
 import { loadTopology } from '../design/read-topology.ts';
-import type { LabDescriptor, Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 import { EnvironmentError, explainError } from '../util/errors.ts';
 import { type Machine, refuseBeyondCapacity } from './capacity.ts';
 
 const GIB = 1024 ** 3;
 const { topology } = loadTopology();
-const small: Topology = { ...topology, hosts: topology.hosts.slice(0, 2) };
+const small: Plan = { ...topology, hosts: topology.hosts.slice(0, 2) };
 
 function lab(runId: string, of = topology): LabDescriptor {
   return { provider: 'vagrant', runId, instance: 0, createdAt: '2026-11-23T06:45:01.000Z', topology: of };
 }
 
-function refusal(wanted: Topology, running: readonly LabDescriptor[], machine: Machine): string | undefined {
+function refusal(wanted: Plan, running: readonly LabDescriptor[], machine: Machine): string | undefined {
   try {
     refuseBeyondCapacity(wanted, running, machine);
     return undefined;
@@ -41,7 +42,7 @@ test('a second lab is refused where too little memory is left', () => {
   );
 });
 
-test.each<[string, Topology, readonly LabDescriptor[], Machine]>([
+test.each<[string, Plan, readonly LabDescriptor[], Machine]>([
   ['the first, whatever the machine', topology, [], { cores: 1, availableBytes: 0 }],
   ['a second where there are cores for both', topology, [lab('a')], { cores: 4, availableBytes: 4 * GIB }],
   ['two of two hosts on two cores', small, [lab('a', small)], { cores: 2, availableBytes: 4 * GIB }],

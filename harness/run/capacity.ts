@@ -1,6 +1,7 @@
 // Whether this machine can run another lab.
 import { availableParallelism, freemem } from 'node:os';
-import type { LabDescriptor, Topology } from '../design/topology.ts';
+import type { LabDescriptor } from '../design/description.ts';
+import type { Plan } from '../design/topology.ts';
 import { providerKind, type ProviderKind } from '../hosts/providers.ts';
 import { idleSeconds } from '../util/cpu-time.ts';
 import { EnvironmentError } from '../util/errors.ts';
@@ -27,13 +28,13 @@ export interface Machine {
  * An overloaded machine does not recover: slow apiservers are restarted, which slows down all others.
  * @throws EnvironmentError if the running labs leave too few cores or too little memory
  */
-export async function requireCapacity(kind: ProviderKind, topology: Topology): Promise<void> {
+export async function requireCapacity(kind: ProviderKind, topology: Plan): Promise<void> {
   if (!kind.isLocal) return;
   refuseBeyondCapacity(topology, await runningLabs(), thisMachine());
 }
 
 /** How many labs of this topology this machine can run beside those that are running; at least one. */
-export async function labsThatFit({ hosts }: Topology): Promise<number> {
+export async function labsThatFit({ hosts }: Plan): Promise<number> {
   const [running, idleCores] = await Promise.all([runningLabs(), measureIdleCores()]);
   const { cores, availableBytes } = thisMachine();
   // A running lab needs more as soon as a suite starts on it.
@@ -80,7 +81,7 @@ async function runningLabs(): Promise<readonly LabDescriptor[]> {
 
 /** The first lab is never refused here, only by `requireLabMachine`. */
 export function refuseBeyondCapacity(
-  { hosts }: Topology,
+  { hosts }: Plan,
   running: readonly LabDescriptor[],
   { cores, availableBytes }: Machine,
 ): void {

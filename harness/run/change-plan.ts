@@ -1,4 +1,5 @@
 // What a change means for the files of an existing cluster, and what it would gain. Nothing is changed.
+import { type Description, hostsWithRole } from '../design/description.ts';
 import { keepalivedConf, supervisorOf, unitOf } from '../design/facts.ts';
 import {
   type Change,
@@ -9,7 +10,6 @@ import {
   type SettingName,
   withChanges,
 } from '../design/settings.ts';
-import { hostsWithRole, type Topology } from '../design/topology.ts';
 import { speaksWith, type TrackScript, type VrrpInstance } from '../design/vrrp.ts';
 import type { ChangeTried } from '../record/change-tried.ts';
 import { chosenScenarios } from './complete-request.ts';
@@ -97,7 +97,7 @@ const HOLDER_LAST =
 const ONE_BY_ONE =
   'Change one etcd member after the other, and wait each time until all are healthy (etcdctl endpoint health).';
 
-function keepalivedChange(topology: Topology, now: VrrpInstance, then: VrrpInstance): HostChange[] {
+function keepalivedChange(topology: Description, now: VrrpInstance, then: VrrpInstance): HostChange[] {
   const isOtherVersion = then.version !== now.version;
   const block = `vrrp_instance ${now.name}`;
   const lines = [
@@ -192,7 +192,7 @@ function etcdChanges(now: Design, changes: readonly Change[]): HostChange[] {
   }));
 }
 
-function newMembers(now: Topology, then: Topology): HostChange[] {
+function newMembers(now: Description, then: Description): HostChange[] {
   return then.hosts.slice(now.hosts.length).map(({ etcdName = '' }) => ({
     host: 'a new host',
     file: 'configuration of etcd',

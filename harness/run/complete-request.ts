@@ -1,8 +1,9 @@
 // Validates what a run is asked to do, before anything is touched.
 import { randomInt } from 'node:crypto';
 import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../scenarios/suites.ts';
+import type { LabDescriptor } from '../design/description.ts';
 import { loadTopology } from '../design/read-topology.ts';
-import type { LabDescriptor, Topology } from '../design/topology.ts';
+import { describePlan, type Plan, planIn } from '../design/topology.ts';
 import { providerKind, PROVIDERS } from '../hosts/providers.ts';
 import { type Load, loadFrom } from '../load/levels.ts';
 import { ownProbe } from '../probes/own-probes.ts';
@@ -30,7 +31,7 @@ export interface CompleteRequest {
   readonly shard?: ShardOfRun;
   readonly repeat: number;
   readonly retries: number;
-  readonly topology: Topology;
+  readonly topology: Plan;
   /** How to create a cluster if none can be used. */
   readonly build: Construction;
   readonly providerName: string;
@@ -99,7 +100,7 @@ async function complete(
     throw new UsageError('--objects requires --load', { hint: 'for example: --load light --objects 50k' });
   const ownProbes = (request.probes ?? []).map(ownProbe);
   const { topology, warnings } = attached
-    ? { topology: attached.topology, warnings: [] }
+    ? { topology: planIn(attached.topology), warnings: [] }
     : loadTopology(request.topology, 'lab');
   requireMeasured(limits, subjectsOf(topology, ownProbes));
   const kind = providerKind(attached?.provider ?? request.provider ?? PROVIDERS[0]?.name ?? '');
@@ -109,7 +110,7 @@ async function complete(
     scenarios: chosenScenarios(request.scenarios ?? []),
     repeat: request.repeat ?? 1,
     retries: request.retries ?? 1,
-    topology: attached ? topology : { ...topology, kubernetesVersion: build.kubernetesVersion },
+    topology: attached ? topology : describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
     build,
     providerName: kind.name,
     ...(attached && { attached }),

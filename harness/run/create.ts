@@ -1,8 +1,9 @@
 // Creates a cluster that stays up.
 import { join } from 'node:path';
 import { knownCluster } from '../cluster/survey/known-cluster.ts';
+import type { LabDescriptor } from '../design/description.ts';
 import { loadTopology } from '../design/read-topology.ts';
-import type { LabDescriptor } from '../design/topology.ts';
+import { describePlan } from '../design/topology.ts';
 import { providerKind, PROVIDERS } from '../hosts/providers.ts';
 import { stateDirectory } from '../hosts/state-directory.ts';
 import { newRunId } from '../record/run-folder.ts';
@@ -59,7 +60,7 @@ async function createLab(
   const { lab, steps, repairs } = await phase('cluster', (progress) =>
     build.make({
       provider,
-      topology: { ...topology, kubernetesVersion: build.kubernetesVersion },
+      topology: describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
       runId: cluster,
       progress,
       signal,

@@ -1,14 +1,15 @@
 // The cluster that `up` left for a run.
 import { readMarker } from '../cluster/marker.ts';
+import type { LabDescriptor } from '../design/description.ts';
 import { currentName } from '../design/former-names.ts';
-import type { LabDescriptor, Topology } from '../design/topology.ts';
+import { type Plan, planIn } from '../design/topology.ts';
 import type { Lab, Provider } from '../hosts/provider.ts';
 import { isLabBusy } from './lab-leases.ts';
 
 /** A complete cluster of the same topology and build that no other command uses. */
 export async function findIdleCluster(
   provider: Provider,
-  topology: Topology,
+  topology: Plan,
   build: string,
 ): Promise<Lab | undefined> {
   for (const descriptor of await provider.list()) {
@@ -23,9 +24,9 @@ export async function findIdleCluster(
 }
 
 /** The name alone is not enough: a topology file may have changed. Other instances have shifted addresses. */
-function hasTopology({ instance, topology: made }: LabDescriptor, topology: Topology): boolean {
+function hasTopology({ instance, topology: made }: LabDescriptor, topology: Plan): boolean {
   const names = [made.name, currentName(made.name)];
-  if (JSON.stringify(made.kubeVip) !== JSON.stringify(topology.kubeVip)) return false;
+  if (JSON.stringify(planIn(made).kubeVip) !== JSON.stringify(topology.kubeVip)) return false;
   if (!names.includes(topology.name) || made.hosts.length !== topology.hosts.length) return false;
   return topology.hosts.every(({ name, address }, index) => {
     const host = made.hosts[index];

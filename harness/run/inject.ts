@@ -1,6 +1,7 @@
 // Injects one fault into a running cluster, and heals it after its time.
 import { randomInt } from 'node:crypto';
 import { readMarker } from '../cluster/marker.ts';
+import { isLab } from '../design/facts.ts';
 import { loadTopology } from '../design/read-topology.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
@@ -106,7 +107,9 @@ async function injectOn(
 ): Promise<Injected> {
   const { topology, runId } = lab.descriptor;
   const { fault, targets, params, forMs, limitMs } = intended;
-  const profile = topology.cluster?.kubernetesVersion ?? (await readMarker(lab)) ?? 'unfinished';
+  const profile = isLab(topology)
+    ? ((await readMarker(lab)) ?? 'unfinished')
+    : topology.cluster.kubernetesVersion;
   await claimLab(runId);
   const folder = makeJournalFolder(request.reports ?? 'reports', newRunId(new Date()));
   watch.note(`${faultHeadline(fault.name, targets, params)}; journal: ${folder.journal}`);

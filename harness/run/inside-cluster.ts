@@ -1,5 +1,5 @@
 // What a watch does on the cluster itself. Only what the user asked for: otherwise a watch changes nothing.
-import type { Topology } from '../design/topology.ts';
+import type { Description } from '../design/description.ts';
 import type { ClientIdentity, KubeClient } from '../kube/client.ts';
 import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import { requireRights } from '../kube/rights.ts';
@@ -36,7 +36,11 @@ export class InsideCluster {
    * Creates nothing.
    * @throws EnvironmentError if the user may not do this, or the cluster has no node for a pod
    */
-  static async plan(request: InsideRequest, access: ApiAccess, topology: Topology): Promise<InsideCluster> {
+  static async plan(
+    request: InsideRequest,
+    access: ApiAccess,
+    topology: Description,
+  ): Promise<InsideCluster> {
     const { client } = access;
     const namespace = new OwnNamespace(client, ofThisProcess('watch'));
     if (request.writes) await requireRights(client, '--writes', WRITE_RIGHTS);

@@ -1,7 +1,7 @@
 // Which labs are in use: each process that uses one holds a lease on it until it ends.
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LabDescriptor } from '../design/topology.ts';
+import type { LabDescriptor } from '../design/description.ts';
 import { returnLease, takeLease, withLock } from '../hosts/leases.ts';
 import { stateDirectory } from '../hosts/state-directory.ts';
 import { UsageError } from '../util/errors.ts';

@@ -1,8 +1,8 @@
 // Finds existing labs, without installing or starting a Docker Engine.
 import type { Cluster } from '../cluster/cluster.ts';
+import type { LabDescriptor } from '../design/description.ts';
 import { isLab } from '../design/facts.ts';
 import { currentName } from '../design/former-names.ts';
-import type { LabDescriptor } from '../design/topology.ts';
 import { findEngine } from '../hosts/engine/engine.ts';
 import { InventoryProvider } from '../hosts/inventory/inventory.ts';
 import type { Lab, Provider } from '../hosts/provider.ts';

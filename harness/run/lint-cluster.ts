@@ -92,7 +92,7 @@ export async function lintCluster(lab: Lab): Promise<ClusterReport> {
             findings: lintLease(lease, lease.from ?? 'kube-vip'),
           }),
       }),
-    ...(topology.cluster?.vip.bgp && {
+    ...(topology.cluster.vip.bgp && {
       'kube-vip': () =>
         Promise.resolve({ checked: 'health check of kube-vip', findings: lintRoutes(topology) }),
     }),

@@ -80,7 +80,7 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
     const config = {
       ...work,
       url: endpointUrl(cluster.topology),
-      serverName: cluster.topology.cluster?.endpointName,
+      serverName: cluster.topology.cluster.endpointName,
       caPem,
       client: { certPem, keyPem },
       namespace: namespace.name,

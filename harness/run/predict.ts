@@ -4,7 +4,7 @@ import { plannedConfs } from '../cluster/keepalived.ts';
 import { missingRequirement } from '../design/facts.ts';
 import { parseKeepalivedConf } from '../design/keepalived-conf.ts';
 import { type Change, type Design, presentValues, reducedTo, withChanges } from '../design/settings.ts';
-import type { Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 import { electMaster } from '../design/vrrp.ts';
 import { DEFAULT_PROFILE } from '../images/profiles/index.ts';
 import { BETTER_TIMES } from '../judge/causes/kube-vip-settings.ts';
@@ -39,7 +39,7 @@ interface PredictOptions {
 }
 
 /** With the keepalived.conf files that holdfast would write. */
-export function designOf(topology: Topology): Design {
+export function designOf(topology: Plan): Design {
   const instances = plannedConfs(topology, DEFAULT_PROFILE).flatMap(({ text, ...source }) =>
     parseKeepalivedConf(text, source),
   );

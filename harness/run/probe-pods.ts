@@ -1,7 +1,7 @@
 // Measures from inside a watched cluster: pods on some nodes request the API, the cluster DNS and a Service.
 import type { V1Node, V1Pod } from '@kubernetes/client-node';
+import type { Description } from '../design/description.ts';
 import { inUrl } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
 import { call, listAll, listNodes, listPods, unless } from '../kube/calls.ts';
 import type { Api } from '../kube/client.ts';
 import type { Right } from '../kube/rights.ts';
@@ -65,7 +65,7 @@ export class ProbePods {
   #prolongation: NodeJS.Timeout | undefined;
 
   /** @throws EnvironmentError if the cluster has no node for them */
-  static async plan(api: Api, topology: Topology): Promise<ProbePods> {
+  static async plan(api: Api, topology: Description): Promise<ProbePods> {
     const [nodes, kubernetes] = await Promise.all([
       listNodes(api, 'kubernetes.io/os=linux'),
       call(api, ({ core }) => core.readNamespacedService({ namespace: 'default', name: 'kubernetes' })).catch(
@@ -155,7 +155,7 @@ export function probePodsIn(api: Api, namespace: string): Promise<readonly V1Pod
 /** Replaced by the address of the Service, which is only known when it exists. */
 const SERVICE_HOST = 'probes.holdfast';
 
-function seriesOn(nodes: readonly string[], topology: Topology, api: string): readonly ProbeDefinition[] {
+function seriesOn(nodes: readonly string[], topology: Description, api: string): readonly ProbeDefinition[] {
   const hosts = nodes.map((name) => ({ name, address: '', roles: ['node' as const] }));
   const context = {
     topology: { ...topology, hosts },

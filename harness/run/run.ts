@@ -65,7 +65,7 @@ export async function perform(request: CompleteRequest, watch: Required<Watching
     seed: request.seed,
     command: request.command,
     topology: request.topology,
-    profile: request.attached?.topology.cluster?.kubernetesVersion ?? request.build.name,
+    profile: request.attached?.topology.cluster.kubernetesVersion ?? request.build.name,
     ...(request.build.reason !== undefined && { profileReason: request.build.reason }),
     provider: request.providerName,
     plan: planOf(request).map(scenarioName),
@@ -180,12 +180,12 @@ async function clusterFor(context: RunContext, provider: Provider): Promise<Lab>
 async function surveyed({ watch, journal, clock }: RunContext, lab: Lab, provider: Provider): Promise<Lab> {
   const { cluster, problem } = await knownCluster(lab);
   if (problem !== undefined) {
-    const instead = cluster ? 'an earlier survey' : 'its topology';
+    const instead = cluster.isPlanned ? 'its topology' : 'an earlier survey';
     const text = `cannot survey the cluster, so limits depend on ${instead}: ${problem}`;
     journal.append({ type: 'note', atMs: clock.now(), text });
     watch.note(text);
   }
-  if (!cluster) return lab;
+  if (cluster.isPlanned) return lab;
   journal.append({ type: 'cluster.surveyed', atMs: clock.now(), cluster });
   const { descriptor } = lab;
   lab.close?.();

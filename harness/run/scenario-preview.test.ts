@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { BALANCED, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { loadTopology } from '../design/read-topology.ts';
-import type { Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';
 import { scenario, type ScenarioDefinition } from '../scenario/definition.ts';
@@ -88,7 +88,7 @@ it('a preview names changes that cannot be undone, which need consent on an atta
 describe('on an attached cluster, a preview lists the flags', () => {
   const stop = (target: 'master1' | 'master2') =>
     ({ fault: 'stop-process', target, params: { process: 'keepalived' } }) as const;
-  const flags = async (faults: DeclaredFaults, topology: Topology): Promise<unknown> =>
+  const flags = async (faults: DeclaredFaults, topology: Plan): Promise<unknown> =>
     (await previewOf({ faults }, topology)).faults.map(
       (one) => 'preview' in one && one.preview.refused.map(({ flag }) => flag),
     );

@@ -2,7 +2,7 @@
 import { loadTopology } from '../design/read-topology.ts';
 import { formatPath, problemsOf } from '../design/rules.ts';
 import { type Change, parseChanges, presentValues, requireUsable, withChanges } from '../design/settings.ts';
-import type { Topology } from '../design/topology.ts';
+import { describePlan, type Plan, planIn } from '../design/topology.ts';
 import { outageRanges } from '../judge/results/change.ts';
 import { SEED_PROFILE } from '../seed-v1.4.5/plan/index.ts';
 import { asError, UsageError } from '../util/errors.ts';
@@ -11,8 +11,8 @@ import type { RunOutcome } from './outcome.ts';
 import { designOf, predictGain } from './predict.ts';
 import { withEngine } from './prepare-images.ts';
 import { commandFor, type Keys, requireKeys } from './request.ts';
-import { perform } from './run.ts';
 import { RUN_KEYS, type RunRequest } from './run-request.ts';
+import { perform } from './run.ts';
 import { watched, type Watching } from './watching.ts';
 
 export interface ChangeRequest extends RunRequest {
@@ -83,28 +83,31 @@ function notWith(flag: string): UsageError {
  * Its name changes too, so that neither trends nor idle labs mix both designs.
  * @throws UsageError if nothing changes, or if holdfast cannot build the result
  */
-function changedTopology(topology: Topology, changes: readonly Change[]): Topology {
+function changedTopology(topology: Plan, changes: readonly Change[]): Plan {
   const design = designOf(topology);
   requireUsable(design, changes);
   const texts = changes.map(({ text }) => text).join(', ');
   const isNew = changes.some(({ name, value }) => presentValues(design, name).some((one) => one !== value));
   if (!isNew) throw new UsageError(`${texts} changes nothing: ${topology.name} already has this value`);
-  const changed = { ...withChanges(design, changes).topology, name: `${topology.name} with ${texts}` };
+  const changed = {
+    ...planIn(withChanges(design, changes).topology),
+    name: `${topology.name} with ${texts}`,
+  };
   requireValid(changed);
   return changed;
 }
 
-function withTopology(request: CompleteRequest, changed: Topology): CompleteRequest {
+function withTopology(request: CompleteRequest, changed: Plan): CompleteRequest {
   const { safety } = request;
   return {
     ...request,
     // With the Kubernetes version of the request.
-    topology: { ...request.topology, ...changed },
+    topology: describePlan({ ...request.topology, ...changed }),
     safety: { ...safety, ...(safety.yesBreak !== undefined && { yesBreak: changed.name }) },
   };
 }
 
-function requireValid(topology: Topology): void {
+function requireValid(topology: Plan): void {
   const problems = problemsOf(topology, 'lab');
   if (problems.length === 0) return;
   const lines = problems.map(({ path, text }) => `${formatPath(path)}: ${text}`);

@@ -78,7 +78,7 @@ async function record(context: Context): Promise<WatchOutcome> {
     seed: 0,
     command: command ?? `${equivalent}${during ? ` ${pasteableCommand(['--', ...during])}` : ''}`,
     topology,
-    profile: topology.kubernetesVersion ?? '',
+    profile: topology.cluster.kubernetesVersion,
     provider: 'kubeconfig',
     plan: ['watch'],
   });
@@ -136,7 +136,7 @@ async function measure(context: Context, journal: JournalWriter, clock: WakingCl
       probing.lost.aborted ? { lost: `the measurement ended early: ${String(probing.lost.reason)}` } : {};
     try {
       view.note(
-        `measuring ${topology.name} (${topology.kubernetesVersion ?? ''})${during ? '' : '; end with Ctrl-C'}`,
+        `measuring ${topology.name} (${topology.cluster.kubernetesVersion})${during ? '' : '; end with Ctrl-C'}`,
       );
       if (!during) {
         await Promise.race([untilAborted(view.signal), untilAborted(probing.lost)]);

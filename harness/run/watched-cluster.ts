@@ -1,8 +1,8 @@
 // What the API alone tells of a cluster, and which series can measure it with the rights of the user.
 import type { VersionInfo } from '@kubernetes/client-node';
 import type { ApiServer } from '../cluster/access/kubeconfig.ts';
-import { inUrl, releaseOf } from '../design/facts.ts';
-import type { HostPlan, Topology } from '../design/topology.ts';
+import type { Description, HostPlan } from '../design/description.ts';
+import { apiPort, inUrl, releaseOf } from '../design/facts.ts';
 import { call, listNodes, sendTo, StatusError } from '../kube/calls.ts';
 import type { Api } from '../kube/client.ts';
 import { programsFor } from '../probes/prober/programs.ts';
@@ -15,7 +15,7 @@ import { hostOf } from '../util/host-of-url.ts';
 import type { ApiAccess } from './watch-access.ts';
 
 export interface WatchedCluster {
-  readonly topology: Topology;
+  readonly topology: Description;
   readonly definitions: readonly ProbeDefinition[];
   /** undefined if the user may not see what happens. */
   readonly clusterWatch: ClusterWatchConfig | undefined;
@@ -34,7 +34,7 @@ export async function findWatchedCluster(access: ApiAccess): Promise<WatchedClus
   const version = await versionOf(access);
   // Credentials only go to the server itself, or to one that proves to belong to its cluster.
   const isDirect = server.caPem !== undefined && config.connect === undefined;
-  const topology = topologyOf(server, version, isDirect ? await apiserversOf(client) : undefined);
+  const topology = describeThroughApi(server, version, isDirect ? await apiserversOf(client) : undefined);
   const tried = await Promise.all(
     selectProbes({ topology, readOnly: READABLE }).map(async (one) => {
       const { authenticated, host } = one;
@@ -118,18 +118,19 @@ async function apiserversOf(api: Api): Promise<Apiservers | undefined> {
   return { port, hosts: addresses.map((address) => ({ name: nameOf(address), address, roles: ['master'] })) };
 }
 
-function topologyOf({ context, url }: ApiServer, version: string, apiservers?: Apiservers): Topology {
+/** Nothing is known of its hosts, except the addresses of apiservers that answer. */
+function describeThroughApi(
+  { context, url }: ApiServer,
+  version: string,
+  apiservers?: Apiservers,
+): Description {
   const server = new URL(url);
   return {
     name: context,
-    network: '',
     vip: { address: hostOf(server), prefixLength: 0 },
-    podNetwork: '',
-    serviceNetwork: '',
-    keepalived: { virtualRouterId: 0, advertIntervalS: 1, authPass: '', check: { intervalS: 1, weight: 0 } },
+
     hosts: apiservers?.hosts ?? [],
     observer: { name: 'this machine', address: '127.0.0.1', local: true },
-    kubernetesVersion: version,
     cluster: {
       isLab: false,
       kubernetesVersion: version,
@@ -153,7 +154,7 @@ function topologyOf({ context, url }: ApiServer, version: string, apiservers?: A
  */
 async function clusterWatchFor(
   { client, server: { url, serverName } }: ApiAccess,
-  topology: Topology,
+  topology: Description,
   definitions: readonly ProbeDefinition[],
 ): Promise<{ readonly clusterWatch: ClusterWatchConfig | undefined; readonly note?: string }> {
   const { elections } = releaseOf(topology);
@@ -171,7 +172,7 @@ async function clusterWatchFor(
     .filter(({ name }) => definitions.some((one) => one.name === `apiserver-${name}`))
     .map(({ name, address }) => ({
       host: name,
-      url: `https://${inUrl(address)}:${topology.cluster?.apiPort ?? 443}`,
+      url: `https://${inUrl(address)}:${apiPort(topology)}`,
     }));
 
   const servers = [...direct, { host: new URL(url).host, url, serverName }];

@@ -1,10 +1,10 @@
 // Assigns roles from the topology alone, for a preview without a cluster. The preferred node holds the VIP, and the first
 // candidate is the leader.
-import { preferredHolder } from '../cluster/keepalived.ts';
-import { hostsWithRole, type Topology } from '../design/topology.ts';
+import { type Description, hostsWithRole } from '../design/description.ts';
+import { preferredHolder } from '../design/facts.ts';
 import type { RoleLookup } from './targets.ts';
 
-export function rolesByDesign(topology: Topology): RoleLookup {
+export function rolesByDesign(topology: Description): RoleLookup {
   const first = (role: 'master' | 'etcd'): Promise<string | undefined> =>
     Promise.resolve(hostsWithRole(topology, role)[0]?.name);
   return {

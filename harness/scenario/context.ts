@@ -1,5 +1,5 @@
 // The inputs for running one scenario: as the run sends them to its worker, and as the worker uses them.
-import type { LabDescriptor } from '../design/topology.ts';
+import type { LabDescriptor } from '../design/description.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { Measuring } from '../recorder/cluster-recorder.ts';

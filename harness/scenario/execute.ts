@@ -4,8 +4,8 @@ import { Cluster } from '../cluster/cluster.ts';
 import { takeFingerprint } from '../cluster/fingerprint.ts';
 import type { HostStates } from '../cluster/host-state.ts';
 import { inspectSteadyState, steadyStateAttempts } from '../cluster/steady.ts';
+import type { Description } from '../design/description.ts';
 import { hasWorkload, isLab, missingRequirement, releaseOf } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import { Logapi } from '../probes/workload/logapi.ts';
 import type {
@@ -96,7 +96,7 @@ export async function executeScenario(
 }
 
 /** Makes a scenario unavailable, not invalid. A lab lacks only what its machine cannot do. */
-export function whatIsLacking(failure: Error | undefined, topology: Topology): string | undefined {
+export function whatIsLacking(failure: Error | undefined, topology: Description): string | undefined {
   const lacking = isLab(topology) ? UnavailableFaultError : EnvironmentError;
   return failure instanceof lacking ? failure.message : undefined;
 }

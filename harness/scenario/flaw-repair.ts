@@ -2,8 +2,8 @@
 // scenario. A cluster that was repaired did not recover: the check nodes-ready-afterwards fails.
 import { endConnectionsFromVip, withDeadConnections } from '../cluster/dead-connections.ts';
 import { findMisled, flushVipArpEntries } from '../cluster/vip-neighbours.ts';
+import type { Description } from '../design/description.ts';
 import { hasVipHolder, isLab } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { JournalWriter, SteadyState } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
@@ -52,7 +52,7 @@ const DEAD_CONNECTIONS: Flaw = {
 
 /** On attached clusters, only damage from the scenario's own faults is repaired. */
 export function mayRepair(
-  topology: Topology,
+  topology: Description,
   { faults }: Pick<ScenarioDefinition, 'faults'>,
   when: SteadyState['when'],
 ): boolean {

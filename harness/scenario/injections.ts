@@ -16,8 +16,6 @@ import { requireAllowed, requireUndoable } from './safeguard.ts';
 import { type Circumstances, type PlannedFault, plannedFault } from './safety/refusals.ts';
 
 const HEAL_TIMEOUT_MS = 90_000;
-/** For journals from versions that did not record the limit: the longest scenario of those versions. */
-const OLD_LIMIT_MS = 300_000;
 
 type Safety = Pick<Circumstances, 'policy' | 'losesQuorum' | 'hasLastingChanges'>;
 
@@ -221,7 +219,7 @@ export async function healFault(
   lab: Lab,
   recorder: JournalWriter,
   clock: RunClock,
-  { id, kind, target, params, limitMs = OLD_LIMIT_MS }: Prepared,
+  { id, kind, target, params, limitMs = 0 }: Prepared,
   by: 'scenario' | 'harness',
 ): Promise<void> {
   const { topology } = lab.descriptor;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
-import type { Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { lateExitMs } from './lost-lease.ts';
 
@@ -8,7 +8,7 @@ const host = 'cp-1';
 const components = (['kube-apiserver', 'kube-controller-manager'] as const).map(
   (program) => ({ host, program, supervisor: 'systemd', unit: 'k3s' }) as const,
 );
-const K3S: Topology = { ...STACKED, cluster: { ...FOUND, components } };
+const K3S: Plan = { ...STACKED, cluster: { ...FOUND, components } };
 
 function down(how: 'paused' | 'killed'): FaultEffect {
   return { processesDown: [{ host, process: 'kube-controller-manager', how }] };

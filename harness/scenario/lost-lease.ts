@@ -1,7 +1,7 @@
 // A controller-manager that was suspended notices only after its renew deadline that it has lost its lease, and then exits. In k3s and
 // MicroK8s, the apiserver ends with it. Until then the cluster only seems steady, and the next fault could cost etcd its quorum.
+import type { Description } from '../design/description.ts';
 import { endingWith } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
 import { leaseTimes } from '../judge/expectations/timers.ts';
 import type { FaultEffect } from '../record/events.ts';
 
@@ -10,7 +10,7 @@ const LONGEST_MS = 60_000;
 
 /** How long after the healing of a fault an apiserver may still end because of it. */
 export function lateExitMs(
-  topology: Topology,
+  topology: Description,
   { hostsFrozen = [], processesDown = [] }: FaultEffect,
 ): number {
   const suspended = [

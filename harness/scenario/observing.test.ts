@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
-import type { Topology } from '../design/topology.ts';
+import type { Plan } from '../design/topology.ts';
 import type { FaultEffect } from '../record/events.ts';
 import type { LiveFault } from '../record/live-state.ts';
 import { awaitVipMove, outlastOutage } from './observing.ts';
 
 const lease = { name: 'plndr-cp-lock', durationS: 0.2, retryPeriodS: 0.01 };
-const KUBE_VIP: Topology = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
+const KUBE_VIP: Plan = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
 const { signal } = new AbortController();
 
 test('the VIP may take as long to move as the lease of kube-vip allows', async () => {
-  const wait = (topology: Topology): Promise<string | undefined> => {
+  const wait = (topology: Plan): Promise<string | undefined> => {
     const startMs = performance.now();
     const live = {
       get vipHolders() {

@@ -1,6 +1,6 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
+import type { Description } from '../design/description.ts';
 import { holderLease } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
 import { expectationsOf } from '../judge/expectations/expectations.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
 import { etcdElectionMs } from '../judge/expectations/timers.ts';
@@ -21,7 +21,7 @@ const TAIL_MAX_MS = 10_000;
 
 interface Watched {
   readonly live: Pick<LiveState, 'clientFailedMs' | 'faults' | 'instances'>;
-  readonly topology: Topology;
+  readonly topology: Description;
   readonly signal: AbortSignal;
 }
 
@@ -80,7 +80,7 @@ export async function awaitVipMove(
   }
 }
 
-function leaseMs(topology: Topology): number {
+function leaseMs(topology: Description): number {
   const lease = holderLease(topology);
   const isStacked = topology.hosts.some(({ roles }) => roles.includes('master') && roles.includes('etcd'));
   return lease ? leaseTakeoverMs(lease, isStacked ? etcdElectionMs(topology) : 0) : 0;

@@ -1,8 +1,8 @@
 // Resolves the targets of faults: host names, places such as master2, and roles such as vip-holder.
 import type { Cluster } from '../cluster/cluster.ts';
+import { type Description, type HostRole, hostsWithRole } from '../design/description.ts';
 import { hasVipHolder, missingRequirement } from '../design/facts.ts';
 import { hostAliases } from '../design/host-names.ts';
-import { type HostRole, hostsWithRole, type Topology } from '../design/topology.ts';
 import { EnvironmentError, HoldfastError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 
@@ -67,7 +67,7 @@ export const SELECTOR_SUMMARIES = Object.entries(SELECTORS).map(([name, [summary
  * Resolves targets without access to the cluster; undefined if one of them is a role.
  * @throws UsageError for an unknown name
  */
-export function namedTargets(topology: Topology, text: string): readonly string[] | undefined {
+export function namedTargets(topology: Description, text: string): readonly string[] | undefined {
   const aliases = hostAliases(topology);
   const hosts = partsOf(text).map((part) => {
     if (!aliases.has(part) && !isRole(part)) throw unknownTarget(topology, part);
@@ -100,7 +100,7 @@ function isRole(text: string): text is keyof typeof SELECTORS {
   return Object.hasOwn(SELECTORS, text);
 }
 
-function unknownTarget(topology: Topology, part: string): Error {
+function unknownTarget(topology: Description, part: string): Error {
   return unknownName('target', part, [...hostAliases(topology).keys(), ...Object.keys(SELECTORS)]);
 }
 

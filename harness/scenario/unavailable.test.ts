@@ -1,12 +1,13 @@
 // Scenarios that a cluster does not support: they end at once with the reason and do not affect the verdict of the run.
 import { describe, expect, test } from 'vitest';
 import { BALANCED, STACKED } from '../../fixtures/runs/found-topology.ts';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
+import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { runOf } from '../../fixtures/runs/record-of.ts';
-import type { Need } from '../design/facts.ts';
-import type { Topology } from '../design/topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
+import type { Description } from '../design/description.ts';
+import type { Need } from '../design/facts.ts';
+import type { Plan } from '../design/topology.ts';
 import { judgeRun } from '../judge/results/judge.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { ClusterRecorder } from '../recorder/cluster-recorder.ts';
@@ -16,7 +17,7 @@ import { executeScenario, whatIsLacking } from './execute.ts';
 import { UnavailableFaultError } from './injections.ts';
 import { resolveTargets, type RoleLookup } from './targets.ts';
 
-async function executed(topology: Topology, needs: readonly Need[]): Promise<readonly JournalEvent[]> {
+async function executed(topology: Plan, needs: readonly Need[]): Promise<readonly JournalEvent[]> {
   const events: JournalEvent[] = [];
   const [lab, clock] = [fakeLab(topology), runClock(clockOriginNow())];
   const recorder = { append: (event: JournalEvent) => void events.push(event) };
@@ -42,7 +43,7 @@ async function executed(topology: Topology, needs: readonly Need[]): Promise<rea
 }
 
 describe('a scenario with a missing prerequisite', () => {
-  test.each<[Need, Topology, string]>([
+  test.each<[Need, Plan, string]>([
     ['vrrp', BALANCED, 'keepalived does not manage the VIP'],
     ['workload', STACKED, 'logapi'],
     ['own build', STACKED, 'holdfast did not build this cluster'],
@@ -83,7 +84,7 @@ test('a scenario is unavailable in a lab only if its machine does not support th
 });
 
 test('without keepalived there is no VIP holder, and every control-plane node is a standby', async () => {
-  const cluster = { topology: BALANCED } as RoleLookup;
+  const cluster = { topology: BALANCED as Description } as RoleLookup;
   const resolve = (target: string): Promise<readonly string[]> =>
     resolveTargets({ cluster, random: () => 0 }, target);
   await expect(resolve('vip-holder')).rejects.toThrow(EnvironmentError);

@@ -89,8 +89,8 @@ describe('a cluster that holdfast did not build', () => {
       hasWorkload: true,
     });
     expect(topology.keepalived).toMatchObject({
-      virtualRouterId: keepalived.virtualRouterId,
-      advertIntervalS: keepalived.advertIntervalS,
+      virtualRouterId: keepalived?.virtualRouterId,
+      advertIntervalS: keepalived?.advertIntervalS,
       authPass: '',
     });
   });

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
 import { loadTopology } from '../../harness/design/read-topology.ts';
-import type { Topology } from '../../harness/design/topology.ts';
+import { type Plan, planIn } from '../../harness/design/topology.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 import { openToSsh, powerCommands, type SshWay, task, writeSshConfig } from '../hosts/ssh-lab.ts';
@@ -64,7 +64,7 @@ interface Reaching {
 /** Common SSH settings are written only once, as users would do it. */
 function topologyOf({ descriptor }: Lab, { config, sudo, jump }: Reaching): object {
   const { topology, runId } = descriptor;
-  const { network, vip, podNetwork, serviceNetwork, observer } = topology;
+  const { network, vip, podNetwork, serviceNetwork, observer } = planIn(topology);
   return {
     name: NAME,
     network,
@@ -81,6 +81,6 @@ function topologyOf({ descriptor }: Lab, { config, sudo, jump }: Reaching): obje
   };
 }
 
-function plain({ name, address, roles, priority }: Topology['hosts'][number]): object {
+function plain({ name, address, roles, priority }: Plan['hosts'][number]): object {
   return { name, address, roles, ...(priority !== undefined && { priority }) };
 }

@@ -5,12 +5,12 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
-import { hostsWithRole, type Topology } from '../../harness/design/topology.ts';
+import { hostsWithRole } from '../../harness/design/description.ts';
+import { describePlan, type Plan } from '../../harness/design/topology.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
-import { type Balancing, installProxies, spreadConnections, startLoadBalancer } from './load-balancer.ts';
 import {
   openToSsh,
   powerCommands,
@@ -19,6 +19,7 @@ import {
   task,
   writeSshConfig,
 } from '../hosts/ssh-lab.ts';
+import { type Balancing, installProxies, spreadConnections, startLoadBalancer } from './load-balancer.ts';
 
 export const STAND_INS = ['kubespray', 'kOps', 'RKE2', 'k3s', 'OpenShift', 'MicroK8s', 'Talos'] as const;
 
@@ -48,7 +49,7 @@ export type ForeignVariant = (typeof FOREIGN_VARIANTS)[number];
  * The topology of the hosts. It is also the expected result of `holdfast attach`, because build.sh configures the same values
  * independently.
  */
-export const FOREIGN_TOPOLOGY: Topology = {
+export const FOREIGN_TOPOLOGY = describePlan({
   name: 'foreign',
   network: '10.10.110.0/24',
   vip: { address: '10.10.110.100', prefixLength: 32 },
@@ -68,10 +69,10 @@ export const FOREIGN_TOPOLOGY: Topology = {
     { name: 'worker-2', address: '10.10.110.22', roles: ['node'] },
   ],
   observer: { name: 'jump', address: '10.10.110.5' },
-};
+});
 
 /** kubeadm names etcd members after their hosts and stores their data here. */
-function master(name: string, address: string, priority: number): Topology['hosts'][number] {
+function master(name: string, address: string, priority: number): Plan['hosts'][number] {
   return {
     name,
     address,
@@ -147,7 +148,7 @@ export function isStandIn(variant: ForeignVariant): boolean {
 
 /** Creates only the hosts, with an sshd that accepts the lab's key. */
 export async function makeForeignHosts(
-  topology: Topology,
+  topology: Plan,
   options: Omit<ForeignClusterOptions, 'variant'>,
 ): Promise<ForeignCluster> {
   const { provider, runId, progress, signal } = options;

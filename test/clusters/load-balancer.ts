@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import Docker from 'dockerode';
-import { hostsWithRole } from '../../harness/design/topology.ts';
+import { hostsWithRole } from '../../harness/design/description.ts';
 import { observerContainer } from '../../harness/hosts/containers/host-container.ts';
 import { startLabContainer } from '../../harness/hosts/containers/lab-container.ts';
 import { containerName, imageLabels } from '../../harness/hosts/containers/labels.ts';

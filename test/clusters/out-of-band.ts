@@ -1,7 +1,7 @@
 // The state of a cluster's hosts and API, read through docker exec and independently of holdfast's own fingerprint. It must be
 // the same before and after holdfast was used.
+import { hostsWithRole } from '../../harness/design/description.ts';
 import { KUBECONFIG } from '../../harness/design/facts.ts';
-import { hostsWithRole } from '../../harness/design/topology.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
 

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { hostsWithRole } from '../../harness/design/topology.ts';
+import { hostsWithRole } from '../../harness/design/description.ts';
 import { containerName } from '../../harness/hosts/containers/labels.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { LabDescriptor } from '../../harness/design/topology.ts';
+import type { LabDescriptor } from '../../harness/design/description.ts';
 import type { FaultCall, FaultParams } from '../../harness/faults/fault.ts';
 import { faultNamed } from '../../harness/faults/index.ts';
 import { completeParams } from '../../harness/faults/parameters.ts';

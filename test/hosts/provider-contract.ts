@@ -1,6 +1,7 @@
 // The contract that the labs of every provider must fulfil.
 import { expect, test } from 'vitest';
-import type { HostPlan } from '../../harness/design/topology.ts';
+import type { HostPlan } from '../../harness/design/description.ts';
+import { planIn } from '../../harness/design/topology.ts';
 import type { Host, Power } from '../../harness/hosts/host.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import { UsageError } from '../../harness/util/errors.ts';
@@ -52,7 +53,7 @@ function castOf(under: ProviderUnderTest): Cast {
 
 function declareAddressTests(under: ProviderUnderTest): void {
   test('hosts have the names and addresses of the topology', async () => {
-    const [, prefixLength = ''] = under.lab().descriptor.topology.network.split('/');
+    const [, prefixLength = ''] = planIn(under.lab().descriptor.topology).network.split('/');
     for (const host of castOf(under).everyone) {
       expect(await output(host, 'hostname')).toBe(host.name);
       expect(await addressLine(host)).toContain(` ${host.address}/${prefixLength} `);
@@ -178,7 +179,7 @@ function declareNoteTests(under: ProviderUnderTest): void {
   test('a second lab for the same run is rejected, and the first is unchanged', async () => {
     const { runId, topology } = under.lab().descriptor;
     const provider = await under.freshProvider();
-    const again = provider.provision({ topology, runId, progress: silentProgress });
+    const again = provider.provision({ topology: planIn(topology), runId, progress: silentProgress });
     await expect(again).rejects.toThrow(`run ${runId} already has a lab`);
     expect(await output(castOf(under).first, 'hostname')).toBe(castOf(under).first.name);
   });

@@ -1,6 +1,7 @@
 // Faults on a host whose network has more than one IPv4 address: afterwards it is as it was.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type HostState, inspectHosts } from '../../harness/cluster/host-state.ts';
+import { planIn } from '../../harness/design/topology.ts';
 import type { FaultCall, FaultParams } from '../../harness/faults/fault.ts';
 import { faultNamed } from '../../harness/faults/index.ts';
 import { armUndo, begunPath, UNDO_REHEARSAL, undoPath, undoScript } from '../../harness/faults/own-undo.ts';
@@ -52,7 +53,7 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
   beforeAll(async () => {
     provider = await providerKind('containers').open(await testImages());
     lab = await provider.provision({ topology: TOPOLOGY, runId, progress: silentProgress });
-    await shell(networkOf(lab.descriptor.topology.network.replace(/\.\d+\/.*/, '')));
+    await shell(networkOf(planIn(lab.descriptor.topology).network.replace(/\.\d+\/.*/, '')));
   });
   afterAll(async () => {
     await provider.destroy(runId);

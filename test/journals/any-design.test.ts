@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../fixtures/runs/record-of.ts';
+import { hostsWithRole } from '../../harness/design/description.ts';
 import { missingRequirement } from '../../harness/design/facts.ts';
 import { loadTopology } from '../../harness/design/read-topology.ts';
 import type { Design } from '../../harness/design/settings.ts';
-import { hostsWithRole } from '../../harness/design/topology.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import type {
   FaultEffect,

@@ -7,6 +7,7 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readMarker } from '../../harness/cluster/marker.ts';
 import { loadTopology } from '../../harness/design/read-topology.ts';
+import { planIn } from '../../harness/design/topology.ts';
 import { ContainersProvider } from '../../harness/hosts/containers/containers.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import { ensureImages, workloadArchives } from '../../harness/images/index.ts';
@@ -79,7 +80,7 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
       await openBundle(process.env.HOLDFAST_BUNDLE ?? ''),
       await workloadArchives(IMAGE_OPTIONS),
     );
-    plan = await planFor(lab.descriptor.topology, {}, bundle);
+    plan = await planFor(planIn(lab.descriptor.topology), {}, bundle);
     target = transport === 'ssh' ? await overSsh(lab, folder) : lab;
     await provokeErrors(lab);
     recorded = recordedLab(target, async (host, action) => {

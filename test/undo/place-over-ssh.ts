@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { hostsWithRole, type LabDescriptor } from '../../harness/design/topology.ts';
+import { hostsWithRole, type LabDescriptor } from '../../harness/design/description.ts';
 import { InventoryProvider } from '../../harness/hosts/inventory/inventory.ts';
 import { LabNotes } from '../../harness/hosts/lab-notes.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';

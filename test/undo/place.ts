@@ -1,7 +1,7 @@
 // The labs for the tests: an idle one, which is kept, or new ones, which are removed at the end.
 import { fileURLToPath } from 'node:url';
+import { hostsWithRole } from '../../harness/design/description.ts';
 import { loadTopology } from '../../harness/design/read-topology.ts';
-import { hostsWithRole } from '../../harness/design/topology.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
 import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';

@@ -1,4 +1,5 @@
 // Compares the state of a lab with its previous one: the fingerprint, and anything that holdfast could leave on a host.
+import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { takeFingerprint } from '../../harness/cluster/fingerprint.ts';
 import { type SteadyFindings, steadyStateAttempts } from '../../harness/cluster/steady.ts';
@@ -22,7 +23,7 @@ tc qdisc show 2> /dev/null | grep -v 'noqueue\\| ${LOSS_HANDLE}:'
 true`;
 
 const NOT_RUNNING = (['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const)
-  .map((process) => `[ -n "$({ ${pidsOf(process, {})}; })" ] || echo ${process}`)
+  .map((process) => `[ -n "$({ ${pidsOf(process, TOPOLOGY)}; })" ] || echo ${process}`)
   .join('\n');
 
 /** "<host> <aspect>" → its text. */

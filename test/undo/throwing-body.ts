@@ -1,13 +1,13 @@
 // A program that runs a scenario whose body injects one fault and then throws. It gets its order as JSON on the command line,
 // writes a journal like every scenario, and exits with 0 when the exception was recorded.
-import type { LabDescriptor } from '../../harness/design/topology.ts';
+import type { LabDescriptor } from '../../harness/design/description.ts';
 import type { FaultParams } from '../../harness/faults/fault.ts';
 import type { FaultName } from '../../harness/faults/index.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
 import { readRun } from '../../harness/record/journal.ts';
 import { ClusterRecorder } from '../../harness/recorder/cluster-recorder.ts';
-import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';
 import { startRun } from '../../harness/run/run-frame.ts';
+import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';
 import { executeScenario } from '../../harness/scenario/execute.ts';
 import type { SafetyPolicy } from '../../harness/scenario/safety/policy.ts';
 import type { Target } from '../../harness/scenario/targets.ts';

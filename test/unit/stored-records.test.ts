@@ -5,17 +5,18 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { attachedCluster, findLabs, isAttached, pickCluster } from '../../harness/run/labs.ts';
-import { previewScenario } from '../../harness/run/scenario-preview.ts';
 import { parseRun } from '../../fixtures/runs/record-of.ts';
+import { type LabDescriptor, vipHosts } from '../../harness/design/description.ts';
 import * as facts from '../../harness/design/facts.ts';
-import { openTopology } from '../../harness/design/stored-topology.ts';
-import { type LabDescriptor, vipHosts } from '../../harness/design/topology.ts';
+import { planIn } from '../../harness/design/topology.ts';
 import { descriptorOf } from '../../harness/hosts/containers/labels.ts';
 import { InventoryProvider } from '../../harness/hosts/inventory/inventory.ts';
 import { asExpectation, expectationsOf } from '../../harness/judge/expectations/expectations.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
+import { upgradedLab } from '../../harness/record/upgrade.ts';
+import { attachedCluster, findLabs, isAttached, pickCluster } from '../../harness/run/labs.ts';
 import { healEach, unhealedFaults } from '../../harness/run/recorded-faults.ts';
+import { previewScenario } from '../../harness/run/scenario-preview.ts';
 import { rolesByDesign } from '../../harness/scenario/by-design.ts';
 import { scenarioNames } from '../../harness/scenario/files.ts';
 import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
@@ -42,7 +43,7 @@ const [INSTANCES = []] = SEED.flatMap((event) => (event.type === 'vrrp.configure
 /** As LabNotes opens it. */
 function attachedRecord(): LabDescriptor {
   const record = JSON.parse(readFileSync(ATTACHED, 'utf8')) as LabDescriptor;
-  return { ...record, topology: openTopology(record.topology) };
+  return upgradedLab(record);
 }
 
 interface Stored {
@@ -171,7 +172,7 @@ test.each([
   const events = eventsOf(recording);
   const faults = unhealedFaults(events.filter(({ type }) => type !== 'fault.healed'));
   expect(faults).not.toEqual([]);
-  const lab = fakeLab(recordIn(events).topology);
+  const lab = fakeLab(planIn(recordIn(events).topology));
   for (const host of lab.hosts) {
     host.when('', {});
     lab.powerStates.set(host.name, 'off');

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test as base } from 'vitest';
 import { STACKED } from '../../fixtures/runs/found-topology.ts';
-import type { Topology } from '../../harness/design/topology.ts';
+import type { Plan } from '../../harness/design/topology.ts';
 import { LabNotes } from '../../harness/hosts/lab-notes.ts';
 import { JOURNAL_VERSION, type JournalEvent } from '../../harness/record/events.ts';
 import { clockOriginNow } from '../../harness/util/clock.ts';
@@ -20,7 +20,7 @@ const HOSTS = STACKED.hosts.map(({ name }) => name);
 
 interface Unreachable {
   readonly folder: string;
-  readonly topology: Topology;
+  readonly topology: Plan;
   /** What the power commands wrote: "cp-1 on" and the like. */
   readonly pressed: () => readonly string[];
 }
@@ -30,7 +30,7 @@ const test = base.extend<{ cluster: Unreachable }>({
     const folder = mkdtempSync(join(tmpdir(), 'unreachable-'));
     const pressed = join(folder, 'pressed');
     const ssh = { host: '127.0.0.1', port: await closedPort(), user: 'root', passwordFrom: 'PATH' };
-    const topology: Topology = {
+    const topology: Plan = {
       ...STACKED,
       protect: ['cp-2'],
       observer: { name: 'here', address: '127.0.0.1', local: true },

@@ -1,7 +1,8 @@
 // The lab of virtual machines that all tests share, and what this machine knows of it from outside.
 import { readFile } from 'node:fs/promises';
+import { hostsWithRole } from '../../harness/design/description.ts';
 import { loadTopology } from '../../harness/design/read-topology.ts';
-import { hostsWithRole, type Topology } from '../../harness/design/topology.ts';
+import type { Plan } from '../../harness/design/topology.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 
@@ -10,7 +11,7 @@ const LOG_FOLDER = '/var/log/libvirt/qemu';
 const OUTPUT_INTERVAL_MS = 20_000;
 
 /** Two masters, and the observer in the other half of the network: a netmask of 24 bits would part them. */
-export function topologyUnderTest(machines = process.env['VAGRANT_TEST_MACHINES']): Topology {
+export function topologyUnderTest(machines = process.env['VAGRANT_TEST_MACHINES']): Plan {
   const { topology } = loadTopology('seed');
   if (machines === 'five') return topology;
   const [first, second] = hostsWithRole(topology, 'master');

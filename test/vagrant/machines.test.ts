@@ -2,10 +2,11 @@
 // them a network without a way out.
 import { readdir } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { keepalivedConf, preferredHolder } from '../../harness/cluster/keepalived.ts';
+import { keepalivedConf } from '../../harness/cluster/keepalived.ts';
 import { addressedInterface } from '../../harness/cluster/link-addresses.ts';
 import { vipHolders } from '../../harness/cluster/vip.ts';
-import { hostsWithRole } from '../../harness/design/topology.ts';
+import { hostsWithRole } from '../../harness/design/description.ts';
+import { preferredHolder } from '../../harness/design/facts.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';

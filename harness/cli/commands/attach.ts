@@ -5,8 +5,13 @@ import { stringify } from 'yaml';
 import type { Discovery } from '../../cluster/survey/discover.ts';
 import { type Inventory, loadInventory } from '../../cluster/survey/inventory.ts';
 import { limitsOf } from '../../cluster/survey/limits.ts';
+import {
+  type Description,
+  type HostPlan,
+  hostsWithRole,
+  type ProcessName,
+} from '../../design/description.ts';
 import { inUrl, supervisorOf, unitOf } from '../../design/facts.ts';
-import { type HostPlan, hostsWithRole, type ProcessName, type Topology } from '../../design/topology.ts';
 import { isThroughPods } from '../../hosts/pod-access/host-access.ts';
 import type { AccessPlan } from '../../hosts/pod-access/manifest.ts';
 import { attach } from '../../run/attach.ts';
@@ -218,15 +223,15 @@ function describeHost({ name, priority }: HostPlan): string {
   return priority === undefined ? name : `${name} (priority ${priority})`;
 }
 
-function describeEtcd(topology: Topology): string {
+function describeEtcd(topology: Description): string {
   const members = hostsWithRole(topology, 'etcd');
   if (members.length === 0) return 'not on these hosts';
   const names = members.map(({ name }) => name).join(', ');
-  return `${names} (${describeSupervisor('etcd', topology)}${topology.cluster?.etcd.tls ? ', TLS' : ''})`;
+  return `${names} (${describeSupervisor('etcd', topology)}${topology.cluster.etcd.tls ? ', TLS' : ''})`;
 }
 
 /** "systemd units", "static pods", "started by k0scontroller". */
-function describeSupervisor(process: ProcessName, topology: Topology): string {
+function describeSupervisor(process: ProcessName, topology: Description): string {
   const supervisor = supervisorOf(process, topology);
   const unit = unitOf(process, topology);
   if (supervisor === 'static-pod') return 'static pods';
@@ -234,6 +239,6 @@ function describeSupervisor(process: ProcessName, topology: Topology): string {
   return unit === process ? 'systemd units' : `part of ${unit}`;
 }
 
-function countHosts(topology: Topology, role: 'master' | 'node'): string {
+function countHosts(topology: Description, role: 'master' | 'node'): string {
   return count(hostsWithRole(topology, role).length, role === 'master' ? 'control-plane node' : 'worker');
 }

@@ -1,17 +1,17 @@
 // holdfast lint: checks a topology, files of keepalived and HAProxy, or a running cluster. Changes nothing.
 import { basename } from 'node:path';
 import type { Command } from 'commander';
+import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
 import { plannedConfs } from '../../cluster/keepalived.ts';
 import { vipLease } from '../../design/facts.ts';
 import { includesOf } from '../../design/keepalived-includes.ts';
 import { bySeverity, type LintFinding, lintTopology, type Severity } from '../../design/lint.ts';
-import type { Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import { DEFAULT_PROFILE } from '../../images/profiles/index.ts';
 import { lintHaproxyFiles } from '../../judge/lint/lint-haproxy.ts';
 import { lintK0s } from '../../judge/lint/lint-k0s.ts';
 import { type ConfFile, lintConfFiles } from '../../judge/lint/lint-keepalived.ts';
 import { lintKubeVip, lintLease } from '../../judge/lint/lint-kube-vip.ts';
-import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
 import { findLabs, pickCluster, withLab } from '../../run/labs.ts';
 import type { ClusterReport } from '../../run/lint-cluster.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
@@ -121,7 +121,7 @@ export function lint(names: readonly string[]): LintReport[] {
 }
 
 /** Checks the topology and the keepalived.conf files generated from it. */
-function lintPlan(topology: Topology): LintFinding[] {
+function lintPlan(topology: Plan): LintFinding[] {
   return bySeverity([
     ...lintTopology(topology),
     ...lintLease(vipLease(topology), 'vip'),

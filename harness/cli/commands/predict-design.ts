@@ -2,10 +2,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { apiBalancerIn, noticedWithinMs } from '../../design/balancer.ts';
+import { type HostPlan, vipHosts } from '../../design/description.ts';
 import { parseKeepalivedConf } from '../../design/keepalived-conf.ts';
 import { loadTopology } from '../../design/read-topology.ts';
 import type { Design } from '../../design/settings.ts';
-import { type HostPlan, type Topology, vipHosts } from '../../design/topology.ts';
+import { describePlan, type Plan } from '../../design/topology.ts';
 import type { TrackScript, VrrpInstance } from '../../design/vrrp.ts';
 import { designOf } from '../../run/predict.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -35,10 +36,10 @@ export function designOfTopology(name: string): Design {
   return designOf(loadTopology(name).topology);
 }
 
-function configured(planned: Topology, files: readonly ConfFile[]): Design {
+function configured(planned: Plan, files: readonly ConfFile[]): Design {
   const confs = files.filter(({ kind }) => kind === 'keepalived');
   const cfgs = files.filter(({ kind }) => kind === 'haproxy');
-  const topology = cfgs.length === 0 ? planned : { ...planned, ...balancedBy(cfgs) };
+  const topology = cfgs.length === 0 ? planned : describePlan({ ...planned, ...balancedBy(cfgs) });
   if (confs.length === 0) return designOf(topology);
   const instances = hostsOf(confs, vipHosts(topology)).map(([conf, host]) =>
     instanceIn(conf, host, topology),
@@ -47,7 +48,7 @@ function configured(planned: Topology, files: readonly ConfFile[]): Design {
 }
 
 /** The slowest counts if hosts differ. */
-function balancedBy(cfgs: readonly ConfFile[]): Pick<Topology, 'balancer'> {
+function balancedBy(cfgs: readonly ConfFile[]): Pick<Plan, 'balancer'> {
   const found = cfgs.map(({ file, text }) => {
     const balancer = apiBalancerIn(text);
     if (balancer) return balancer;
@@ -90,7 +91,7 @@ function wordsIn(file: string): readonly string[] {
   ]);
 }
 
-function instanceIn({ file, text }: ConfFile, { name, address }: HostPlan, { vip }: Topology): VrrpInstance {
+function instanceIn({ file, text }: ConfFile, { name, address }: HostPlan, { vip }: Plan): VrrpInstance {
   const instances = parseKeepalivedConf(text, { host: name, address, file });
   const found = instances.find(({ virtualAddresses }) =>
     virtualAddresses.some((one) => one.split('/')[0] === vip.address),

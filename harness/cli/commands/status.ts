@@ -1,9 +1,9 @@
 // holdfast status: shows the state of all labs, even if some of their hosts are down.
 import type { Command } from 'commander';
 import type { NodeStates } from '../../cluster/cluster.ts';
-import { etcdEndpoints } from '../../cluster/etcd.ts';
 import { vipHolders } from '../../cluster/vip.ts';
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
+import { type Description, hostsWithRole } from '../../design/description.ts';
+import { etcdEndpoints } from '../../design/etcd-shell.ts';
 import type { PowerState } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { attachCluster, clustersNamed, findLabs, type FoundLab, noLabText } from '../../run/labs.ts';
@@ -91,7 +91,7 @@ async function clusterStatus(lab: Lab): Promise<Pick<LabStatus, 'nodes' | 'etcd'
   return { nodes, etcd: isUnknown(healthy) ? healthy : etcdMembers(lab.descriptor.topology, healthy) };
 }
 
-function etcdMembers(topology: Topology, healthy: readonly string[]): EtcdMemberStatus[] {
+function etcdMembers(topology: Description, healthy: readonly string[]): EtcdMemberStatus[] {
   const endpoints = etcdEndpoints(topology);
   return hostsWithRole(topology, 'etcd').map((host, index) => ({
     name: host.etcdName ?? host.name,

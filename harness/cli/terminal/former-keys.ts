@@ -1,6 +1,6 @@
 // Adds the keys that JSON output had in holdfast 0.1, so that scripts which read them keep working.
+import type { Description } from '../../design/description.ts';
 import { supervisorOf } from '../../design/facts.ts';
-import type { Topology } from '../../design/topology.ts';
 import type { ScenarioPreview } from '../../run/scenario-preview.ts';
 import type { FaultPreview } from '../../scenario/safety/preview.ts';
 import type { ShownPlan } from '../../seed-v1.4.5/plan/by-host.ts';
@@ -12,7 +12,7 @@ export function comparisonJson(comparison: { readonly runs: readonly unknown[] }
 }
 
 /** Of `holdfast attach`: the description of the cluster was called `found`. */
-export function attachedJson(topology: Topology): object {
+export function attachedJson(topology: Description): object {
   const { cluster } = topology;
   if (!cluster) return topology;
   const electionTimeoutMs = cluster.timers.etcdElection?.value;

@@ -1,10 +1,10 @@
 // Runs kubeadm init on the first master; the other hosts then join through the VIP.
 import { createHash, X509Certificate } from 'node:crypto';
-import { clusterMembers, type HostPlan, hostsWithRole } from '../../design/topology.ts';
+import { clusterMembers, type HostPlan, hostsWithRole } from '../../design/description.ts';
+import { preferredHolder } from '../../design/facts.ts';
 import type { Host } from '../../hosts/host.ts';
 import { waitFor } from '../../util/wait.ts';
 import { type ClusterContext, initMaster, kubectl, onEach, otherMasters, type Place } from '../context.ts';
-import { preferredHolder } from '../keepalived.ts';
 import { unlessCrashing } from '../crash-watch.ts';
 import { initConfiguration, joinConfiguration, podPatches } from '../kubeadm.ts';
 import { addressedInterface } from '../link-addresses.ts';

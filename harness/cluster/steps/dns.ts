@@ -1,7 +1,8 @@
 // Deploys the cluster DNS on the masters, in the topology's variant (design document, chapter 3.3.7).
 import { readFile } from 'node:fs/promises';
 import ipaddr from 'ipaddr.js';
-import { clusterMembers, type DnsVariant, hostsWithRole, type Topology } from '../../design/topology.ts';
+import { clusterMembers, type DnsVariant, hostsWithRole } from '../../design/description.ts';
+import { type Plan, planIn } from '../../design/topology.ts';
 import { waitFor } from '../../util/wait.ts';
 import type { Cluster } from '../cluster.ts';
 import { kubectl, onEach, type Place } from '../context.ts';
@@ -14,7 +15,7 @@ const NAME = 'kubernetes.default.svc.cluster.local';
 const IN_SYSTEM = ['--namespace', 'kube-system'];
 
 /** The tenth address of the service network, which kubeadm configures as clusterDNS. */
-export function dnsAddress({ serviceNetwork }: Topology): string {
+export function dnsAddress({ serviceNetwork }: Plan): string {
   const octets = ipaddr.IPv4.networkAddressFromCIDR(serviceNetwork).toByteArray();
   return octets.map((octet, index) => (index === 3 ? octet + 10 : octet)).join('.');
 }
@@ -24,7 +25,11 @@ export function dnsAddress({ serviceNetwork }: Topology): string {
  * Idempotent.
  */
 export async function useDns({ lab, topology }: Cluster, variant: DnsVariant): Promise<void> {
-  const place = { lab, topology: { ...topology, dns: variant }, signal: new AbortController().signal };
+  const place = {
+    lab,
+    topology: { ...planIn(topology), dns: variant },
+    signal: new AbortController().signal,
+  };
   if (variant !== 'none') await deployDns(place);
   await removeDns(place, variant);
 }

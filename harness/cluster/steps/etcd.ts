@@ -1,8 +1,9 @@
 // Starts the external etcd and verifies it with `etcdctl member list` and a health check of each member.
-import { hostsWithRole } from '../../design/topology.ts';
+import { hostsWithRole } from '../../design/description.ts';
+import { etcdEndpoints } from '../../design/etcd-shell.ts';
 import { waitFor } from '../../util/wait.ts';
 import { type ClusterContext, onEach } from '../context.ts';
-import { etcdEndpoints, etcdMemberName } from '../etcd.ts';
+import { etcdMemberName } from '../etcd.ts';
 
 /** Ten times the default CPUWeight (systemd.resource-control(5)), so that kubelet and containerd do not slow etcd down. */
 const ETCD_CPU_WEIGHT = 1_000;

@@ -1,8 +1,9 @@
 // Installs the guard on the masters, which applies the design document's operating rules automatically (fixtures/guard).
 import { readFile } from 'node:fs/promises';
+import { type HostPlan, hostsWithRole } from '../../design/description.ts';
 import { GUARD_ROUNDS } from '../../design/guard-rounds.ts';
 import { API_PORT } from '../../design/ports.ts';
-import { type HostPlan, hostsWithRole, type Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import { type ClusterContext, onEach } from '../context.ts';
 
 const FILES = new URL('../../../fixtures/guard/', import.meta.url);
@@ -23,7 +24,7 @@ export async function startGuards(context: ClusterContext): Promise<void> {
 }
 
 /** Content of /etc/default/holdfast-guard. */
-export function guardDefaults(topology: Topology, host: HostPlan): string {
+export function guardDefaults(topology: Plan, host: HostPlan): string {
   const others = topology.hosts.filter((one) => one !== host);
   const addresses = (hosts: readonly HostPlan[]): string => hosts.map(({ address }) => address).join(' ');
   return `GUARD_MASTERS="${addresses(others.filter(({ roles }) => roles.includes('master')))}"

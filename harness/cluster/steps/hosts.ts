@@ -1,5 +1,5 @@
 // Writes all configuration files of a host with one command, before any component of the cluster starts.
-import type { HostPlan } from '../../design/topology.ts';
+import type { HostPlan } from '../../design/description.ts';
 import { type Host, shellQuote } from '../../hosts/host.ts';
 import { KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
 import { type ClusterContext, onEach } from '../context.ts';

@@ -1,9 +1,9 @@
 // Starts kube-vip on the masters, if it has the VIP instead of keepalived.
+import { type HostPlan, hostsWithRole } from '../../design/description.ts';
+import { preferredHolder } from '../../design/facts.ts';
 import { KUBE_VIP_LEASE } from '../../design/kube-vip.ts';
-import { type HostPlan, hostsWithRole } from '../../design/topology.ts';
 import { waitFor } from '../../util/wait.ts';
 import { type ClusterContext, kubectl, onEach, otherMasters } from '../context.ts';
-import { preferredHolder } from '../keepalived.ts';
 import { KUBE_VIP_MANIFEST, kubeVipManifest } from '../kube-vip.ts';
 import { addressedInterface } from '../link-addresses.ts';
 

@@ -1,7 +1,7 @@
 // Starts keepalived on the masters and the workload logapi on the nodes.
 import { readFile } from 'node:fs/promises';
+import { hostsWithRole } from '../../design/description.ts';
 import { LOGAPI_NODE_PORT } from '../../design/ports.ts';
-import { hostsWithRole } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';

@@ -1,6 +1,11 @@
 // Which programs of a cluster run on a host, and what starts them again, by the host's distribution.
+import {
+  type Component,
+  type DistributionName,
+  PROCESSES,
+  type ProcessName,
+} from '../../design/description.ts';
 import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
-import { type Component, type DistributionName, type ProcessName, PROCESSES } from '../../design/topology.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { podRunning } from './manifests.ts';
 

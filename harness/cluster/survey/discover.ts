@@ -2,7 +2,8 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import ipaddr from 'ipaddr.js';
-import type { ClusterDescription, HostPlan, KeepalivedPlan, Topology } from '../../design/topology.ts';
+import type { HostPlan } from '../../design/description.ts';
+import type { KeepalivedPlan, Plan, Topology } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
 import { hostOf } from '../../util/host-of-url.ts';
@@ -16,7 +17,7 @@ import { certificateOf, describeCluster, type Findings, inspectCluster, programI
 import type { FoundVip } from './vip.ts';
 
 export interface Discovery extends Findings {
-  readonly topology: Topology & { readonly cluster: ClusterDescription };
+  readonly topology: Plan;
 }
 
 /** Defaults for flags that are not set. */

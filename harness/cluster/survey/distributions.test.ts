@@ -5,12 +5,13 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
+import type { ClusterDescription, Component, ProcessName } from '../../design/description.ts';
 import { etcdCurl, remoteEtcdCurl } from '../../design/etcd-shell.ts';
 import { endingWith, kubeconfigOf, supervisorOf, unitOf } from '../../design/facts.ts';
-import type { ClusterDescription, Component, ProcessName } from '../../design/topology.ts';
 import { componentsOn, distributionOf, hasProgram } from './components.ts';
 import { etcdClientOf, etcdListenersOf, etcdServersOf } from './etcd.ts';
 import { type HostSurvey, surveyHost } from './host-survey.ts';
@@ -187,17 +188,17 @@ describe('a fault', () => {
     ['kubelet', 'rke2', ['kubelet']],
     ['etcd', 'k0s', ['etcd']],
   ])('on %s of %s takes down all that ends with it', (process, host, expected) => {
-    expect(endingWith(process, { cluster }, host)).toEqual(expected);
+    expect(endingWith(process, { ...TOPOLOGY, cluster }, host)).toEqual(expected);
   });
 
   test('uses the unit of the host it is on', () => {
-    expect(unitOf('kubelet', { cluster }, 'agent')).toBe('k3s-agent');
-    expect(supervisorOf('kubelet', { cluster }, 'rke2')).toBe('parent');
+    expect(unitOf('kubelet', { ...TOPOLOGY, cluster }, 'agent')).toBe('k3s-agent');
+    expect(supervisorOf('kubelet', { ...TOPOLOGY, cluster }, 'rke2')).toBe('parent');
   });
 
   test('finds the kubeconfig of the distribution', () => {
-    expect(kubeconfigOf({ cluster })).toContain('/etc/rancher/k3s/k3s.yaml');
-    expect(kubeconfigOf({})).toContain('/etc/kubernetes/admin.conf');
+    expect(kubeconfigOf({ ...TOPOLOGY, cluster })).toContain('/etc/rancher/k3s/k3s.yaml');
+    expect(kubeconfigOf(TOPOLOGY)).toContain('/etc/kubernetes/admin.conf');
   });
 });
 
@@ -323,5 +324,5 @@ test('on Talos, etcd ends with containerd', () => {
     distribution: 'Talos',
     components: componentsOn(survey, 'cp', 'containerd'),
   } as const;
-  expect(endingWith('containerd', { cluster }, 'cp')).toEqual(['containerd', 'etcd']);
+  expect(endingWith('containerd', { ...TOPOLOGY, cluster }, 'cp')).toEqual(['containerd', 'etcd']);
 });

@@ -1,15 +1,15 @@
 // Collects the facts about one host of an existing cluster with a single read-only script.
 import { posix } from 'node:path';
+import { CONTROL_PLANE } from '../../design/control-plane-pods.ts';
+import type { KubeletAccess, ProcessName } from '../../design/description.ts';
 import {
   type Distribution,
   DISTRIBUTIONS,
   MANIFEST_FOLDERS,
   PARENT_UNITS,
 } from '../../design/distributions.ts';
-import { CONTROL_PLANE } from '../../design/control-plane-pods.ts';
 import { KUBECONFIG } from '../../design/facts.ts';
 import { staticPodPids } from '../../design/static-pods.ts';
-import type { KubeletAccess, ProcessName } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
 import { KEEPALIVED_CONF } from '../keepalived-reader.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { makeCertificate } from '../../../test/support/probes/scripted-servers.ts';
-import { clusterMembers } from '../../design/topology.ts';
+import { clusterMembers } from '../../design/description.ts';
 import { missingRequirement } from '../../design/facts.ts';
 import { discover } from './discover.ts';
 import { limitsOf } from './limits.ts';

@@ -1,6 +1,6 @@
 // The latest description of a cluster: surveyed now, else as it was stored with the lab.
 import { posix } from 'node:path';
-import type { ClusterDescription } from '../../design/topology.ts';
+import type { ClusterDescription } from '../../design/description.ts';
 import { type Lab, labNotes } from '../../hosts/provider.ts';
 import { explainError } from '../../util/errors.ts';
 import { surveyCluster } from './survey.ts';
@@ -8,8 +8,7 @@ import { surveyCluster } from './survey.ts';
 const FILE = 'survey.json';
 
 export interface KnownCluster {
-  /** undefined: never surveyed. */
-  readonly cluster: ClusterDescription | undefined;
+  readonly cluster: ClusterDescription;
   /** Why it could not be surveyed now. */
   readonly problem?: string;
 }

@@ -1,8 +1,8 @@
 // Surveys a running cluster: how it is built, from its hosts and its API. Read-only.
+import type { ClusterDescription, HostPlan, ProcessName } from '../../design/description.ts';
 import { DISTRIBUTIONS } from '../../design/distributions.ts';
 import { endpointPort, inUrl, isLab, releaseOf, RUNTIME_UNITS } from '../../design/facts.ts';
 import { releaseFacts } from '../../design/release-facts.ts';
-import type { ClusterDescription, HostPlan, ProcessName } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { clientOn } from '../../kube/client.ts';
@@ -139,7 +139,7 @@ export async function surveyCluster(lab: Lab): Promise<ClusterDescription> {
     observer,
     endpoint,
     serverName,
-    knownName: topology.cluster?.endpointName,
+    knownName: topology.cluster.endpointName,
   });
   return { isLab: isLab(topology), ...(await describeCluster(findings, topology.hosts, hosts)) };
 }

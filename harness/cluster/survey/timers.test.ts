@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { STACKED } from '../../../fixtures/runs/found-topology.ts';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
-import type { HostPlan } from '../../design/topology.ts';
+import type { HostPlan } from '../../design/description.ts';
 import { etcdServersOf } from './etcd.ts';
+import type { HostSurvey } from './host-survey.ts';
 import { limitsOf } from './limits.ts';
 import { podsIn, type RunningProgram, type StaticPod } from './manifests.ts';
-import type { HostSurvey } from './host-survey.ts';
 import { certificateOf, describeCluster } from './survey.ts';
 import { timersOf, type TimersRead } from './timers.ts';
 

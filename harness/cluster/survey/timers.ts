@@ -1,12 +1,12 @@
 // The timers of an existing cluster, as its programs have them now.
+import type { ClusterTimers, ProcessName, SourcedMs } from '../../design/description.ts';
 import { DEFAULT_TIMERS_MS } from '../../design/facts.ts';
 import { releaseFacts } from '../../design/release-facts.ts';
-import type { ClusterTimers, ProcessName, SourcedMs } from '../../design/topology.ts';
 import { durationOf } from '../../util/duration.ts';
-import type { FoundKubernetes } from './kubernetes.ts';
 import { hasProgram } from './components.ts';
-import { etcdSetting, flagSetting, leaderSetting, type Setting } from './settings.ts';
 import type { HostSurvey } from './host-survey.ts';
+import type { FoundKubernetes } from './kubernetes.ts';
+import { etcdSetting, flagSetting, leaderSetting, type Setting } from './settings.ts';
 
 const COMPONENTS = ['kube-controller-manager', 'kube-scheduler'] as const;
 

@@ -1,14 +1,14 @@
 // Finds the address that clients of an existing cluster use for the API, and what manages it.
 import { isIP } from 'node:net';
+import type { BalancerTimes, ClusterDescription } from '../../design/description.ts';
 import { parseKeepalivedConf } from '../../design/keepalived-conf.ts';
-import type { BalancerTimes, ClusterDescription } from '../../design/topology.ts';
 import type { VrrpInstance } from '../../design/vrrp.ts';
 import type { Host } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
+import { hostOf } from '../../util/host-of-url.ts';
 import { hasProgram, rowOf } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { addressOfKubeVip, kubeVipWith } from './kube-vip.ts';
-import { hostOf } from '../../util/host-of-url.ts';
 
 export interface FoundVip {
   readonly address: string;

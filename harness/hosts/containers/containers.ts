@@ -1,7 +1,8 @@
 // The provider "containers": each host is a systemd container on the bridge network of its lab.
 import { createHash } from 'node:crypto';
 import type Docker from 'dockerode';
-import type { LabDescriptor, Topology } from '../../design/topology.ts';
+import type { LabDescriptor } from '../../design/description.ts';
+import { type Plan, planIn } from '../../design/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../util/errors.ts';
 import { runSteps, type Step } from '../../util/steps.ts';
 import { DockerExecHost } from '../docker/docker-exec.ts';
@@ -73,7 +74,7 @@ export class ContainersProvider implements Provider {
     try {
       await runSteps([network], undefined, options);
       if (!descriptor) throw new Error('the lab has no network');
-      const { topology } = descriptor;
+      const topology = planIn(descriptor.topology);
       const saved =
         options.savedAs === undefined
           ? undefined
@@ -89,11 +90,11 @@ export class ContainersProvider implements Provider {
   }
 
   save(lab: Lab, name: string): Promise<void> {
-    return saveDisks(this.#docker, lab, this.#savedKey(name, lab.descriptor.topology));
+    return saveDisks(this.#docker, lab, this.#savedKey(name, planIn(lab.descriptor.topology)));
   }
 
   /** Changes with everything that the disks depend on. */
-  #savedKey(name: string, topology: Topology): string {
+  #savedKey(name: string, topology: Plan): string {
     const parts = JSON.stringify([name, topology, this.#images?.host]);
     return createHash('sha256').update(parts).digest('hex').slice(0, 12);
   }

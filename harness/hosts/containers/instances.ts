@@ -1,6 +1,6 @@
 // Addresses of labs on the same machine: instance n adds n to the second octet of every address.
 import ipaddr from 'ipaddr.js';
-import type { Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import { UsageError } from '../../util/errors.ts';
 
 /** A network that is already used on this machine. */
@@ -14,7 +14,7 @@ export interface TakenNetwork {
  * Adds the instance to the second octet of every address of the lab network. Pod and service networks are unchanged: they exist
  * only inside the hosts. @throws UsageError when an octet would exceed 255
  */
-export function shiftTopology(topology: Topology, instance: number): Topology {
+export function shiftTopology(topology: Plan, instance: number): Plan {
   const shift = (address: string): string => shiftAddress(address, instance);
   const [networkAddress = '', prefixLength = ''] = topology.network.split('/');
   return {
@@ -55,7 +55,7 @@ export function gatewayOf(cidr: string): string {
  * @throws UsageError when none is free
  */
 export function instancesToTry(
-  topology: Topology,
+  topology: Plan,
   taken: readonly TakenNetwork[],
   fixed: number | undefined,
 ): readonly number[] {

@@ -1,7 +1,8 @@
 // Creates the network of a lab: an internal bridge with addresses that are free on this machine.
 import { networkInterfaces } from 'node:os';
 import type Docker from 'dockerode';
-import type { LabDescriptor } from '../../design/topology.ts';
+import type { LabDescriptor } from '../../design/description.ts';
+import { planIn } from '../../design/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../util/errors.ts';
 import { onEngineMachine } from '../engine/engine-machine.ts';
 import { acceptOnBridge, LOAD_BRIDGE_FILTER } from '../engine/firewall.ts';
@@ -69,7 +70,7 @@ async function createInFreeInstance(
       createdAt: new Date().toISOString(),
       topology: shiftTopology(topology, instance),
     };
-    const { network } = descriptor.topology;
+    const { network } = planIn(descriptor.topology);
     try {
       await docker.createNetwork({
         Name: networkName(runId),

@@ -1,6 +1,7 @@
 // Names and labels of a lab's containers and networks, by which other processes find them.
 import { createHash } from 'node:crypto';
-import type { LabDescriptor } from '../../design/topology.ts';
+import type { LabDescriptor } from '../../design/description.ts';
+import { upgradedLab } from '../../record/upgrade.ts';
 
 export const LAB_LABEL = 'holdfast=lab';
 export const RUN_LABEL = 'holdfast.run';
@@ -27,7 +28,7 @@ export function networkLabels(descriptor: LabDescriptor): Labels {
 
 export function descriptorOf(labels: Labels | undefined): LabDescriptor | undefined {
   const json = labels?.[DESCRIPTOR_LABEL];
-  return json === undefined ? undefined : (JSON.parse(json) as LabDescriptor);
+  return json === undefined ? undefined : upgradedLab(JSON.parse(json) as LabDescriptor);
 }
 
 export function networkName(runId: string): string {

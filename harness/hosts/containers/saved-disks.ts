@@ -1,6 +1,7 @@
 // Saves the disks of a finished cluster as images, from which the hosts of later clusters boot.
 import type Docker from 'dockerode';
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
+import { hostsWithRole } from '../../design/description.ts';
+import type { Plan } from '../../design/topology.ts';
 import type { Lab } from '../provider.ts';
 import { containerName, imageLabels, NAME_LABEL } from './labels.ts';
 import { SAVED_VAR } from './var-disk.ts';
@@ -32,7 +33,7 @@ const RESUME_ETCD = 'pkill -CONT -x etcd';
 export async function findSavedDisks(
   docker: Docker,
   key: string,
-  { hosts }: Topology,
+  { hosts }: Plan,
 ): Promise<ReadonlyMap<string, string> | undefined> {
   const images = await docker.listImages({ filters: { label: [`${KEY_LABEL}=${key}`] } });
   const young = images.filter(({ Created: createdS }) => Date.now() - createdS * 1000 < LONGEST_MS);

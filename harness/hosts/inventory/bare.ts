@@ -1,7 +1,8 @@
 // Prepares existing hosts for a cluster and restores them afterwards. The work is done by shell scripts on the host (look.sh,
 // keep.sh, restore.sh), so that a host can also be restored without holdfast.
 import { readFile } from 'node:fs/promises';
-import type { HostPlan, Topology } from '../../design/topology.ts';
+import type { HostPlan } from '../../design/description.ts';
+import type { Plan } from '../../design/topology.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { ANY_EXIT_CODE, type Host, shellQuote } from '../host.ts';
 import type { ClusterNeeds } from '../provider.ts';
@@ -65,7 +66,7 @@ const SETTINGS = [
 export async function unmetRequirements(
   host: Host,
   plan: HostPlan,
-  { vip }: Topology,
+  { vip }: Plan,
   needs: ClusterNeeds | undefined,
   lacks = '',
 ): Promise<readonly string[]> {
@@ -105,7 +106,7 @@ exit 0`;
 export async function backUpHost(
   host: Host,
   plan: HostPlan,
-  { vip, podNetwork, serviceNetwork }: Topology,
+  { vip, podNetwork, serviceNetwork }: Plan,
 ): Promise<void> {
   const stdin = await script('keep.sh', {
     written: WRITTEN.join(' '),

@@ -1,5 +1,5 @@
 // Power control of an existing host, through commands that the user configures in the topology. They run on this machine.
-import type { PowerCommands } from '../../design/topology.ts';
+import type { PowerCommands } from '../../design/description.ts';
 import { asError, EnvironmentError, HoldfastError } from '../../util/errors.ts';
 import { waitFor, type WaitOptions } from '../../util/wait.ts';
 import { waitForSystemd } from '../containers/systemd.ts';

@@ -1,7 +1,7 @@
 // The provider "inventory": existing hosts, reached over SSH.
 import { join } from 'node:path';
+import type { LabDescriptor } from '../../design/description.ts';
 import { isLab } from '../../design/facts.ts';
-import type { LabDescriptor } from '../../design/topology.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
 import { runSteps, type Step } from '../../util/steps.ts';
 import type { Host } from '../host.ts';

@@ -1,5 +1,5 @@
 // SSH connections to the hosts of a topology and to its observer, which may also be this machine.
-import type { LabDescriptor, ObserverPlan, SshSettings } from '../../design/topology.ts';
+import type { LabDescriptor, ObserverPlan, SshSettings } from '../../design/description.ts';
 import { asError, EnvironmentError, explainError, UsageError } from '../../util/errors.ts';
 import type { Host, Power } from '../host.ts';
 import { hostNamed } from '../lab-parts.ts';

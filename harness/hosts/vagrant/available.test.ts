@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { silentProgress } from '../../util/progress.ts';
 import { LabNotes } from '../lab-notes.ts';
@@ -90,7 +90,7 @@ test('fails with exit code 4 and records nothing when no lab can be created', as
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-vagrant-'));
   const provider = new VagrantProvider({ surroundings: surroundingsWith({}), notes: new LabNotes(folder) });
   expect(await provider.unavailable()).toBe('Vagrant is not installed');
-  const refused = provider.provision({ topology: {} as Topology, runId: 'r', progress: silentProgress });
+  const refused = provider.provision({ topology: {} as Plan, runId: 'r', progress: silentProgress });
   await expect(refused).rejects.toThrow(
     'cannot create a lab of virtual machines on this machine: Vagrant is not installed',
   );

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import type { LabDescriptor, Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import { resolveTarget } from '../ssh/resolve.ts';
 import { libvirt } from './libvirt.ts';
 import { machineLab, overSsh, SSH_CONFIG } from './machine-lab.ts';
@@ -39,7 +39,7 @@ writeFileSync(config, VAGRANT_OUTPUT);
 const topology = {
   hosts: [{ name: '10-10-102-91.master', address: '10.10.102.91', roles: ['master'] }],
   observer: { name: 'observer', address: '10.10.103.200' },
-} as unknown as Topology;
+} as unknown as Plan;
 
 test("uses the SSH settings from Vagrant's output", () => {
   const { hosts, observer } = overSsh(topology, config);
@@ -62,7 +62,7 @@ test("uses the SSH settings from Vagrant's output", () => {
 });
 
 test('hosts keep their addresses on the lab network', () => {
-  const descriptor = { runId: 'x1', topology } as LabDescriptor;
+  const descriptor = { runId: 'x1', topology, provider: 'vagrant', instance: 0, createdAt: '' };
   const lab = machineLab(descriptor, libvirt, folder);
   expect(lab.hosts.map(({ name, address }) => `${name} ${address}`)).toEqual([
     '10-10-102-91.master 10.10.102.91',
@@ -75,7 +75,13 @@ test('hosts keep their addresses on the lab network', () => {
 
 test('this machine can be the observer', async () => {
   const observer = { ...topology.observer, local: true } as const;
-  const descriptor = { runId: 'x1', topology: { ...topology, observer } } as LabDescriptor;
+  const descriptor = {
+    runId: 'x1',
+    topology: { ...topology, observer },
+    provider: 'vagrant',
+    instance: 0,
+    createdAt: '',
+  };
   const lab = machineLab(descriptor, libvirt, folder);
   // Clocks are set and power is cut only there.
   expect(lab.machines.map(({ name }) => name)).toEqual(['10-10-102-91.master']);

@@ -1,6 +1,7 @@
 // A lab of virtual machines, reached over SSH and controlled through the hypervisor.
 import { join } from 'node:path';
-import type { LabDescriptor, SshSettings, Topology } from '../../design/topology.ts';
+import type { LabDescriptor, SshSettings } from '../../design/description.ts';
+import { type Plan, planIn } from '../../design/topology.ts';
 import { waitFor } from '../../util/wait.ts';
 import { networkName } from '../containers/labels.ts';
 import type { Host } from '../host.ts';
@@ -33,7 +34,7 @@ export function machineLab(descriptor: LabDescriptor, hypervisor: Hypervisor, fo
   // The records are not on the machines, because restoring a snapshot would revert them.
   const lab = sshLab(
     descriptor,
-    reach(overSsh(topology, join(folder, SSH_CONFIG))),
+    reach(overSsh(planIn(topology), join(folder, SSH_CONFIG))),
     join(folder, 'notes'),
     (host) =>
       isLocal && host.name === topology.observer.name
@@ -66,7 +67,7 @@ export function machineLab(descriptor: LabDescriptor, hypervisor: Hypervisor, fo
 }
 
 /** Adds the SSH settings from Vagrant to a topology. */
-export function overSsh(topology: Topology, config: string): Topology {
+export function overSsh(topology: Plan, config: string): Plan {
   const ssh: SshSettings = { config, sudo: true };
   return {
     ...topology,

@@ -1,6 +1,7 @@
 // The input of vagrant/Vagrantfile: all settings of the machines of a lab, as JSON.
 import ipaddr from 'ipaddr.js';
-import type { LabDescriptor } from '../../design/topology.ts';
+import type { LabDescriptor } from '../../design/description.ts';
+import { planIn } from '../../design/topology.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { networksOverlap } from '../containers/instances.ts';
 import { networkName } from '../containers/labels.ts';
@@ -59,7 +60,7 @@ export function machinePlan(
   { hypervisor, driver, managementAddress }: PlanChoices,
 ): MachinePlan {
   const { box, boxUrl, memoryMiB, cpus } = settings;
-  const [, prefixLength = ''] = topology.network.split('/');
+  const [, prefixLength = ''] = planIn(topology).network.split('/');
   const { observer } = topology;
   return {
     hypervisor,

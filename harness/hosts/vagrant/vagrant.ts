@@ -2,7 +2,8 @@
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { LabDescriptor, Topology } from '../../design/topology.ts';
+import type { LabDescriptor } from '../../design/description.ts';
+import { type Plan, planIn } from '../../design/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../util/errors.ts';
 import type { ProgressListener } from '../../util/progress.ts';
 import { runSteps, type Step } from '../../util/steps.ts';
@@ -99,7 +100,7 @@ export class VagrantProvider implements Provider {
       await this.#writePlan(descriptor, choice.hypervisor);
       await runSteps([this.#up(runId, choice.hypervisor, options.progress)], undefined, options);
       const lab = machineLab(descriptor, choice.hypervisor, this.#folder(runId));
-      await runSteps(lab.machines.map(bootStep(descriptor.topology)), undefined, options);
+      await runSteps(lab.machines.map(bootStep(planIn(descriptor.topology))), undefined, options);
       // holdfast's own box has everything.
       if (this.#box === undefined) await addMissing(lab, options);
       return lab;
@@ -215,7 +216,7 @@ async function firstInstance({ topology, instance }: ProvisionOptions): Promise<
 }
 
 /** Names a new machine and waits until it has booted. */
-function bootStep(topology: Topology): (host: Host) => Step<void> {
+function bootStep(topology: Plan): (host: Host) => Step<void> {
   return (host) => ({
     name: `host ${host.name}`,
     needs: [],
@@ -228,7 +229,7 @@ function bootStep(topology: Topology): (host: Host) => Step<void> {
 }
 
 /** Not done by Vagrant, because it would map the host name to a loopback address, which breaks clusters. */
-async function configureNames(host: Host, topology: Topology, signal: AbortSignal): Promise<void> {
+async function configureNames(host: Host, topology: Plan, signal: AbortSignal): Promise<void> {
   const everyone = [...topology.hosts, topology.observer];
   const hosts = ['127.0.0.1 localhost', ...everyone.map(({ name, address }) => `${address} ${name}`), ''];
   // Synced, so that the files survive an immediate power cut.

@@ -1,6 +1,6 @@
 // etcd loses its quorum, and writes fail until a member is back.
 // https://etcd.io/docs/v3.5/faq/ ("What is failure tolerance?")
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
+import { type Description, hostsWithRole } from '../../design/description.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, formatDuration } from '../../util/text.ts';
 import { damageBy } from '../expectations/damage.ts';
@@ -51,7 +51,7 @@ interface Loss extends LostQuorum {
 }
 
 /** @returns undefined also when the network separates the members: more of them would not help */
-export function quorumLostBy(topology: Topology, fault: InjectedFault): LostQuorum | undefined {
+export function quorumLostBy(topology: Description, fault: InjectedFault): LostQuorum | undefined {
   const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => name);
   const { state, alive, members } = etcdQuorum(hosts, damageBy(fault));
   const lost = members.filter((member) => !alive.includes(member));

@@ -1,8 +1,8 @@
 // The lease of kube-vip, whose holder has the VIP: settings with which no cause of kube-vip occurs, and why a lease expired.
+import type { Description, KubeVipLease } from '../../design/description.ts';
 import { vipLease } from '../../design/facts.ts';
 import { type KubeVipTimes, releasedWithinS } from '../../design/kube-vip.ts';
 import { API_PORT } from '../../design/ports.ts';
-import type { KubeVipLease, Topology } from '../../design/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { leaseTakeoverMs } from '../expectations/lease-election.ts';
@@ -42,7 +42,7 @@ export function ownApiserverSettings(port = API_PORT): string {
 
 /** "vip_leaseduration=18 (now 15), …", and how long a failover then takes. Both are undefined without a lease that was read. */
 export function betterLease(
-  topology: Topology,
+  topology: Description,
 ): { readonly settings: string; readonly failover: string } | undefined {
   const lease = vipLease(topology);
   if (!lease || lease.isGuess) return undefined;

@@ -2,8 +2,8 @@
 //
 // Another candidate may take a lease only when it has not seen a renewal for the lease's duration (client-go, tools/leaderelection;
 // kube-controller-manager --leader-elect-lease-duration).
+import type { ClusterTimers, Description } from '../../design/description.ts';
 import { timerOf } from '../../design/facts.ts';
-import type { ClusterTimers, Topology } from '../../design/topology.ts';
 import type { DemandMade, LeaseSeen, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { formatDuration } from '../../util/text.ts';
@@ -85,7 +85,7 @@ const BETTER = [
   { timer: 'leaseRetryPeriod', flag: '--leader-elect-retry-period', ms: 1_000 },
 ] as const;
 
-function remedyFor(topology: Topology): string | undefined {
+function remedyFor(topology: Description): string | undefined {
   const { cluster } = topology;
   const longer = BETTER.filter(({ timer, ms }) => (timerOf(topology, timer)?.value ?? 0) > ms);
   if (!cluster || longer.length === 0) return undefined;

@@ -1,8 +1,8 @@
 // Stacked etcd: the apiserver with the VIP loses its etcd member and uses no other.
 //
 // kubeadm configures each apiserver to use only the member on its own host (kubernetes.io, "Options for Highly Available Topology").
+import { type Description, hostsWithRole } from '../../design/description.ts';
 import { asksOwnMemberOnly, balancerOf } from '../../design/facts.ts';
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { damageBy } from '../expectations/damage.ts';
@@ -67,7 +67,7 @@ function lossBy(record: ScenarioRecord, result: ScenarioResult, fault: InjectedF
 function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | undefined {
   const { topology } = record.run;
   const instances = vrrpInstancesAt(record, fault.injected.fromMs) ?? [];
-  const waitMs = (some: Topology): number => {
+  const waitMs = (some: Description): number => {
     const predictions = expectationsOf(some, instances, fault.effect ? [fault.effect] : [], host);
     const api = predictions.find(({ capability }) => capability === 'api');
     return api?.settled === true ? api.transitionMs : Infinity;
@@ -79,14 +79,10 @@ function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | unde
 }
 
 /** The same cluster, with apiservers that use all etcd members. */
-function withAllEtcdServers(topology: Topology): Topology {
+function withAllEtcdServers(topology: Description): Description {
   const namesOf = (role: 'master' | 'etcd'): string[] =>
     hostsWithRole(topology, role).map(({ name }) => name);
   const { cluster } = topology;
   const servers = Object.fromEntries(namesOf('master').map((name) => [name, namesOf('etcd')]));
-  return {
-    ...topology,
-    etcdServers: 'all',
-    ...(cluster && { cluster: { ...cluster, etcd: { ...cluster.etcd, servers } } }),
-  };
+  return { ...topology, cluster: { ...cluster, etcd: { ...cluster.etcd, servers } } };
 }

@@ -2,8 +2,8 @@
 //
 // Nodes of RKE2, k3s, k0s, MicroK8s and kubespray reach the API through a load balancer of their own. RKE2's did not check its servers before
 // v1.28.9 (k3s, pull request 9757), and kept the connections to one that no longer worked.
+import { type Description, hostsWithRole } from '../../design/description.ts';
 import { endpointUrl } from '../../design/facts.ts';
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
 import { formatDuration } from '../../util/text.ts';
 import { otherNodesLost } from '../expectations/other-nodes.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';
@@ -41,8 +41,8 @@ export const nodeKeepsLostServer: Cause = {
   },
 };
 
-function remedyFor(topology: Topology, nodes: string): string {
-  return topology.cluster?.distribution === 'RKE2'
+function remedyFor(topology: Description, nodes: string): string {
+  return topology.cluster.distribution === 'RKE2'
     ? `Upgrade RKE2 to v1.28.9 or newer: the load balancer on ${nodes} then closes its connections to a server that fails its health check.`
     : `Let kubelet on ${nodes} use ${endpointUrl(topology)} like other clients (server in its kubeconfig), or a load balancer that checks /readyz of each apiserver and closes connections to one that fails.`;
 }

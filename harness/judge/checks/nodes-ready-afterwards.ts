@@ -1,10 +1,10 @@
 // Judges whether the cluster recovers after the fault is healed.
-import { clusterMembers } from '../../design/topology.ts';
+import { clusterMembers } from '../../design/description.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, ms } from '../../util/text.ts';
 import { type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';
-import { eventsOfType, faultCourses } from '../scenario-view.ts';
 import { repairsIn } from '../results/repairs.ts';
+import { eventsOfType, faultCourses } from '../scenario-view.ts';
 
 export const nodesReadyAfterwards = {
   name: 'nodes-ready-afterwards',

@@ -3,10 +3,10 @@ import { hasVrrp, isLab } from '../../design/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import { type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';
+import { advertTimelineOf } from '../results/vip-results.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { VipStretch } from '../timelines/vip-timeline.ts';
 import { vipTimelineOf } from '../timelines/vip-view.ts';
-import { advertTimelineOf } from '../results/vip-results.ts';
 
 export const oneHolderAfterwards = {
   name: 'one-holder-afterwards',
@@ -51,8 +51,9 @@ function contradictionOnWire(record: ScenarioRecord, holder: string, sinceMs: nu
   // A capture that starts after the last one has ended belongs to the next scenario, with its adverts.
   const ended = eventsOfType(record.events, 'capture').findLast(({ state }) => state !== 'started');
   const endMs = ended?.atMs ?? wire?.captured.at(-1)?.toMs;
-  if (!wire || endMs === undefined) return undefined;
-  const { virtualRouterId, advertIntervalS } = record.run.topology.keepalived;
+  const { keepalived } = record.run.topology;
+  if (!wire || endMs === undefined || !keepalived) return undefined;
+  const { virtualRouterId, advertIntervalS } = keepalived;
   const isOurs = (one: { readonly virtualRouterId: number }): boolean =>
     one.virtualRouterId === virtualRouterId;
   const intervalMs = 1000 * advertIntervalS;

@@ -1,6 +1,7 @@
 // Predicts the state of the control plane under a fault: which apiservers serve, and which hosts hold the VIP. Answers are
 // true, false or undefined (uncertain).
 import { noticedWithinMs } from '../../design/balancer.ts';
+import { type Description, hostsWithRole } from '../../design/description.ts';
 import {
   balancerOf,
   endpointPort,
@@ -10,7 +11,6 @@ import {
   releaseOf,
   vipKeeper,
 } from '../../design/facts.ts';
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
 import type { TrackScript, VrrpInstance } from '../../design/vrrp.ts';
 import type { Damage } from './damage.ts';
 import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
@@ -40,7 +40,7 @@ export function outcome(settled: Answer, because: string, transitionMs = 0): Out
 }
 
 export interface ControlPlane {
-  readonly topology: Topology;
+  readonly topology: Description;
   /** keepalived's instances, as read before the fault. */
   readonly instances: readonly VrrpInstance[];
   /** The holder of the VIP when the fault was injected. */
@@ -59,7 +59,7 @@ export interface ControlPlane {
 }
 
 export function controlPlaneOf(
-  topology: Topology,
+  topology: Description,
   instances: readonly VrrpInstance[],
   damage: Damage,
   knownHolder: string | undefined,
@@ -102,7 +102,7 @@ export function controlPlaneOf(
  * An apiserver needs an etcd member with a leader. If it also reaches members without one, the outcome is uncertain, because
  * its etcd client does not check for a leader. If it is unknown which members it uses, all of them must be useful.
  */
-function apiserverServes(master: string, topology: Topology, quorum: Quorum, damage: Damage): Answer {
+function apiserverServes(master: string, topology: Description, quorum: Quorum, damage: Damage): Answer {
   if (!damage.runsProcess(master, 'kube-apiserver')) return false;
   const withoutEtcd = releaseOf(topology).readsNeedQuorum ? false : undefined;
   if (quorum.state === 'lost') return withoutEtcd;
@@ -127,14 +127,14 @@ function looksForHaproxy({ command, content = '' }: TrackScript): boolean {
   return /\b(killall -0|pkill -0|pidof|pgrep|is-active)\b[^\n]*\bhaproxy\b/.test(`${command}\n${content}`);
 }
 
-function isAboutBalancer(topology: Topology, { command, content = '' }: TrackScript): boolean {
-  const port = topology.cluster?.balancer?.port ?? endpointPort(topology);
+function isAboutBalancer(topology: Description, { command, content = '' }: TrackScript): boolean {
+  const port = topology.cluster.balancer?.port ?? endpointPort(topology);
   return balancerOf(topology) !== undefined && `${command}${content}`.includes(`:${port}`);
 }
 
 /** Once the balancer on a host has noticed which apiservers are down, one that works is enough. */
 function throughBalancer(
-  topology: Topology,
+  topology: Description,
   damage: Damage,
   host: string,
   answers: (master: string) => Answer,

@@ -7,13 +7,13 @@ import {
   TOPOLOGY,
   VRRP_INSTANCES,
 } from '../../../fixtures/runs/good-run-plan.ts';
-import type { Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { subsetsOf } from './damage.ts';
 import { expectationsOf, type Prediction } from './expectations.ts';
 
 const THIRD_ETCD = '10-10-103-98.etcd';
-const THREE_ETCD: Topology = {
+const THREE_ETCD: Plan = {
   ...TOPOLOGY,
   name: 'three-etcd',
   hosts: [
@@ -258,11 +258,7 @@ test('health requests may succeed until the apiserver detects the loss of quorum
   }
 });
 
-function predict(
-  effects: readonly FaultEffect[],
-  capability: string,
-  topology: Topology = TOPOLOGY,
-): Prediction {
+function predict(effects: readonly FaultEffect[], capability: string, topology: Plan = TOPOLOGY): Prediction {
   const found = expectationsOf(topology, VRRP_INSTANCES, effects).find(
     (one) => one.capability === capability,
   );

@@ -1,14 +1,14 @@
 // Predicts which capabilities must, may and must not fail, from the topology, the live keepalived configuration and the faults
 // in force. The behaviour of the programs is modelled in quorum.ts, election.ts and timers.ts.
+import { type Description, type HostRole, hostsWithRole } from '../../design/description.ts';
 import {
   asksOwnMemberOnly,
   etcdMembersOf,
   hasVipHolder,
   hasWorkload,
-  vipKeeper,
   holderLease,
+  vipKeeper,
 } from '../../design/facts.ts';
-import { type HostRole, hostsWithRole, type Topology } from '../../design/topology.ts';
 import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
 import type { FaultEffect, ProbeDefinition } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
@@ -39,7 +39,6 @@ import {
   UNDER_WAY_MS,
 } from './timers.ts';
 import { moveOf, moveOfClients } from './vip-move.ts';
-import { asLostHosts, limitOf, type WorstCase, worstCaseOfApi, worstOfLosses } from './worst-case.ts';
 import {
   canSchedule,
   dnsFrom,
@@ -49,6 +48,7 @@ import {
   serviceOn,
   workloadNodes,
 } from './workload.ts';
+import { asLostHosts, limitOf, type WorstCase, worstCaseOfApi, worstOfLosses } from './worst-case.ts';
 
 /** The expectation for one capability, in the form that checks compare with measurements. */
 export interface Prediction extends Outcome, Pick<Expectation, 'capability' | 'expected'> {
@@ -72,7 +72,7 @@ export function capabilityOf({ capability, cached, host, from, task }: ProbeDefi
  * @param etcdLeader at that time; default: any member may be it
  */
 export function expectationsOf(
-  topology: Topology,
+  topology: Description,
   instances: readonly VrrpInstance[],
   effects: readonly FaultEffect[],
   holder: string | undefined = electMaster(instances)?.host,
@@ -136,7 +136,7 @@ export function asExpectation({
 
 type Capability = readonly [name: string, outcomeIn: (plane: ControlPlane) => Outcome];
 
-function capabilitiesOf(topology: Topology): readonly Capability[] {
+function capabilitiesOf(topology: Description): readonly Capability[] {
   const observer = topology.observer.name;
   const names = (role: HostRole): string[] => hostsWithRole(topology, role).map(({ name }) => name);
   const capabilities: Capability[] = [

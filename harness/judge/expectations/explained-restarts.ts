@@ -1,6 +1,6 @@
 // Which restarts a fault explains: those of its targets, and known consequences on other hosts and processes.
+import { type Description, hostsWithRole, type ProcessName } from '../../design/description.ts';
 import { rowOf, supervisorOf, unitOf } from '../../design/facts.ts';
-import { hostsWithRole, type ProcessName, type Topology } from '../../design/topology.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { BOOT } from '../../record/lives.ts';
 import { damageOf } from '../expectations/damage.ts';
@@ -31,7 +31,7 @@ export function explainedBy(record: ScenarioRecord): (host: string, unit: string
     const name = unit.replace(/\.service$/, '');
     const what = unit === `${unitOf('containerd', topology)}.service` ? 'containerd' : name;
     // All of k3s ends when its controller-manager loses the lease.
-    const contained = (topology.cluster?.components ?? [])
+    const contained = topology.cluster.components
       .filter((one) => one.host === host && one.supervisor === 'systemd' && one.unit === name)
       .map(({ program }) => program);
     const parent = rowOf(topology).units?.[unitOfProgram(topology, host, what) ?? name];
@@ -47,11 +47,11 @@ export function explainedBy(record: ScenarioRecord): (host: string, unit: string
   };
 }
 
-function unitOfProgram({ cluster }: Topology, host: string, program: string): string | undefined {
+function unitOfProgram({ cluster }: Description, host: string, program: string): string | undefined {
   return cluster?.components.find((one) => one.host === host && one.program === program)?.unit;
 }
 
-function explains(effect: FaultEffect, topology: Topology, host: string, what: string): boolean {
+function explains(effect: FaultEffect, topology: Description, host: string, what: string): boolean {
   const { hostsDown = [], hostsFrozen = [], processesDown = [], cuts = [] } = effect;
   const disturbed = [...hostsFrozen, ...(effect.impaired ?? []).map((poor) => poor.host)];
   // A frozen or impaired host explains process restarts, but not a reboot.
@@ -82,7 +82,7 @@ function explains(effect: FaultEffect, topology: Topology, host: string, what: s
   return hitsApi && LEASE_HOLDERS.includes(what);
 }
 
-function needsRuntime(what: string, topology: Topology): boolean {
+function needsRuntime(what: string, topology: Description): boolean {
   if (what === 'etcd' || what === 'keepalived') return supervisorOf(what, topology) === 'static-pod';
   return ['kubelet', 'kube-apiserver', ...LEASE_HOLDERS].includes(what);
 }

@@ -3,6 +3,7 @@ import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
 import { asExpectation, expectationsOf, type Prediction } from '../expectations/expectations.ts';
+import { type Starved, starvedTimes } from '../measurement/machine.ts';
 import type { Expectation } from '../result.ts';
 import {
   beginningMs,
@@ -18,13 +19,6 @@ import type { Span } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
 import { NEW_POD } from './workload.ts';
 import { limitOf, worstOfLosses } from './worst-case.ts';
-import { type Starved, starvedTimes } from '../measurement/machine.ts';
-
-/**
- * Older records lack the time at which healing started, so it is estimated. They hold only power cuts, and a host needs
- * longer than this to boot.
- */
-const HEALING_TAKES_MS = 3_000;
 
 /**
  * From the injection of one fault until the next injection, or until healing of a fault in force starts. A scenario without
@@ -190,8 +184,6 @@ function costOf(prediction: Prediction): number {
 }
 
 /** The earliest time at which the fault may have lost its effect. */
-export function healedFromMs({ healed, healingMs = Infinity, injected, evidence }: InjectedFault): number {
-  if (!healed || healed.fromMs !== undefined) return healingMs;
-  const earliestMs = evidence.length > 0 ? injected.toMs : 0;
-  return Math.max(earliestMs, healed.atMs - HEALING_TAKES_MS);
+export function healedFromMs({ healingMs = Infinity }: InjectedFault): number {
+  return healingMs;
 }

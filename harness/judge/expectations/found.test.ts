@@ -7,7 +7,8 @@ import {
   STACKED_INSTANCES,
   STACKED_MASTERS,
 } from '../../../fixtures/runs/found-topology.ts';
-import type { BalancerTimes, ClusterTimers, SourcedMs, Topology } from '../../design/topology.ts';
+import type { BalancerTimes, ClusterTimers, SourcedMs } from '../../design/description.ts';
+import type { Plan } from '../../design/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { subsetsOf } from './damage.ts';
 import { scriptSucceeds } from './election.ts';
@@ -15,7 +16,7 @@ import { expectationsOf, type Prediction } from './expectations.ts';
 
 const API = ['api', 'api-read', 'api-write', 'api-watch'];
 
-function predict(topology: Topology, effects: readonly FaultEffect[], capability: string): Prediction {
+function predict(topology: Plan, effects: readonly FaultEffect[], capability: string): Prediction {
   const instances = topology.cluster?.vip.by === 'keepalived' ? STACKED_INSTANCES : [];
   const found = expectationsOf(topology, instances, effects).find((one) => one.capability === capability);
   if (!found) throw new Error(`no expectation for ${capability}`);
@@ -55,7 +56,7 @@ describe('with etcd stacked on the masters', () => {
   });
 
   test('if systemd runs etcd, apiservers use all members and survive the loss of one', () => {
-    const bySystemd: Topology = {
+    const bySystemd: Plan = {
       ...STACKED,
       cluster: { ...FOUND, etcd: { servers: { 'cp-1': STACKED_MASTERS } } },
     };
@@ -75,7 +76,7 @@ describe('with etcd stacked on the masters', () => {
   test('the loss of a member on another host affects an apiserver for one leader election at most', () => {
     const down = [{ hostsDown: ['cp-3'] }];
     expect(predict(STACKED, down, 'apiserver cp-2').transitionMs).toBe(4_000);
-    const slowElection: Topology = {
+    const slowElection: Plan = {
       ...STACKED,
       cluster: { ...FOUND, timers: { etcdElection: { value: 2_500, from: 'etcd on cp-1' } } },
     };
@@ -92,7 +93,7 @@ describe('with etcd stacked on the masters', () => {
   test('a service is expected only if there is a workload', () => {
     const names = expectationsOf(STACKED, STACKED_INSTANCES, []).map(({ capability }) => capability);
     expect(names.filter((name) => name.startsWith('service'))).toEqual([]);
-    const withWorkload: Topology = { ...STACKED, cluster: { ...FOUND, hasWorkload: true } };
+    const withWorkload: Plan = { ...STACKED, cluster: { ...FOUND, hasWorkload: true } };
     const more = expectationsOf(withWorkload, STACKED_INSTANCES, []).map(({ capability }) => capability);
     expect(more).toContain('service worker-1');
   });
@@ -100,7 +101,7 @@ describe('with etcd stacked on the masters', () => {
 
 describe('with timers read from its programs', () => {
   const sourced = (value: number): SourcedMs => ({ value, from: 'etcd on cp-1' });
-  const withTimers = (timers: ClusterTimers): Topology => ({ ...STACKED, cluster: { ...FOUND, timers } });
+  const withTimers = (timers: ClusterTimers): Plan => ({ ...STACKED, cluster: { ...FOUND, timers } });
   const down = [{ hostsDown: ['cp-3'] }];
 
   test('an election of etcd takes as long as its timeout says', () => {
@@ -131,7 +132,7 @@ describe('with timers read from its programs', () => {
 });
 
 describe('an apiserver', () => {
-  const withServers = (servers: Readonly<Record<string, readonly string[]>>): Topology => ({
+  const withServers = (servers: Readonly<Record<string, readonly string[]>>): Plan => ({
     ...STACKED,
     cluster: { ...FOUND, etcd: { ...FOUND.etcd, servers } },
   });
@@ -189,7 +190,7 @@ describe('with an endpoint that keepalived does not manage', () => {
 
 describe('with kube-vip', () => {
   const lease = { name: 'plndr-cp-lock', durationS: 5, retryPeriodS: 1 };
-  const topology: Topology = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
+  const topology: Plan = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
   const lost = (process: 'kube-apiserver' | 'kube-vip', how: 'killed' | 'paused'): FaultEffect => ({
     processesDown: [{ host: 'cp-1', process, how }],
   });
@@ -206,7 +207,7 @@ describe('with kube-vip', () => {
 
   test('the move is not judged if the times of the lease are unknown', () => {
     const vip = { by: 'kube-vip', lease: { ...lease, isGuess: true } } as const;
-    const guessed: Topology = { ...STACKED, cluster: { ...FOUND, vip } };
+    const guessed: Plan = { ...STACKED, cluster: { ...FOUND, vip } };
     expect(predict(guessed, [{ hostsDown: ['cp-1'] }], 'api').settled).toBeUndefined();
     expect(predict(guessed, [{ hostsDown: ['cp-2'] }], 'vip').expected).toBe('must-not-fail');
   });
@@ -227,7 +228,7 @@ describe('with kube-vip', () => {
 });
 
 describe('with a VIP that every node announces to routers', () => {
-  const announced = (hungMs: number | 'never'): Topology => ({
+  const announced = (hungMs: number | 'never'): Plan => ({
     ...STACKED,
     cluster: { ...FOUND, vip: { by: 'other', bgp: 'all' }, balancer: { noticeMs: 30_000, hungMs } },
   });
@@ -261,7 +262,7 @@ describe('with a VIP that every node announces to routers', () => {
 });
 
 describe('with HAProxy behind the VIP', () => {
-  const behind = (balancer: BalancerTimes): Topology => ({
+  const behind = (balancer: BalancerTimes): Plan => ({
     ...STACKED,
     cluster: { ...FOUND, endpointPort: 9443, balancer },
   });

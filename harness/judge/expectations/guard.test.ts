@@ -9,7 +9,7 @@ import {
   TOPOLOGY,
   VRRP_INSTANCES,
 } from '../../../fixtures/runs/good-run-plan.ts';
-import type { Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../../design/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { controlPlaneOf } from './control-plane.ts';
@@ -18,7 +18,7 @@ import { type Departure, departureBudget, departureOf, giveBackBudget } from './
 import { expectationsOf, type Prediction } from './expectations.ts';
 import { GUARD_NOTICE_MS, GUARD_RETURN_MS, guardStops } from './guard.ts';
 
-const GUARDED: Topology = { ...TOPOLOGY, guard: 'on' };
+const GUARDED: Plan = { ...TOPOLOGY, guard: 'on' };
 const [, successor] = VRRP_INSTANCES;
 
 function kubeletDown(host: string, more: object = {}): FaultEffect {
@@ -150,12 +150,12 @@ describe('with a guard', () => {
   });
 });
 
-function departureBy(effect: FaultEffect, topology: Topology = GUARDED): Departure | undefined {
+function departureBy(effect: FaultEffect, topology: Plan = GUARDED): Departure | undefined {
   const plane = controlPlaneOf(topology, VRRP_INSTANCES, damageOf([effect]), HOLDER);
   return departureOf(plane);
 }
 
-function predict(effect: FaultEffect, capability: string, topology: Topology = GUARDED): Prediction {
+function predict(effect: FaultEffect, capability: string, topology: Plan = GUARDED): Prediction {
   const found = expectationsOf(topology, VRRP_INSTANCES, [effect]).find(
     (one) => one.capability === capability,
   );

@@ -1,7 +1,7 @@
 // Models the on-host guard (fixtures/guard), which follows the operating rules of the reference design: it stops keepalived
 // on a host whose kubelet is dead or that reaches no other host.
+import { type Description, hostsWithRole } from '../../design/description.ts';
 import { GUARD_ROUNDS } from '../../design/guard-rounds.ts';
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
 import type { Damage } from './damage.ts';
 
 /** Extra time for starting processes on a busy machine. */
@@ -18,7 +18,7 @@ export const GUARD_NOTICE_MS =
 export const GUARD_RETURN_MS = 1000 * (LONGEST_ROUND_S + intervalS * rise) + GUARD_ALLOWANCE_MS;
 
 /** Why the guard stops keepalived on a control-plane node, as a clause; undefined when it does not. */
-export function guardStops(topology: Topology, damage: Damage, master: string): string | undefined {
+export function guardStops(topology: Description, damage: Damage, master: string): string | undefined {
   if (topology.guard !== 'on' || !damage.runs(master)) return undefined;
   const kubelet = damage.lostProcess(master, 'kubelet');
   // systemd reports a paused process as active.
@@ -31,7 +31,7 @@ export function guardStops(topology: Topology, damage: Damage, master: string): 
 }
 
 /** The damage including keepalived processes stopped by the guard. */
-export function guardedDamage(topology: Topology, damage: Damage): Damage {
+export function guardedDamage(topology: Description, damage: Damage): Damage {
   const stopped = hostsWithRole(topology, 'master')
     .map(({ name }) => name)
     .filter((name) => guardStops(topology, damage, name) !== undefined);

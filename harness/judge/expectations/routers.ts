@@ -1,10 +1,10 @@
 // Models routers that spread clients over all control-plane nodes which announce the VIP to them (kube-vip in BGP mode).
+import { type Description, hostsWithRole } from '../../design/description.ts';
 import { balancerOf } from '../../design/facts.ts';
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
 import type { Damage } from './damage.ts';
 
 interface Plane {
-  readonly topology: Topology;
+  readonly topology: Description;
   readonly damage: Damage;
 }
 

@@ -1,9 +1,9 @@
 // Timers of Kubernetes and etcd that expectations depend on, with their sources. VRRP timers are in vrrp.ts.
-import { type Facts, timerOf } from '../../design/facts.ts';
-import type { ClusterTimers } from '../../design/topology.ts';
+import type { ClusterTimers, Description } from '../../design/description.ts';
+import { timerOf } from '../../design/facts.ts';
 
 /** Infinity: unknown. The API then gets a generous limit (worst-case.ts), and nothing else is judged by it. */
-function timerMs(facts: Facts, name: keyof ClusterTimers): number {
+function timerMs(facts: Description, name: keyof ClusterTimers): number {
   return timerOf(facts, name)?.value ?? Infinity;
 }
 
@@ -11,7 +11,7 @@ function timerMs(facts: Facts, name: keyof ClusterTimers): number {
  * etcd: a follower without a leader campaigns after a random time between one and two election timeouts. This allows for one
  * split vote.
  */
-export function etcdElectionMs(facts: Facts): number {
+export function etcdElectionMs(facts: Description): number {
   return 2 * 2 * timerMs(facts, 'etcdElection');
 }
 
@@ -21,7 +21,7 @@ export function etcdRequestMs(electionTimeoutMs: number): number {
 }
 
 /** etcd: a member that is asked to end waits as long for its clients, while it still leads. */
-export function etcdShutdownMs(facts: Facts): number {
+export function etcdShutdownMs(facts: Description): number {
   return etcdRequestMs(timerMs(facts, 'etcdElection'));
 }
 
@@ -51,7 +51,7 @@ export interface LeaseTimes {
  * of 1.2 (k8s.io/client-go/tools/leaderelection: JitterFactor). A candidate may see the last renewal one look late, waits for the
  * duration of the lease, and takes over at its next look. Infinity: unknown.
  */
-export function leaseTimes(facts: Facts): LeaseTimes {
+export function leaseTimes(facts: Description): LeaseTimes {
   const durationMs = timerMs(facts, 'leaseDuration');
   const lookMs = Math.round(timerMs(facts, 'leaseRetryPeriod') * (1 + 1.2));
   const renewDeadlineMs = timerMs(facts, 'leaseRenewDeadline');
@@ -62,7 +62,7 @@ export function leaseTimes(facts: Facts): LeaseTimes {
 const LONGEST_TAKEOVER_MS = 240_000;
 
 /** Within this time after a leader of controller-manager or scheduler has died, another one leads. */
-export function leaderTakeoverMs(facts: Facts): number {
+export function leaderTakeoverMs(facts: Description): number {
   return Math.min(leaseTimes(facts).takeoverMs + 1_000, LONGEST_TAKEOVER_MS);
 }
 
@@ -73,7 +73,7 @@ export const ENDPOINTS_ALLOWANCE_MS = 5_000;
  * kube-controller-manager: a node becomes NotReady after --node-monitor-grace-period, checked every --node-monitor-period
  * (5 s). Its pods are then removed from the endpoints, and kube-proxy updates its rules within seconds.
  */
-export function endpointsRemoved(facts: Facts): { readonly ms: number; readonly because: string } {
+export function endpointsRemoved(facts: Description): { readonly ms: number; readonly because: string } {
   const graceMs = timerMs(facts, 'nodeGrace');
   return {
     ms: graceMs + NODE_MONITOR_MS + ENDPOINTS_ALLOWANCE_MS,

@@ -1,6 +1,6 @@
 // Predicts whether the VIP moves under a fault, where to, and how long that takes.
+import type { KubeVipLease } from '../../design/description.ts';
 import { hasVipHolder, holderLease } from '../../design/facts.ts';
-import type { KubeVipLease } from '../../design/topology.ts';
 import { type ControlPlane, electionWithin } from './control-plane.ts';
 import { departureOf, latestTakeoverMs, whenTakenOver } from './departure.ts';
 import { leaseTakeoverMs } from './lease-election.ts';
@@ -17,7 +17,7 @@ export function moveOf(plane: ControlPlane): Move {
   const stays = (because: string): Move => ({ ms: 0, leavesGap: false, because });
   if (!hasVipHolder(plane.topology)) {
     return stays(
-      plane.topology.cluster?.vip.bgp
+      plane.topology.cluster.vip.bgp
         ? 'routers send clients to control-plane nodes that announce the VIP'
         : 'clients reach the API through a load balancer, which may choose any control-plane node',
     );

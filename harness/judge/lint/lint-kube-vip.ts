@@ -1,7 +1,7 @@
 // Finds settings of kube-vip with which two hosts hold the VIP after a network failure, or one whose apiserver has failed.
+import type { Description } from '../../design/description.ts';
 import { kubeVipDefaults, type KubeVipTimes, releasedWithinS, usesService } from '../../design/kube-vip.ts';
 import type { LintFinding } from '../../design/lint.ts';
-import type { Topology } from '../../design/topology.ts';
 import { BETTER_SETTINGS, ownApiserverSettings } from '../causes/kube-vip-settings.ts';
 
 /** kubeadm's certificate is valid for the name "kubernetes", which kube-vip's manifest maps to the host itself. */
@@ -39,7 +39,7 @@ export function lintKubeVip({ file, image, env, hasKubeconfig }: KubeVipManifest
 }
 
 /** Of a running cluster. */
-export function lintRoutes({ cluster }: Pick<Topology, 'cluster'>): readonly LintFinding[] {
+export function lintRoutes({ cluster }: Pick<Description, 'cluster'>): readonly LintFinding[] {
   const { vip, balancer } = cluster ?? {};
   return vip?.bgp && balancer?.hungMs === 'never' ? [unchecked(balancer.from ?? 'kube-vip')] : [];
 }

@@ -1,5 +1,4 @@
 // Was the cluster restored? The fingerprints before and after a scenario, compared part by part.
-import { CONTROL_PLANE_PODS, controlPlanePods } from '../../design/control-plane-pods.ts';
 import type { FingerprintTaken, ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Cleanliness } from '../verdict.ts';
@@ -28,11 +27,7 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
       ],
     };
   }
-  const watched = watchedPods(record);
-  const [was, is] = [
-    { ...watched.first, ...before.parts },
-    { ...watched.last, ...after.parts },
-  ];
+  const [was, is] = [before.parts, after.parts];
   const meant = eventsOfType(record.events, 'fault.prepared').flatMap(({ changes = [] }) => changes);
   const parts = [...new Set([...Object.keys(was), ...Object.keys(is)])].filter(
     (part) => !meant.includes(part),
@@ -47,17 +42,6 @@ function unsteady({ events }: ScenarioRecord): string[] {
   if (!last || last.ok) return [];
   const unmet = last.findings.filter((finding) => !finding.endsWith(': yes'));
   return [`Not restored: the cluster did not become steady again (${unmet.join('; ')}).`];
-}
-
-/** Older fingerprints lack the control-plane pods, so their state is taken from the watch on the API. */
-function watchedPods({ events, run }: ScenarioRecord): { readonly first?: Parts; readonly last?: Parts } {
-  const seen = eventsOfType(events, 'pod').map(({ pod, ready }) => [pod, ready] as const);
-  if (seen.length === 0) return {};
-  const part = (states: typeof seen): Parts => ({
-    [CONTROL_PLANE_PODS]: controlPlanePods(run.topology, new Map(states)).ready.join('\n'),
-  });
-  // Of several entries with one key a Map keeps the last.
-  return { first: part(seen.toReversed()), last: part(seen) };
 }
 
 function differenceIn(part: string, before: Parts, after: Parts): string[] {

@@ -1,12 +1,15 @@
 // What the design promises for the loss of each single host, whichever scenarios ran.
+import { type Description, hostsWithRole } from '../../design/description.ts';
 import { hasVipHolder, hasVrrp } from '../../design/facts.ts';
-import { hostsWithRole, type Topology } from '../../design/topology.ts';
 import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
 import { expectationsOf } from '../expectations/expectations.ts';
 import type { Designed } from '../result.ts';
 
 /** Without losses whose outcome is uncertain. undefined if keepalived's configuration was not read. */
-export function designResult(topology: Topology, instances: readonly VrrpInstance[]): Designed[] | undefined {
+export function designResult(
+  topology: Description,
+  instances: readonly VrrpInstance[],
+): Designed[] | undefined {
   if (hasVrrp(topology) && instances.length === 0) return undefined;
   const [first] = hostsWithRole(topology, 'master');
   const holder = hasVipHolder(topology) ? (electMaster(instances)?.host ?? first?.name) : first?.name;

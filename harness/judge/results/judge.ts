@@ -4,9 +4,14 @@ import type { RunFrame, RunRecord, ScenarioRecord } from '../../record/events.ts
 import { asError } from '../../util/errors.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import { causesOf, explainedFailures } from '../causes/index.ts';
+import { enoughSamples } from '../checks/enough-samples.ts';
+import { checkNames, CHECKS } from '../checks/index.ts';
+import { expectationsFor } from '../expectations/fault-spans.ts';
 import { decompositionOf } from '../failover/decomposition.ts';
 import { failoverPremise } from '../failover/premise.ts';
 import { writesOf } from '../ledger.ts';
+import { promiseResults } from '../promises/judged.ts';
+import { notJudgedIn } from '../promises/not-judged.ts';
 import {
   type CheckResult,
   counts,
@@ -22,15 +27,10 @@ import { betterOrders } from './better-order.ts';
 import { changeResult } from './change.ts';
 import { changesOf } from './changes.ts';
 import { compareFingerprints } from './cleanliness.ts';
-import { expectationsFor } from '../expectations/fault-spans.ts';
+import { designResult } from './design.ts';
 import { findingsOf } from './findings.ts';
-import { enoughSamples } from '../checks/enough-samples.ts';
-import { checkNames, CHECKS } from '../checks/index.ts';
 import { loadResult } from './load.ts';
 import { outageResults, stretchResults } from './outage-results.ts';
-import { promiseResults } from '../promises/judged.ts';
-import { notJudgedIn } from '../promises/not-judged.ts';
-import { designResult } from './design.ts';
 import { probeResults } from './probe-results.ts';
 import { overheadMsOf, summarizeNoise, summarizeProvision } from './run-summary.ts';
 import { vipResult } from './vip-results.ts';
@@ -170,7 +170,7 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
     ...outcomeOf(scenarios, interrupted, cleanupFailures),
     provision: summarizeProvision(events),
     overheadMs: overheadMsOf(events, scenarios),
-    ...(run.topology.cluster && {
+    ...(!run.topology.cluster.isPlanned && {
       timers: runTimers(run.topology, latestInstances(events)),
       unknown: run.topology.cluster.unknown,
     }),

@@ -1,5 +1,5 @@
 // Names what a fault took from the cluster: "the loss of a worker", "a crash of kube-apiserver on the VIP holder".
-import type { HostPlan, Topology } from '../../design/topology.ts';
+import type { Description, HostPlan } from '../../design/description.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 
 /** Faults with the same event on hosts of the same kind are the same loss. */
@@ -82,7 +82,7 @@ const VIP_PROCESSES: readonly unknown[] = ['kube-apiserver', 'keepalived', 'kube
 /** @param holders of the VIP when the fault was injected */
 export function lossOf(
   { kind: fault, target, params }: Pick<FaultPrepared, 'kind' | 'target' | 'params'>,
-  topology: Topology,
+  topology: Description,
   holders: readonly string[],
 ): Loss {
   const hosts = target.split(',').toSorted();
@@ -105,12 +105,12 @@ const KINDS: readonly (readonly [kind: HostKind, isOf: (host: HostPlan) => boole
   ['etcd member', ({ roles }) => roles.includes('etcd')],
 ];
 
-function hostsOf(kind: HostKind, { hosts }: Topology): readonly HostPlan[] {
+function hostsOf(kind: HostKind, { hosts }: Description): readonly HostPlan[] {
   return hosts.filter(KINDS.find(([name]) => name === kind)?.[1] ?? (() => true));
 }
 
 /** "host" if they are of different kinds. */
-function kindOf(names: readonly string[], topology: Topology): HostKind {
+function kindOf(names: readonly string[], topology: Description): HostKind {
   const found = KINDS.find(([kind]) => {
     const known = hostsOf(kind, topology).map(({ name }) => name);
     return names.every((name) => known.includes(name));

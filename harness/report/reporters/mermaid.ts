@@ -1,5 +1,5 @@
 // diagrams/*.mmd: the topology, a Gantt chart of the run, and a sequence diagram per scenario.
-import type { HostPlan, Topology } from '../../design/topology.ts';
+import type { Description, HostPlan } from '../../design/description.ts';
 import type { RunResultFile } from '../../judge/result.ts';
 import { escapeMermaid } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
@@ -22,7 +22,7 @@ export function diagramsOf({ topology, result, scenarios }: RunReport): Record<s
   };
 }
 
-export function topologyDiagram({ hosts, vip, observer, keepalived }: Topology): string {
+export function topologyDiagram({ hosts, vip, observer, keepalived }: Description): string {
   const id = (host: { readonly address: string }): string => `h${host.address.replaceAll(/\W/g, '_')}`;
   const of = (role: HostPlan['roles'][number]): HostPlan[] =>
     hosts.filter(({ roles }) => roles.includes(role));
@@ -35,7 +35,7 @@ export function topologyDiagram({ hosts, vip, observer, keepalived }: Topology):
   return [
     'flowchart TB',
     `  observer(["${escapeMermaid(observer.name)}<br/>${escapeMermaid(observer.address)}"])`,
-    `  vip{{"VIP ${escapeMermaid(vip.address)}/${vip.prefixLength}<br/>VRID ${keepalived.virtualRouterId}"}}`,
+    `  vip{{"VIP ${escapeMermaid(vip.address)}/${vip.prefixLength}${keepalived ? `<br/>VRID ${keepalived.virtualRouterId}` : ''}"}}`,
     ...hosts.map(box),
     '  observer --> vip',
     ...masters.map((master) => `  vip -.-> ${id(master)}`),

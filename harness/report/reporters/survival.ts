@@ -1,5 +1,5 @@
 // What the cluster survives: for each kind of loss, how long API clients waited, and whether the API was back before the repair.
-import type { Topology } from '../../design/topology.ts';
+import type { Description } from '../../design/description.ts';
 import { counts, type Designed, type ScenarioResult } from '../../judge/result.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import { isUndecided } from '../../judge/verdict.ts';
@@ -41,7 +41,7 @@ export interface Untried {
 /** Those that no scenario of the run tried. */
 export function untriedOf(
   design: readonly Designed[],
-  topology: Topology,
+  topology: Description,
   scenarios: readonly { readonly trials: readonly Trial[] }[],
 ): Untried[] {
   const tried = scenarios.flatMap(({ trials }) => trials.filter(({ outcome }) => outcome === 'lost'));

@@ -1,6 +1,6 @@
 // What clients saw while something was lost: faults that were active at the same time, usually one. The outcome follows from the
 // verdicts on the promises, so that it cannot contradict the verdict of the scenario.
-import { hostsWithRole } from '../../design/topology.ts';
+import { hostsWithRole } from '../../design/description.ts';
 import { damageBy } from '../../judge/expectations/damage.ts';
 import { etcdQuorum } from '../../judge/expectations/quorum.ts';
 import { type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';

@@ -5,7 +5,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Inventory, inventoryFrom } from '../../cluster/survey/inventory.ts';
-import type { SshSettings } from '../../design/topology.ts';
+import type { SshSettings } from '../../design/description.ts';
 import { ACCESS_PORT } from '../../hosts/pod-access/host-access.ts';
 import { listNodes } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';

@@ -1,6 +1,6 @@
 // The conditions of --abort-when, checked against the live state of a scenario.
+import { clusterMembers, type Description } from '../../design/description.ts';
 import { missingRequirement } from '../../design/facts.ts';
-import { clusterMembers, type Topology } from '../../design/topology.ts';
 import type { LiveState } from '../../record/live-state.ts';
 import { durationOf } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -41,7 +41,7 @@ export function parseAbortCondition(text: string): AbortCondition {
 /** The reason why a condition can never be met on a cluster, or undefined. */
 export function unobservableReason(
   { subject, text, least }: AbortCondition,
-  topology: Topology,
+  topology: Description,
 ): string | undefined {
   const missing = subject === 'vip' ? missingRequirement(topology, ['vip']) : undefined;
   if (missing !== undefined) return `"${text}" cannot be observed: ${missing}`;

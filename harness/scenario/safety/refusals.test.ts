@@ -1,7 +1,7 @@
 // One refused fault for each reason, and similar faults that are allowed.
 import { describe, expect, it } from 'vitest';
 import { parseTopology } from '../../design/read-topology.ts';
-import type { Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import type { FaultParams } from '../../faults/fault.ts';
 import { faultNamed, FAULTS } from '../../faults/index.ts';
 import { completeParams } from '../../faults/parameters.ts';
@@ -20,7 +20,7 @@ const STACKED = parseTopology(
 ).topology;
 
 const power = { off: 'ipmitool off', on: 'ipmitool on' };
-const POWERED: Topology = { ...STACKED, hosts: STACKED.hosts.map((host) => ({ ...host, power })) };
+const POWERED: Plan = { ...STACKED, hosts: STACKED.hosts.map((host) => ({ ...host, power })) };
 
 function planned(
   kind: string,
@@ -33,7 +33,7 @@ function planned(
   return { kind, targets, effect: fault.effect(plan), actions: fault.scripts?.({ ...plan, id: 'x' }) };
 }
 
-function onAttached(topology: Topology, more: Partial<Circumstances> = {}): Circumstances {
+function onAttached(topology: Plan, more: Partial<Circumstances> = {}): Circumstances {
   return {
     owned: { provider: 'inventory', topology },
     policy: {},
@@ -43,7 +43,7 @@ function onAttached(topology: Topology, more: Partial<Circumstances> = {}): Circ
   };
 }
 
-function onLab(topology: Topology): Circumstances {
+function onLab(topology: Plan): Circumstances {
   return { ...onAttached(topology), owned: { provider: 'containers', topology } };
 }
 

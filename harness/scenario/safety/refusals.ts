@@ -1,5 +1,5 @@
 // Rules for faults that must not be injected. They need only the plan, so they also apply to --dry-run.
-import { hostsWithRole } from '../../design/topology.ts';
+import { hostsWithRole } from '../../design/description.ts';
 import type { Fault, FaultCall, FaultPlan, HostAction } from '../../faults/fault.ts';
 import { damageOf } from '../../judge/expectations/damage.ts';
 import { etcdQuorum, quorumInWords } from '../../judge/expectations/quorum.ts';

@@ -7,6 +7,7 @@ import {
   type NewClusterOptions,
 } from '../../cluster/make-cluster.ts';
 import { writeMarker } from '../../cluster/marker.ts';
+import { planIn } from '../../design/topology.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import type { ProgressListener } from '../../util/progress.ts';
 import { runSteps, type Step, type StepTime } from '../../util/steps.ts';
@@ -97,7 +98,7 @@ export async function makeSeedCluster(
         async (host) => [host.name, await addressedInterface(host, signal)] as const,
       );
       const devicesByHost = new Map(await Promise.all(devices));
-      const plan = await planFor(lab.descriptor.topology, choices, bundle, devicesByHost);
+      const plan = await planFor(planIn(lab.descriptor.topology), choices, bundle, devicesByHost);
       const created = await createSeedCluster({ lab, plan, bundle, progress, signal });
       ({ repairs } = created);
       return created.steps;

@@ -1,5 +1,5 @@
 // Performs one action of the plan on one host.
-import { preferredHolder } from '../../cluster/keepalived.ts';
+import { preferredHolder } from '../../design/facts.ts';
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
 import { HoldfastError, UsageError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';

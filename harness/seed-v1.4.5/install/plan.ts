@@ -1,6 +1,6 @@
 // Creates the plan for v1.4.5, with choices that depend on the bundle's files.
 import { readFile } from 'node:fs/promises';
-import type { Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import { manifestOfThatAge } from '../plan/edits.ts';
 import { type PlanOptions, planSeed, type SeedPlan } from '../plan/plan.ts';
 import type { Choices } from '../plan/row.ts';
@@ -12,7 +12,7 @@ const MANIFESTS = new URL('../../../fixtures/manifests/', import.meta.url);
 const OF_THE_DISTRIBUTION = ['etcd', 'keepalived'] as const;
 
 export async function planFor(
-  topology: Topology,
+  topology: Plan,
   requested: Partial<Choices>,
   bundle?: BundleFolder,
   devices?: PlanOptions['devices'],

@@ -1,5 +1,5 @@
 // Groups the plan by host for `holdfast up --dry-run`, and lists what is not done and why.
-import type { Topology } from '../../design/topology.ts';
+import type { Plan } from '../../design/topology.ts';
 import type { PlannedAction, SeedPlan } from './plan.ts';
 import type { Row } from './row.ts';
 import { ROWS } from './rows.ts';
@@ -25,7 +25,7 @@ export interface ShownPlan {
   }[];
 }
 
-export function planByHost(plan: SeedPlan, topology: Topology): ShownPlan {
+export function planByHost(plan: SeedPlan, topology: Plan): ShownPlan {
   const shown = (name: string, rows: SeedPlan['rows']): readonly ShownAction[] =>
     rows.flatMap(({ row: { id, chapter, fate }, hosts }) =>
       hosts

@@ -1,6 +1,7 @@
 // Configuration files from the design document, with the topology's names. For topology `seed` they are identical to it.
-import { preferredHolder } from '../../cluster/keepalived.ts';
-import { type HostPlan, hostsWithRole, type Topology } from '../../design/topology.ts';
+import { type HostPlan, hostsWithRole } from '../../design/description.ts';
+import { preferredHolder } from '../../design/facts.ts';
+import type { Plan } from '../../design/topology.ts';
 import type { SeedFile } from './row.ts';
 
 /** The hosts' network interface in the document. */
@@ -10,7 +11,7 @@ export const INTERFACE = 'eth0';
 export type Manifests = Readonly<Record<'logapi.yaml' | 'probe-pods.yaml', string>>;
 
 export interface FileContext {
-  readonly topology: Topology;
+  readonly topology: Plan;
   readonly host: HostPlan;
   readonly manifests: Manifests;
   /** The host's network interface. */

@@ -1,7 +1,8 @@
 // Expands the rows of the design document to the actions for each host of a topology.
 import { etcdServers } from '../../cluster/etcd.ts';
-import { preferredHolder } from '../../cluster/keepalived.ts';
-import { clusterMembers, type HostPlan, hostsWithRole, type Topology } from '../../design/topology.ts';
+import { clusterMembers, type HostPlan, hostsWithRole } from '../../design/description.ts';
+import { preferredHolder } from '../../design/facts.ts';
+import type { Plan } from '../../design/topology.ts';
 import { INTERFACE, type Manifests, seedFile } from './files.ts';
 import { BUNDLE_FILES } from './names.ts';
 import {
@@ -39,7 +40,7 @@ export interface SeedPlan {
 }
 
 export interface PlanOptions {
-  readonly topology: Topology;
+  readonly topology: Plan;
   readonly choices?: Partial<Choices>;
   readonly manifests: Manifests;
   /** Host → network interface. Default: the document's, for all hosts. */
@@ -60,7 +61,7 @@ export function planSeed(options: PlanOptions): SeedPlan {
 }
 
 /** Defaults are the document's recommendations. The topology can select the variant of kube-dns. */
-function chosen({ dns = 'none' }: Topology, requested: Partial<Choices> = {}): Choices {
+function chosen({ dns = 'none' }: Plan, requested: Partial<Choices> = {}): Choices {
   const defaults = Object.entries(CHOICES).map(([choice, [first]]) => [choice, first]);
   return { ...(Object.fromEntries(defaults) as Choices), ...(dns !== 'none' && { dns }), ...requested };
 }
@@ -170,7 +171,7 @@ function netmask(prefixLength: number): string {
   return [24, 16, 8, 0].map((shift) => (bits >>> shift) & 255).join('.');
 }
 
-const HOST_SETS: Readonly<Record<HostSet, (topology: Topology) => readonly HostPlan[]>> = {
+const HOST_SETS: Readonly<Record<HostSet, (topology: Plan) => readonly HostPlan[]>> = {
   'every host': ({ hosts }) => hosts,
   'first master': (topology) => [preferredHolder(topology)],
   'other masters': (topology) =>

@@ -1,5 +1,5 @@
 // An in-memory lab for unit tests.
-import type { Topology } from '../../../harness/design/topology.ts';
+import type { Plan } from '../../../harness/design/topology.ts';
 import type { Power, PowerState } from '../../../harness/hosts/host.ts';
 import type { Lab } from '../../../harness/hosts/provider.ts';
 import { FakeHost } from './fake-host.ts';
@@ -14,7 +14,7 @@ export interface FakeLab extends Lab {
   readonly armed: Set<string>;
 }
 
-export function fakeLab(topology: Topology): FakeLab {
+export function fakeLab(topology: Plan): FakeLab {
   const hosts = topology.hosts.map(({ name, address }) => new FakeHost(name, address));
   const observer = new FakeHost(topology.observer.name, topology.observer.address);
   const powerStates = new Map<string, PowerState>();

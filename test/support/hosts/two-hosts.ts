@@ -1,7 +1,7 @@
 // The smallest topology with hosts in both halves of the reference design's network.
-import type { Topology } from '../../../harness/design/topology.ts';
+import { describePlan } from '../../../harness/design/topology.ts';
 
-export const TWO_HOSTS: Topology = {
+export const TWO_HOSTS = describePlan({
   name: 'two-hosts',
   network: '10.10.102.0/23',
   vip: { address: '10.10.102.21', prefixLength: 24 },
@@ -18,4 +18,4 @@ export const TWO_HOSTS: Topology = {
     { name: '10-10-103-96.node', address: '10.10.103.96', roles: ['node', 'etcd'], etcdName: 'etcd01' },
   ],
   observer: { name: 'observer', address: '10.10.103.200' },
-};
+});

@@ -61,7 +61,7 @@ function computeSections(exact: RunReport): ReportSections {
     verdict: watched && !isJudged(watched) ? 'watched' : verdict,
     headline: watched ? run.topology : [headline(report), ...reservations(report)].join('; '),
     about: [
-      `Cluster ${run.topology}, Kubernetes ${topology.kubernetesVersion ?? run.profile}, ${minute(run.startedAt)} UTC.`,
+      `Cluster ${run.topology}, Kubernetes ${topology.cluster.kubernetesVersion}, ${minute(run.startedAt)} UTC.`,
       ...(watched ? [] : [{ text: `${cleanliness}: ${RESTORED[cleanliness]}.`, badge: cleanliness }]),
     ],
     summary: watched

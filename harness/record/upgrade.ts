@@ -1,0 +1,185 @@
+// Upgrades what earlier versions of holdfast stored, when it is read: records of clusters, journals and results. No other file depends
+// on their age.
+import { CONTROL_PLANE_PODS, controlPlanePods } from '../design/control-plane-pods.ts';
+import {
+  type ClusterDescription,
+  type ClusterTimers,
+  type Description,
+  hostsWithRole,
+  type LabDescriptor,
+  type Supervisor,
+} from '../design/description.ts';
+import { DEFAULT_TIMERS_MS } from '../design/facts.ts';
+import { releaseFacts } from '../design/release-facts.ts';
+import { describePlan, type Topology } from '../design/topology.ts';
+import type { FaultHealed, JournalEvent } from './events.ts';
+import type { ProbeDefinition } from './observations.ts';
+
+// Records of clusters. Those of labs had only a topology, and those of attached clusters their description under `found`.
+
+/** What a record of an attached cluster had. */
+interface FormerDescription extends Omit<
+  ClusterDescription,
+  'isLab' | 'components' | 'etcd' | 'timers' | 'unknown' | 'vip'
+> {
+  readonly etcd: Partial<ClusterDescription['etcd']> & {
+    readonly supervisor: Supervisor;
+    readonly electionTimeoutMs?: number;
+  };
+  readonly timers?: ClusterTimers;
+  readonly vip: ClusterDescription['vip'] & { readonly supervisor?: Supervisor };
+}
+
+export function upgradedLab(stored: LabDescriptor): LabDescriptor {
+  return { ...stored, topology: upgradedDescription(stored.topology) };
+}
+
+function upgradedDescription(stored: Description): Description {
+  const { found, ...topology } = stored as Topology & {
+    readonly cluster?: ClusterDescription;
+    readonly found?: FormerDescription;
+  };
+  if (!found) return topology.cluster && !topology.cluster.isPlanned ? stored : describePlan(topology);
+  const { etcd, vip, timers, ...same } = found;
+  const { supervisor, servers = formerServers(topology, supervisor), tls } = etcd;
+  const { supervisor: keeper = 'systemd', ...address } = vip;
+  const cluster: ClusterDescription = {
+    ...same,
+    isLab: false,
+    components: [
+      ...hostsWithRole(topology, 'etcd').map(
+        ({ name: host }) => ({ host, program: 'etcd', supervisor }) as const,
+      ),
+      ...(vip.by === 'keepalived'
+        ? hostsWithRole(topology, 'master').map(
+            ({ name: host }) => ({ host, program: 'keepalived', supervisor: keeper }) as const,
+          )
+        : []),
+    ],
+    etcd: { servers, ...(tls && { tls }) },
+    timers: { ...(timers ?? formerTimers(etcd.electionTimeoutMs)), ...nodeGraceOf(found.kubernetesVersion) },
+    unknown: [],
+    vip: address,
+  };
+  return { ...topology, cluster };
+}
+
+/** It was assumed that an apiserver beside a member uses only that one if etcd runs as static pods. */
+function formerServers(topology: Topology, supervisor: Supervisor): ClusterDescription['etcd']['servers'] {
+  const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
+  return Object.fromEntries(
+    hostsWithRole(topology, 'master').map(({ name }) => [
+      name,
+      supervisor === 'static-pod' && members.includes(name) ? [name] : members,
+    ]),
+  );
+}
+
+const FROM = 'assumed by an earlier holdfast';
+
+function formerTimers(electionTimeoutMs = DEFAULT_TIMERS_MS.etcdElection): ClusterTimers {
+  const timers = { ...DEFAULT_TIMERS_MS, etcdElection: electionTimeoutMs };
+  return Object.fromEntries(Object.entries(timers).map(([name, value]) => [name, { value, from: FROM }]));
+}
+
+function nodeGraceOf(version: string): ClusterTimers {
+  return { nodeGrace: { value: releaseFacts(version).nodeGraceMs, from: FROM } };
+}
+
+// Journals
+
+/** The end of probes that holdfast stopped had only this text. */
+const ORDERED = 'stopped by the harness';
+
+/** The former type of connections.ended. */
+const ENDED = 'vip.deaf';
+/** Of faults: the longest scenario of those versions that did not record it. */
+const FORMER_LIMIT_MS = 300_000;
+/** Journals that lack the start of healing hold only power cuts, and a host needs longer than this to boot. */
+const HEALING_TOOK_MS = 3_000;
+
+export function upgradedEvent(event: JournalEvent): JournalEvent {
+  switch (event.type) {
+    case 'run.started':
+      return { ...event, topology: upgradedDescription(event.topology) };
+    case 'lab.ready':
+      return { ...event, descriptor: upgradedLab(event.descriptor) };
+    case 'probes.started':
+      return { ...event, probes: event.probes.map(upgradedProbe) };
+    case 'probes.stopped':
+      return Object.hasOwn(event, 'ordered') ? event : { ...event, ordered: event.reason === ORDERED };
+    case 'fault.prepared':
+      return {
+        ...(event.changes === undefined && { limitMs: FORMER_LIMIT_MS }),
+        // The oldest journals contain only power-off faults.
+        ...(event.kind === 'power-off' && { effect: { hostsDown: [event.target] } }),
+        ...event,
+      };
+    default:
+      return (event.type as string) === ENDED
+        ? ({ ...event, type: 'connections.ended' } as JournalEvent)
+        : event;
+  }
+}
+
+function upgradedProbe(probe: ProbeDefinition): ProbeDefinition {
+  const host = probe.host ?? probe.from;
+  return {
+    ...probe,
+    ...(host !== undefined && { host }),
+    ...(probe.capability === 'api-read' && probe.url.includes('resourceVersion=0') && { cached: true }),
+  };
+}
+
+/** Adds what follows from other events of the same scenario. */
+export function upgradedScenario(
+  events: readonly JournalEvent[],
+  description: Description,
+): readonly JournalEvent[] {
+  return events.map((event) => {
+    if (event.type === 'fault.healed' && event.fromMs === undefined)
+      return { ...event, fromMs: healingBegan(event, events) };
+    if (event.type !== 'fingerprint' || CONTROL_PLANE_PODS in event.parts) return event;
+    // Their state is taken from the watch on the API. Of several entries with one key a Map keeps the last.
+    const seen = events.flatMap((one) => (one.type === 'pod' ? [[one.pod, one.ready] as const] : []));
+    const { ready } = controlPlanePods(
+      description,
+      new Map(event.when === 'before' ? seen.toReversed() : seen),
+    );
+    return seen.length === 0
+      ? event
+      : { ...event, parts: { [CONTROL_PLANE_PODS]: ready.join('\n'), ...event.parts } };
+  });
+}
+
+function healingBegan({ id, atMs }: FaultHealed, events: readonly JournalEvent[]): number {
+  const own = events.filter((event) => 'id' in event && event.id === id);
+  const hasEvidence = own.some((event) => event.type === 'fault.evidence' && event.evidence.length > 0);
+  const injected = hasEvidence ? own.find((event) => event.type === 'fault.injected') : undefined;
+  return Math.max(injected?.toMs ?? 0, atMs - HEALING_TOOK_MS);
+}
+
+// Results
+
+/** What trends compare. Results had only the names of the probes. */
+const FORMER_PROBES = [
+  [/^api-vip-new$/, { capability: 'api', connection: 'new' }],
+  [/^api-write$/, { capability: 'api-write' }],
+  [/^(logapi|service-from)-/, { capability: 'service' }],
+] as const;
+
+interface StoredResult {
+  readonly scenarios: readonly {
+    readonly probes: readonly { readonly name: string; readonly capability?: string | undefined }[];
+  }[];
+}
+
+export function upgradedResult<Result extends StoredResult>(result: Result): Result {
+  const scenarios = result.scenarios.map((one) => ({
+    ...one,
+    probes: one.probes.map((probe) =>
+      probe.capability ? probe : { ...probe, ...FORMER_PROBES.find(([name]) => name.test(probe.name))?.[1] },
+    ),
+  }));
+  return { ...result, scenarios };
+}
