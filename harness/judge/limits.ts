@@ -1,6 +1,7 @@
 // Limits that users set for what their clients see: "api outage 5s", "logapi availability 99.5%".
 import { durationOf } from '../util/duration.ts';
 import { UsageError } from '../util/errors.ts';
+import { unknownName } from '../util/suggest.ts';
 
 const GRAMMAR = ['api outage 5s', 'api-write outage 8s', 'service availability 99.5%'];
 
@@ -28,4 +29,12 @@ export function parseLimit(text: string): Limit {
 function shareOf(text: string): number | undefined {
   const [, number] = /^(\d+(?:\.\d+)?)%$/.exec(text) ?? [];
   return number === undefined || Number(number) > 100 ? undefined : Number(number) / 100;
+}
+
+/** @param known subjects that are measured. @throws UsageError for a limit about anything else */
+export function requireMeasured(limits: readonly string[], known: readonly string[]): void {
+  for (const limit of limits) {
+    const { subject } = parseLimit(limit);
+    if (!known.includes(subject)) throw unknownName(`subject of the limit "${limit}":`, subject, known);
+  }
 }

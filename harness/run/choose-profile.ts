@@ -9,7 +9,7 @@ import {
 } from '../images/profiles/index.ts';
 import { SEED_PROFILE } from '../seed-v1.4.5/plan/index.ts';
 import { UsageError } from '../util/errors.ts';
-import type { ProfileChoice } from './run-request.ts';
+import type { ProfileChoice } from './options/options.ts';
 
 export const LATEST = 'latest';
 /** Default of --kubernetes. */

@@ -4,7 +4,8 @@ import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../scenarios/suites.ts';
 import type { LabDescriptor } from '../design/description.ts';
 import { loadTopology } from '../design/read-topology.ts';
 import { describePlan, type Plan, planIn } from '../design/topology.ts';
-import { providerKind, PROVIDERS } from '../hosts/providers.ts';
+import { providerKind } from '../hosts/providers.ts';
+import { requireMeasured } from '../judge/limits.ts';
 import { type Load, loadFrom } from '../load/levels.ts';
 import { ownProbe } from '../probes/own-probes.ts';
 import { subjectsOf } from '../probes/selection.ts';
@@ -13,22 +14,22 @@ import type { ProbeDefinition, ShardOfRun } from '../record/events.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { scenarioFile, scenarioName, scenarioNames, scenariosOf } from '../scenario/files.ts';
 import { parseAbortCondition, unobservableReason } from '../scenario/safety/abort-when.ts';
-import { loadLimit, requireConsent, type SafetyPolicy, safetyPolicyOf } from '../scenario/safety/policy.ts';
+import { loadLimit, requireConsent, type SafetyPolicy } from '../scenario/safety/policy.ts';
 import { EnvironmentError, UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 import { type Construction, constructionFrom } from './construction.ts';
 import { attachedCluster } from './labs.ts';
-import { commandFor, requireKeys, requireMeasured } from './request.ts';
-import { RUN_KEYS, type RunRequest } from './run-request.ts';
+import { REPORTS, RUN_OPTIONS, type RunRequest, SAFETY_OPTIONS } from './options/options.ts';
+import { commandFor, partOf, requireOptions } from './options/request.ts';
 import { type PreviewRequest, requirePossible, selectPossible } from './scenario-preview.ts';
 import { scenariosOfShard } from './shards.ts';
 
 /** A request with all choices made. */
-export interface CompleteRequest {
+export interface CompleteRequest extends Omit<RunRequest, 'topology' | 'load' | 'shard'> {
   /** Names, or absolute paths of files. */
   readonly scenarios: readonly string[];
   /** If these are only a part of the run. */
-  readonly shard?: ShardOfRun;
+  readonly shard?: ShardOfRun | undefined;
   readonly repeat: number;
   readonly retries: number;
   readonly topology: Plan;
@@ -38,24 +39,16 @@ export interface CompleteRequest {
   /** An attached cluster to use. */
   readonly attached?: LabDescriptor;
   readonly seed: number;
-  readonly durationMs?: number;
   readonly safety: SafetyPolicy;
   readonly ownProbes: readonly ProbeDefinition[];
-  /** Of the pods that a probe creates. */
-  readonly probeImage?: string;
   readonly limits: readonly string[];
   /** Clients beside the scenarios. */
-  readonly load?: Load;
+  readonly load?: Load | undefined;
   readonly reports: string;
-  readonly keep: boolean;
-  readonly fresh: boolean;
   /** Never use a lab that exists. Unlike with `fresh`, saved disks are used. */
   readonly isOnOwnLab?: boolean;
   /** The change of the design that the run tries. */
   readonly change?: ChangeTried;
-  readonly force: boolean;
-  readonly ui: boolean;
-  readonly instance?: number;
   readonly command: string;
   /** Which scenarios were left out, and why. */
   readonly selection: readonly string[];
@@ -76,7 +69,7 @@ export async function completeRequest(
   note: (text: string) => void,
   isPreview = false,
 ): Promise<CompleteRequest> {
-  requireKeys('run', request, RUN_KEYS);
+  requireOptions('run', RUN_OPTIONS, request);
   const { scenarios: names = [], shard, cluster } = request;
   const attached = cluster === undefined ? undefined : await attachedCluster(cluster, note);
   const whole = await complete(request, attached, isPreview);
@@ -95,7 +88,7 @@ async function complete(
   attached: LabDescriptor | undefined,
   isPreview: boolean,
 ): Promise<CompleteRequest> {
-  const { durationMs, instance, limits = [], reports = 'reports' } = request;
+  const { scenarios = [], limits = [], reports = REPORTS } = request;
   if (request.objects !== undefined && request.load === undefined)
     throw new UsageError('--objects requires --load', { hint: 'for example: --load light --objects 50k' });
   const ownProbes = (request.probes ?? []).map(ownProbe);
@@ -103,31 +96,26 @@ async function complete(
     ? { topology: planIn(attached.topology), warnings: [] }
     : loadTopology(request.topology, 'lab');
   requireMeasured(limits, subjectsOf(topology, ownProbes));
-  const kind = providerKind(attached?.provider ?? request.provider ?? PROVIDERS[0]?.name ?? '');
+  const kind = providerKind(attached?.provider ?? request.provider ?? RUN_OPTIONS.provider.default);
   const build = await constructionFrom(request, kind, !attached && !isPreview);
   const { load, notes } = allowedLoad(request, loadLimit({ provider: kind.name, topology }, request));
   return {
-    scenarios: chosenScenarios(request.scenarios ?? []),
-    repeat: request.repeat ?? 1,
-    retries: request.retries ?? 1,
+    ...request,
+    scenarios: chosenScenarios(scenarios),
+    shard: undefined,
+    repeat: request.repeat ?? RUN_OPTIONS.repeat.default,
+    retries: request.retries ?? RUN_OPTIONS.retries.default,
     topology: attached ? topology : describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
     build,
     providerName: kind.name,
     ...(attached && { attached }),
     seed: request.seed ?? randomInt(SEED_LIMIT),
-    safety: safetyPolicyOf(request),
+    safety: partOf(SAFETY_OPTIONS, request),
     limits,
     ownProbes,
-    ...(request.probeImage !== undefined && { probeImage: request.probeImage }),
-    ...(load && { load }),
-    ...(durationMs !== undefined && { durationMs }),
+    load,
     reports,
-    keep: request.keep === true,
-    fresh: request.fresh === true,
-    force: request.force === true,
-    ui: request.ui === true,
-    ...(instance !== undefined && { instance }),
-    command: request.command ?? commandOf(request),
+    command: request.command ?? commandFor(['run', ...scenarios], RUN_OPTIONS, request),
     selection: [],
     warnings: [...warnings, ...build.notes, ...notes],
   };
@@ -143,10 +131,6 @@ function allowedLoad(
   if (load.perS <= limitPerS) return { load, notes: [] };
   const note = `--load ${name} is limited to ${limitPerS} requests/s; add --allow-load ${load.perS} to send all`;
   return { load: loadFrom(`${limitPerS}/s`, objects), notes: [note] };
-}
-
-function commandOf({ scenarios = [], ...options }: RunRequest): string {
-  return commandFor('run', scenarios, options);
 }
 
 export function planOf({

@@ -19,8 +19,8 @@ import type { Choices } from '../seed-v1.4.5/plan/row.ts';
 import { UsageError } from '../util/errors.ts';
 import type { Phase } from '../util/progress.ts';
 import { notesOf, profileFrom, refuseReleaseFlags } from './choose-profile.ts';
+import type { BuildChoice } from './options/options.ts';
 import { hostFilesFrom, imageLogFolder, prepareBox, prepareImages } from './prepare-images.ts';
-import type { BuildChoice } from './run-request.ts';
 
 export interface Construction extends ClusterBuild {
   /** To show before a cluster is created. */

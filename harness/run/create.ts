@@ -4,7 +4,7 @@ import { knownCluster } from '../cluster/survey/known-cluster.ts';
 import type { LabDescriptor } from '../design/description.ts';
 import { loadTopology } from '../design/read-topology.ts';
 import { describePlan } from '../design/topology.ts';
-import { providerKind, PROVIDERS } from '../hosts/providers.ts';
+import { providerKind } from '../hosts/providers.ts';
 import { stateDirectory } from '../hosts/state-directory.ts';
 import { newRunId } from '../record/run-folder.ts';
 import type { RepairDone } from '../seed-v1.4.5/install/repairs.ts';
@@ -12,18 +12,10 @@ import type { StepTime } from '../util/steps.ts';
 import { requireCapacity } from './capacity.ts';
 import { constructionFrom } from './construction.ts';
 import { claimLab } from './lab-leases.ts';
+import { CREATE_OPTIONS, type CreateRequest } from './options/options.ts';
+import { requireOptions } from './options/request.ts';
 import { withEngine } from './prepare-images.ts';
-import { type Keys, requireKeys } from './request.ts';
-import { type BuildChoice, LAB_KEYS, type LabChoice } from './run-request.ts';
 import { watched, type Watching } from './watching.ts';
-
-/** Plain data. Corresponds to the flags of `holdfast up` (docs/cli.md). */
-export interface CreateRequest extends LabChoice, BuildChoice {
-  /** Create everything step by step, even if disks of the same cluster have been saved. */
-  readonly fresh?: boolean | undefined;
-  /** One step and one host at a time, for comparison. */
-  readonly sequential?: boolean | undefined;
-}
 
 export interface Created {
   /** The run ID, which names the cluster. */
@@ -35,11 +27,9 @@ export interface Created {
   readonly repairs?: readonly RepairDone[];
 }
 
-const KEYS: Keys<CreateRequest> = { ...LAB_KEYS, fresh: 'flag', sequential: 'flag' };
-
 /** @throws UsageError or EnvironmentError before anything is created */
 export function create(request: CreateRequest = {}, watching: Watching = {}): Promise<Created> {
-  requireKeys('create', request, KEYS);
+  requireOptions('create', CREATE_OPTIONS, request);
   return withEngine(() => createLab(request, watched(watching)));
 }
 
@@ -48,7 +38,7 @@ async function createLab(
   { note, phase, signal }: Required<Watching>,
 ): Promise<Created> {
   const { instance, sequential = false, fresh = sequential, force = false } = request;
-  const kind = providerKind(request.provider ?? PROVIDERS[0]?.name ?? '');
+  const kind = providerKind(request.provider ?? CREATE_OPTIONS.provider.default);
   const build = await constructionFrom(request, kind);
   const { topology, warnings } = loadTopology(request.topology, 'lab');
   for (const text of [...warnings, ...build.notes]) note(text);

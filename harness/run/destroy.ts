@@ -10,8 +10,9 @@ import { isLabBusy, requireUnused } from './lab-leases.ts';
 import { clustersNamed, findLabs, openProviders, withCluster, withLab } from './labs.ts';
 import { describeHealing, healLeftovers } from './leftovers.ts';
 import { removeLoadRemains } from './load-remains.ts';
+import { requireOptions } from './options/request.ts';
+import { SWITCH, TEXT } from './options/values.ts';
 import { podsRecords } from './pods/records.ts';
-import { type Keys, requireKeys } from './request.ts';
 import { watched, type Watching } from './watching.ts';
 
 /** Which existing clusters are meant. */
@@ -22,14 +23,14 @@ export interface ClusterChoice {
   readonly force?: boolean | undefined;
 }
 
-export const CLUSTER_KEYS: Keys<ClusterChoice> = { cluster: 'text', force: 'flag' };
+export const CLUSTER_OPTIONS = { cluster: TEXT, force: SWITCH };
 
 /** @returns what was removed, such as hosts and networks */
 export async function destroy(
   choice: ClusterChoice = {},
   watching: Watching = {},
 ): Promise<readonly string[]> {
-  requireKeys('destroy', choice, CLUSTER_KEYS);
+  requireOptions('destroy', CLUSTER_OPTIONS, choice);
   const { cluster, force } = choice;
   const watch = watched(watching);
   const providers = await openProviders();

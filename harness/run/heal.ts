@@ -1,11 +1,11 @@
 // Heals faults that crashed runs left behind.
 import { explainError } from '../util/errors.ts';
-import { CLUSTER_KEYS, type ClusterChoice } from './destroy.ts';
+import { CLUSTER_OPTIONS, type ClusterChoice } from './destroy.ts';
 import { isLabBusy, requireUnused } from './lab-leases.ts';
 import { findLabs, type FoundLab, pickCluster, withLab } from './labs.ts';
 import { removeLoadRemains } from './load-remains.ts';
 import { healLeftovers, type LabHealing } from './leftovers.ts';
-import { requireKeys } from './request.ts';
+import { requireOptions } from './options/request.ts';
 import { watched, type Watching } from './watching.ts';
 
 export interface HealedLab extends LabHealing {
@@ -21,7 +21,7 @@ export async function heal(
   choice: ClusterChoice = {},
   watching: Watching = {},
 ): Promise<readonly HealedLab[]> {
-  requireKeys('heal', choice, CLUSTER_KEYS);
+  requireOptions('heal', CLUSTER_OPTIONS, choice);
   const { cluster, force } = choice;
   const watch = watched(watching);
   const found = await findLabs(watch.note);

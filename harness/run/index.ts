@@ -27,14 +27,19 @@ export const merge = onDemand(async () => (await import('./merge.ts')).merge);
 export const destroy = onDemand(async () => (await import('./destroy.ts')).destroy);
 
 export type { ClusterChoice } from './destroy.ts';
-export type { ChangeOutcome, ChangeRequest } from './try-change.ts';
-export type { Created, CreateRequest } from './create.ts';
+export type { ChangeOutcome } from './try-change.ts';
+export type { Created } from './create.ts';
 export type { HealedLab } from './heal.ts';
-export type { Injected, InjectRequest } from './inject.ts';
+export type { Injected } from './inject.ts';
 export type { MergeRequest } from './merge.ts';
 export type { RunOutcome } from './outcome.ts';
 export type { RunPreview } from './preview.ts';
-export type { RunRequest } from './run-request.ts';
+export type {
+  ChangeRequest,
+  CreateRequest,
+  InjectRequest,
+  RunRequest,
+  WatchRequest,
+} from './options/options.ts';
 export type { WatchOutcome } from './watch.ts';
-export type { WatchRequest } from './watch-request.ts';
 export type { Watching } from './watching.ts';

@@ -11,13 +11,7 @@ import { makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { type OneFault, scenarioWith } from '../scenario/one-fault.ts';
 import { requireAllowed, requireHealthy } from '../scenario/safeguard.ts';
-import {
-  needsConsent,
-  type Owned,
-  requireConsent,
-  type SafetyPolicy,
-  safetyPolicyOf,
-} from '../scenario/safety/policy.ts';
+import { needsConsent, type Owned, requireConsent } from '../scenario/safety/policy.ts';
 import { faultHeadline, type FaultPreview } from '../scenario/safety/preview.ts';
 import { plannedFault } from '../scenario/safety/refusals.ts';
 import { namedTargets, resolveTargets } from '../scenario/targets.ts';
@@ -27,29 +21,10 @@ import { type HandOrder, type HandOutcome, type HandWatching, injectByHand } fro
 import { claimLab, requireUnused } from './lab-leases.ts';
 import { findLabs, pickCluster, withCluster, withLab } from './labs.ts';
 import { requireReachable } from './leftovers.ts';
-import { commandFor, type Keys, requireKeys } from './request.ts';
+import { INJECT_OPTIONS, type InjectRequest, REPORTS, SAFETY_OPTIONS } from './options/options.ts';
+import { commandFor, partOf, requireOptions } from './options/request.ts';
 import { previewDefinition } from './scenario-preview.ts';
 import { watched, type Watching } from './watching.ts';
-
-/** Plain data. Corresponds to the flags of `holdfast inject` (docs/cli.md). */
-export interface InjectRequest extends Pick<SafetyPolicy, 'yesBreak' | 'allowHosts' | 'allowQuorumLoss'> {
-  readonly fault: string;
-  /** Host name, alias or role, or a comma-separated list. */
-  readonly target: string;
-  readonly params?: FaultParams;
-  /** Duration of the fault. */
-  readonly durationMs: number;
-  /** Time after which the hosts heal themselves. Default: 30 s more than the duration. */
-  readonly limitMs?: number | undefined;
-  /** Name or run ID. Default: the only cluster. */
-  readonly cluster?: string | undefined;
-  /** Output directory for the journal. Default: reports. */
-  readonly reports?: string | undefined;
-  /** Even if another holdfast process is using the cluster. */
-  readonly force?: boolean | undefined;
-  /** How to repeat it. Default: the equivalent command. */
-  readonly command?: string | undefined;
-}
 
 export interface Injected extends HandOutcome {
   readonly run: string;
@@ -61,12 +36,6 @@ export interface Injected extends HandOutcome {
   readonly forMs: number;
   readonly limitMs: number;
 }
-
-const KEYS: Keys<InjectRequest> = {
-  ...{ fault: 'text', target: 'text', params: 'mapping', durationMs: 'number', limitMs: 'number' },
-  ...{ cluster: 'text', reports: 'text', force: 'flag', command: 'text' },
-  ...{ yesBreak: 'text', allowHosts: 'count', allowQuorumLoss: 'flag' },
-};
 
 interface Intended extends OneFault {
   readonly limitMs: number;
@@ -84,7 +53,7 @@ export async function inject(request: InjectRequest, watching: HandWatching = {}
   const { descriptor } = found;
   const { topology } = descriptor;
   const named = namedTargets(topology, request.target);
-  const safety = safetyPolicyOf(request);
+  const safety = partOf(SAFETY_OPTIONS, request);
   requireConsent(descriptor, safety, `${request.fault} on ${request.target}`);
   if (!request.force) await requireUnused([found]);
   return withLab(found, async (lab) => {
@@ -111,9 +80,10 @@ async function injectOn(
     ? ((await readMarker(lab)) ?? 'unfinished')
     : topology.cluster.kubernetesVersion;
   await claimLab(runId);
-  const folder = makeJournalFolder(request.reports ?? 'reports', newRunId(new Date()));
+  const folder = makeJournalFolder(request.reports ?? REPORTS, newRunId(new Date()));
   watch.note(`${faultHeadline(fault.name, targets, params)}; journal: ${folder.journal}`);
-  const command = request.command ?? commandOf(request);
+  const command =
+    request.command ?? commandFor(['inject', request.fault, request.target], INJECT_OPTIONS, request);
   const outcome = await injectByHand({ ...intended, lab, profile, folder, command }, watch);
   const applied = { fault: fault.name, targets, params, forMs, limitMs };
   return { run: folder.id, record: folder.journal, ...applied, ...outcome };
@@ -162,7 +132,7 @@ export async function previewInjection(
 
 async function previewOn(owned: Owned, one: Intended, request: InjectRequest): Promise<FaultPreview> {
   const { forMs, limitMs } = one;
-  const on = { owned, policy: safetyPolicyOf(request), who: rolesByDesign(owned.topology), seed: 0 };
+  const on = { owned, policy: partOf(SAFETY_OPTIONS, request), who: rolesByDesign(owned.topology), seed: 0 };
   const { faults } = await previewDefinition(one.fault.name, scenarioWith(one), on);
   const [fault] = faults;
   if (fault && 'preview' in fault) return { ...fault.preview, forMs, limitMs };
@@ -171,7 +141,7 @@ async function previewOn(owned: Owned, one: Intended, request: InjectRequest): P
 
 /** @throws UsageError for an unknown fault or parameter, or contradictory times */
 function intendedFault(request: InjectRequest): Omit<Intended, 'targets'> {
-  requireKeys('inject', request, KEYS);
+  requireOptions('inject', INJECT_OPTIONS, request);
   const fault = faultNamed(request.fault);
   const params = completeParams(fault, request.params ?? {});
   const { durationMs: forMs, limitMs = forMs + INJECTION_MS } = request;
@@ -191,10 +161,4 @@ async function targetsOn(
   if (typeof target !== 'string') return target;
   const random = seededRandom(seed);
   return withCluster(lab, (cluster) => resolveTargets({ cluster, random }, target));
-}
-
-function commandOf({ fault, target, params = {}, limitMs, ...options }: InjectRequest): string {
-  const param = Object.entries(params).map(([name, value]) => `${name}=${String(value)}`);
-  const limit = limitMs === undefined ? undefined : `${limitMs}ms`;
-  return commandFor('inject', [fault, target], { ...options, param, limit });
 }

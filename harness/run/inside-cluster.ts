@@ -8,13 +8,16 @@ import { selectProbes } from '../probes/selection.ts';
 import type { ProbeDefinition } from '../record/events.ts';
 import { asError } from '../util/errors.ts';
 import { PodSamples } from './pod-samples.ts';
+import { PROBE_IMAGE } from './probe-pod-objects.ts';
 import { POD_RIGHTS, ProbePods } from './probe-pods.ts';
 import type { ApiAccess } from './watch-access.ts';
-import type { InsideRequest } from './watch-request.ts';
 import { type Measured, WatchedWrites, WRITE_RIGHTS } from './watched-writes.ts';
 
-/** From Docker Hub. CRI-O may refuse names without a registry. */
-export const PROBE_IMAGE = 'docker.io/library/node:22-alpine';
+export interface InsideRequest {
+  readonly writes?: boolean | undefined;
+  readonly fromNodes?: boolean | undefined;
+  readonly probeImage?: string | undefined;
+}
 
 interface Parts {
   readonly client: KubeClient;

@@ -18,8 +18,10 @@ import { reproduceCommand } from '../report/reporters/digest.ts';
 import { reportOfJournal, writeReports } from '../report/reports.ts';
 import { kindOf } from '../report/trend/measures.ts';
 import { UsageError } from '../util/errors.ts';
+import { OUTPUT_OPTIONS, REPORTS } from './options/options.ts';
+import { requireOptions } from './options/request.ts';
+import { TEXTS } from './options/values.ts';
 import type { RunOutcome } from './outcome.ts';
-import { type Keys, requireKeys } from './request.ts';
 
 interface ShardRun {
   readonly folder: string;
@@ -36,12 +38,10 @@ export interface MergeRequest {
   readonly command?: string;
 }
 
-const KEYS: Keys<MergeRequest> = { folders: 'list', reports: 'text', command: 'text' };
-
 /** Makes one run of several shards. @throws UsageError if they are not shards of one run */
 export async function merge(request: MergeRequest): Promise<RunOutcome> {
-  requireKeys('merge', request, KEYS);
-  const { folders, reports = 'reports', command } = request;
+  requireOptions('merge', { folders: TEXTS, ...OUTPUT_OPTIONS }, request);
+  const { folders, reports = REPORTS, command } = request;
   const shards = shardsIn(folders);
   const commands = shards.map(({ started }) => reproduceCommand({ run: started }));
   const folder = await mergeJournals(shards, reports, command ?? commands.join('\n'));

@@ -2,7 +2,7 @@
 // time is measured by process, and judging one part must not delay another.
 import { explainError } from '../util/errors.ts';
 import { interruptible } from '../util/interruptible.ts';
-import type { RunRequest } from './run-request.ts';
+import type { RunRequest } from './options/options.ts';
 import { run } from './run.ts';
 
 const note = (text: string): void => {

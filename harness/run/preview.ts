@@ -7,8 +7,8 @@ import { abortConditions, needsConsent } from '../scenario/safety/policy.ts';
 import { asError } from '../util/errors.ts';
 import { type CompleteRequest, completeRequest } from './complete-request.ts';
 import { findLabs, withCluster, withLab } from './labs.ts';
+import type { RunRequest } from './options/options.ts';
 import { designOf, type WorstOutage, worstOutage } from './predict.ts';
-import type { RunRequest } from './run-request.ts';
 import { type PreviewRequest, previewScenario, type ScenarioPreview } from './scenario-preview.ts';
 import { watched, type Watching } from './watching.ts';
 

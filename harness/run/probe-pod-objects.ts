@@ -78,3 +78,6 @@ export function daemonSet({ image, nodes, ownerUid }: DaemonSetOptions): V1Daemo
     },
   };
 }
+
+/** From Docker Hub. CRI-O may refuse names without a registry. */
+export const PROBE_IMAGE = 'docker.io/library/node:22-alpine';

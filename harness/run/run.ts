@@ -29,12 +29,12 @@ import { describeHealing, healLeftovers, unreachableError } from './leftovers.ts
 import { removeLoadRemains } from './load-remains.ts';
 import { startLoad } from './load.ts';
 import { forgetRun, noteRun } from './noted-runs.ts';
+import type { RunRequest } from './options/options.ts';
 import type { RunOutcome } from './outcome.ts';
 import { withEngine } from './prepare-images.ts';
 import { healEach, unhealedFaults } from './recorded-faults.ts';
 import { recordingProgress } from './recording-progress.ts';
 import { finishRun, startRun } from './run-frame.ts';
-import type { RunRequest } from './run-request.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
 import { watched, type Watching } from './watching.ts';
 import { ScenarioWorker } from './worker.ts';
@@ -164,7 +164,7 @@ async function clusterFor(context: RunContext, provider: Provider): Promise<Lab>
     build.make({
       provider,
       topology,
-      fresh: request.fresh,
+      fresh: request.fresh === true,
       runId: folder.id,
       progress,
       signal,

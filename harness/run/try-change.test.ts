@@ -1,7 +1,8 @@
 // Which changes are refused. Whole runs: test/clusters/change.test.ts.
 import { expect, test } from 'vitest';
 import { UsageError } from '../util/errors.ts';
-import { type ChangeRequest, tryChange } from './try-change.ts';
+import type { ChangeRequest } from './options/options.ts';
+import { tryChange } from './try-change.ts';
 
 const changes = ['keepalived.advertInterval=500ms'];
 

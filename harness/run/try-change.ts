@@ -7,18 +7,13 @@ import { outageRanges } from '../judge/results/change.ts';
 import { SEED_PROFILE } from '../seed-v1.4.5/plan/index.ts';
 import { asError, UsageError } from '../util/errors.ts';
 import { type CompleteRequest, completeRequest, requirePermitted } from './complete-request.ts';
+import { CHANGE_OPTIONS, type ChangeRequest, type RunRequest } from './options/options.ts';
+import { commandFor, requireOptions } from './options/request.ts';
 import type { RunOutcome } from './outcome.ts';
 import { designOf, predictGain } from './predict.ts';
 import { withEngine } from './prepare-images.ts';
-import { commandFor, type Keys, requireKeys } from './request.ts';
-import { RUN_KEYS, type RunRequest } from './run-request.ts';
 import { perform } from './run.ts';
 import { watched, type Watching } from './watching.ts';
-
-export interface ChangeRequest extends RunRequest {
-  /** Settings with their new values, such as "keepalived.advertInterval=500ms" (docs/cli.md). */
-  readonly changes: readonly string[];
-}
 
 /** Of the run with the change. `result.change` compares it with the one before. */
 export interface ChangeOutcome extends RunOutcome {
@@ -26,21 +21,18 @@ export interface ChangeOutcome extends RunOutcome {
   readonly before?: RunOutcome;
 }
 
-const KEYS: Keys<ChangeRequest> = { ...RUN_KEYS, changes: 'list' };
-
 /**
  * Each run has its own lab, which is removed before the next one starts. Other clusters are not touched.
  * @throws UsageError or EnvironmentError before anything is created
  */
 export async function tryChange(request: ChangeRequest, watching: Watching = {}): Promise<ChangeOutcome> {
-  requireKeys('tryChange', request, KEYS);
+  requireOptions('tryChange', CHANGE_OPTIONS, request);
   const { changes: texts, ...given } = request;
   const changes = parseChanges(texts);
   requireLabs(given);
   const changed = changedTopology(loadTopology(given.topology, 'lab').topology, changes);
   const watch = watched(watching);
-  const { scenarios = [], ...options } = given;
-  const command = given.command ?? commandFor('run', scenarios, { ...options, changes: texts });
+  const command = given.command ?? commandFor(['run', ...(given.scenarios ?? [])], CHANGE_OPTIONS, request);
   const before = { ...(await completeRequest({ ...given, command }, watch.note)), isOnOwnLab: true };
   const after = withTopology(before, changed);
   await requirePermitted(before);

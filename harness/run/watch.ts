@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pasteableCommand } from '../hosts/host.ts';
+import { requireMeasured } from '../judge/limits.ts';
 import { ownProbe } from '../probes/own-probes.ts';
 import { subjectsIn } from '../probes/selection.ts';
 import type { JournalWriter } from '../record/events.ts';
@@ -9,14 +10,14 @@ import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts
 import { LiveReports } from '../report/reports.ts';
 import { asError, explainError } from '../util/errors.ts';
 import { InsideCluster } from './inside-cluster.ts';
+import { REPORTS, WATCH_OPTIONS, type WatchRequest } from './options/options.ts';
+import { commandFor, requireOptions } from './options/request.ts';
 import type { RunOutcome } from './outcome.ts';
-import { commandFor, requireKeys, requireMeasured } from './request.ts';
 import { finishRun, startRun } from './run-frame.ts';
 import { WakingClock } from './waking-clock.ts';
 import { openAccess } from './watch-access.ts';
 import { requireProgram, runCommand } from './watch-command.ts';
 import { startWatchProbing, type WatchSubject } from './watch-probing.ts';
-import { WATCH_KEYS, type WatchRequest } from './watch-request.ts';
 import { findWatchedCluster } from './watched-cluster.ts';
 import { watched, type Watching } from './watching.ts';
 
@@ -25,7 +26,6 @@ export interface WatchOutcome extends RunOutcome {
   readonly exitCode?: number | undefined;
 }
 
-const REPORTS = 'reports';
 /** Nodes report a change some seconds later. */
 const AFTERWARDS_MS = 3_000;
 /** How long the measurement goes on while something still fails. */
@@ -36,7 +36,7 @@ const RECOVERY_MAX_MS = 60_000;
  * @throws UsageError or EnvironmentError before anything is measured
  */
 export async function watch(request: WatchRequest = {}, watching: Watching = {}): Promise<WatchOutcome> {
-  requireKeys('watch', request, WATCH_KEYS);
+  requireOptions('watch', WATCH_OPTIONS, request);
   if (request.during) requireProgram(request.during);
   const view = watched(watching);
   const ownProbes = (request.probes ?? []).map(ownProbe);
@@ -67,13 +67,11 @@ interface Context {
 /** From the first event of the journal to the reports. */
 async function record(context: Context): Promise<WatchOutcome> {
   const { request, view, subject } = context;
-  const { during, reports = REPORTS, command, kubeconfig, context: name, limits, probes } = request;
-  const { writes, fromNodes, probeImage } = request;
+  const { during, reports = REPORTS, command } = request;
   const { topology } = subject.cluster;
   const folder = makeJournalFolder(reports, newRunId(new Date()));
   linkLatest(reports, folder.id);
-  const inCluster = { writes, fromNodes, probeImage };
-  const equivalent = commandFor('watch', [], { kubeconfig, context: name, limits, probes, ...inCluster });
+  const equivalent = commandFor(['watch'], WATCH_OPTIONS, request);
   const { journal, clock: awake } = startRun(folder, {
     seed: 0,
     command: command ?? `${equivalent}${during ? ` ${pasteableCommand(['--', ...during])}` : ''}`,

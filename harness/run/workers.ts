@@ -13,8 +13,8 @@ import { count } from '../util/text.ts';
 import { labsThatFit } from './capacity.ts';
 import type { CompleteRequest } from './complete-request.ts';
 import { merge } from './merge.ts';
+import type { RunRequest } from './options/options.ts';
 import type { RunOutcome } from './outcome.ts';
-import type { RunRequest } from './run-request.ts';
 import type { Watching } from './watching.ts';
 
 /** @throws UsageError or EnvironmentError if the user asked for more clusters than possible */

@@ -2,8 +2,7 @@
 import type { Command } from 'commander';
 import { destroy } from '../../run/destroy.ts';
 import { Progress } from '../../util/terminal-progress.ts';
-import { CLUSTER_FLAG } from '../flags/cluster-flag.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
 import { shownBy } from '../terminal/terminal-view.ts';
 

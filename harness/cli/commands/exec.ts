@@ -6,7 +6,7 @@ import { resolveHostName } from '../../design/host-names.ts';
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
 import { findLabs, pickCluster } from '../../run/labs.ts';
 import { HoldfastError, InterruptedError } from '../../util/errors.ts';
-import { CLUSTER_FLAG, CLUSTER_HELP } from '../flags/cluster-flag.ts';
+import { CLUSTER_FLAG, CLUSTER_HELP } from '../flags/options.ts';
 import { noteUnless } from '../terminal/outputs.ts';
 
 /** The longest timer that Node.js supports: commands may run as long as the user likes. */

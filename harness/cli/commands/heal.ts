@@ -6,8 +6,7 @@ import { describeHealing, type HostHealing, UNREACHABLE_HINT } from '../../run/l
 import { EXIT_CODES } from '../../util/errors.ts';
 import { interruptible } from '../../util/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
-import { CLUSTER_FLAG } from '../flags/cluster-flag.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { aligned, print, type ProgressFlags } from '../terminal/outputs.ts';
 import { shownBy } from '../terminal/terminal-view.ts';
 

@@ -11,6 +11,7 @@ import {
   repositoryFrom,
 } from '../../images/index.ts';
 import { notesOf, profileFrom } from '../../run/choose-profile.ts';
+import { PROFILE_OPTIONS, type ProfileChoice } from '../../run/options/options.ts';
 import {
   boxFolder,
   imageLogFolder,
@@ -18,11 +19,9 @@ import {
   publishImages,
   withEngine,
 } from '../../run/prepare-images.ts';
-import type { ProfileChoice } from '../../run/run-request.ts';
 import { interruptible } from '../../util/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
-import { jsonFlag } from '../flags/options.ts';
-import { addProfileFlags } from '../flags/profile-flags.ts';
+import { addFlags, jsonFlag } from '../flags/options.ts';
 import { aligned, type OutputFormat, print, type ProgressFlags } from '../terminal/outputs.ts';
 
 interface OutputFlag {
@@ -30,7 +29,7 @@ interface OutputFlag {
 }
 
 export function defineCommand(images: Command): void {
-  addProfileFlags(images.command('build'))
+  addFlags(images.command('build'), PROFILE_OPTIONS)
     .description('pull or build missing images')
     .addOption(jsonFlag('print JSON: {"host": tag, "observer": tag}'))
     .addHelpText(
@@ -38,7 +37,7 @@ export function defineCommand(images: Command): void {
       `\nBuild logs are kept in ${imageLogFolder()}.\n\nExamples:\n  holdfast images build`,
     )
     .action(build);
-  addProfileFlags(images.command('push <repository>'))
+  addFlags(images.command('push <repository>'), PROFILE_OPTIONS)
     .description('push the images to a registry, from which other machines can pull them')
     .addOption(jsonFlag('print JSON: {repository, digests: {tag: digest}}'))
     .addHelpText('after', '\nExamples:\n  holdfast images push registry.example.com/tools/holdfast')

@@ -1,33 +1,23 @@
 // holdfast inject: injects one fault into a running lab. The undo is recorded and installed on the hosts first.
-import { type Command, Option } from 'commander';
-import { pasteableCommand } from '../../hosts/host.ts';
+import { type Command } from 'commander';
 import type { Evidence } from '../../record/events.ts';
 import { inject, type Injected, previewInjection } from '../../run/inject.ts';
+import { INJECT_OPTIONS } from '../../run/options/options.ts';
 import { renderFaultPreview } from '../../scenario/safety/preview.ts';
 import { UsageError } from '../../util/errors.ts';
 import { interruptible } from '../../util/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { formatDuration } from '../../util/text.ts';
-import { CLUSTER_FLAG, CLUSTER_HELP } from '../flags/cluster-flag.ts';
-import { collectNamed, durationUpTo, jsonFlag, type NamedValues } from '../flags/options.ts';
-import { type SafetyPolicy, safetyPolicyOf } from '../../scenario/safety/policy.ts';
-import { addSafetyFlags } from '../flags/safety-flags.ts';
+import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
 import { faultJson } from '../terminal/former-keys.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
 import { shownBy } from '../terminal/terminal-view.ts';
 
-interface InjectFlags extends SafetyPolicy, ProgressFlags {
-  readonly param: NamedValues;
+interface InjectFlags extends ProgressFlags {
   readonly for: number;
-  readonly limit?: number;
-  readonly cluster?: string;
-  readonly reports: string;
   readonly dryRun?: true;
   readonly topology?: string;
-  readonly force?: true;
 }
-
-const LONGEST = '1h';
 
 const HELP = `
 A target is a host name, an alias (master2), a role (vip-holder, standbys, etcd-leader), or a comma-separated list of these.
@@ -43,41 +33,19 @@ Examples:
   holdfast inject isolate-host vip-holder --for 20s --cluster prod --yes-break prod`;
 
 export function defineCommand(command: Command): void {
-  addSafetyFlags(command)
+  addFlags(command, INJECT_OPTIONS)
     .argument('<fault>', 'fault to inject (see holdfast list)')
     .argument('<target>', 'host name, alias or role, or a comma-separated list')
-    .requiredOption(
-      '--for <duration>',
-      `duration of the fault: 500ms, 30s, 2m (maximum: ${LONGEST})`,
-      durationUpTo(LONGEST),
-    )
-    .addOption(
-      new Option('--param <name=value>', 'fault parameter, see holdfast list (repeatable)')
-        .argParser(collectNamed)
-        .default({}, 'none'),
-    )
-    .option(
-      '--limit <duration>',
-      'time after which the hosts heal themselves (default: --for plus 30s)',
-      durationUpTo('2h'),
-    )
-    .option(CLUSTER_FLAG, CLUSTER_HELP)
-    .option('--reports <dir>', 'output directory for the journal', 'reports')
     .option('--dry-run', 'show the commands for injecting and healing, without changing anything')
     .option('--topology <name|file>', 'with --dry-run: use this topology instead of a lab')
-    .option('--force', 'inject even if another holdfast process is using the lab')
     .addOption(jsonFlag('print the result as JSON'))
     .addHelpText('after', HELP)
     .action(perform);
 }
 
 async function perform(fault: string, target: string, flags: InjectFlags): Promise<void> {
-  const { cluster, reports, force, limit, topology, output } = flags;
-  const request = {
-    ...safetyPolicyOf(flags),
-    ...{ fault, target, params: flags.param, durationMs: flags.for, limitMs: limit, cluster, reports, force },
-    command: pasteableCommand(['holdfast', 'inject', ...process.argv.slice(3)]),
-  };
+  const { topology, output } = flags;
+  const request = { ...requestFrom(INJECT_OPTIONS, flags), fault, target, durationMs: flags.for };
   const progress = new Progress(flags);
   if (flags.dryRun) {
     const { note, ...preview } = await previewInjection(request, shownBy(progress), topology);

@@ -16,8 +16,7 @@ import { findLabs, pickCluster, withLab } from '../../run/labs.ts';
 import type { ClusterReport } from '../../run/lint-cluster.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { count } from '../../util/text.ts';
-import { CLUSTER_FLAG } from '../flags/cluster-flag.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
 import { readK0s, readKubeVip, readSubject, type Subject } from './lint-subject.ts';
 

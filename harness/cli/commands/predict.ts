@@ -2,8 +2,7 @@
 import type { Command } from 'commander';
 import { type ClusterPrediction, designOfCluster, predict, predictChanges } from '../../run/predict.ts';
 import { UsageError } from '../../util/errors.ts';
-import { CLUSTER_FLAG } from '../flags/cluster-flag.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { aligned, noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
 import { designsOf } from './predict-design.ts';
 

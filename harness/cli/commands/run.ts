@@ -1,39 +1,21 @@
 // holdfast run: runs scenarios on a cluster and reports the results.
 import type { Command } from 'commander';
 import { DEFAULT_SUITE, SUITES } from '../../../scenarios/suites.ts';
-import { SETTING_NAMES } from '../../design/settings.ts';
-import { pasteableCommand } from '../../hosts/host.ts';
 import { exitCodeOf } from '../../judge/result.ts';
-import type { ProbeDefinition, Shard } from '../../record/events.ts';
 import { attach } from '../../run/attach.ts';
 import { planChange } from '../../run/change-plan.ts';
 import { isAttached } from '../../run/labs.ts';
+import { CHANGE_OPTIONS } from '../../run/options/options.ts';
 import { preview } from '../../run/preview.ts';
-import type { BuildChoice, RunRequest, Workers } from '../../run/run-request.ts';
 import { run } from '../../run/run.ts';
 import { tryChange } from '../../run/try-change.ts';
 import { loadSettings, type Settings } from '../../run/settings-file.ts';
-import { parseAbortCondition } from '../../scenario/safety/abort-when.ts';
 import { scenariosOf } from '../../scenario/files.ts';
-import { SEED_PROFILE } from '../../seed-v1.4.5/plan/index.ts';
 import { UsageError } from '../../util/errors.ts';
 import { interruptible } from '../../util/interruptible.ts';
 import { unknownName } from '../../util/suggest.ts';
 import { Progress } from '../../util/terminal-progress.ts';
-import { addClientFlags } from '../flags/client-flags.ts';
-import { addLabFlags, labFrom, type LabFlags } from '../flags/lab-flags.ts';
-import { addLoadFlags } from '../flags/load-flags.ts';
-import {
-  collected,
-  durationUpTo,
-  integerFrom,
-  jsonFlag,
-  parseShard,
-  parseWorkers,
-} from '../flags/options.ts';
-import { addProfileFlags, buildFrom } from '../flags/profile-flags.ts';
-import { type SafetyPolicy, safetyPolicyOf } from '../../scenario/safety/policy.ts';
-import { addSafetyFlags } from '../flags/safety-flags.ts';
+import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
 import { sendNotifications } from '../settings/notify.ts';
 import { showOutcome } from '../terminal/outcome.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
@@ -41,28 +23,11 @@ import { shownBy } from '../terminal/terminal-view.ts';
 import { renderChangePlan } from './change-plan.ts';
 import { printPreview } from './dry-run.ts';
 
-interface RunFlags extends SafetyPolicy, LabFlags, BuildChoice, ProgressFlags {
+interface RunFlags extends ProgressFlags {
   readonly suite?: string;
-  readonly cluster?: string;
   readonly settings?: string;
-  readonly seed?: number;
-  readonly for?: number;
-  readonly shard?: Shard;
-  readonly workers: Workers;
-  readonly repeat: number;
-  readonly retries: number;
-  readonly keep?: true;
-  readonly fresh?: true;
-  readonly reports: string;
-  readonly limit?: readonly string[];
-  readonly probe?: readonly ProbeDefinition[];
-  readonly change?: readonly string[];
-  readonly load?: string;
-  readonly objects?: number;
-  readonly probeImage?: string;
   readonly dryRun?: true;
   readonly verbose?: true;
-  readonly ui?: true;
 }
 
 const HELP = `
@@ -92,60 +57,16 @@ Examples:
   holdfast run --keep && holdfast exec master1 -- kubectl get pods -A`;
 
 export function defineCommand(command: Command): void {
-  addLoadFlags(addClientFlags(addProfileFlags(addLabFlags(addSafetyFlags(command)))))
+  addFlags(command, CHANGE_OPTIONS)
     .argument('[scenario...]', 'scenarios or suites to run (see holdfast list), or files of your own')
     .option('--suite <name>', `suite to run (default: ${DEFAULT_SUITE})`)
-    .option('--cluster <name>', 'run on this existing cluster (see holdfast attach)')
+
     .option(
       '--settings <file>',
       'probes, limits and clusters of your project (default: holdfast.yaml, if it exists)',
     )
-    .option(
-      '--seed <n>',
-      'random seed, for repeatable runs (default: random, printed at start)',
-      integerFrom(0),
-    )
-    .option('--for <duration>', 'duration of open-ended scenarios such as soak: 90s, 10m', durationUpTo('8h'))
-    .option(
-      '--shard <part/total>',
-      'run one of several parts of about the same duration: 3/8 (see holdfast merge-reports)',
-      parseShard,
-    )
-    .option(
-      '--workers <n|auto>',
-      'run parts of the scenarios on several clusters at once; auto: as many as this machine can run',
-      parseWorkers,
-      1,
-    )
-    .option('--repeat <n>', 'number of times to run the scenarios, on the same cluster', integerFrom(1), 1)
-    .option(
-      '--change <setting=value>',
-      `run on a new lab, then on one with this change, and compare the outages (repeatable): ${SETTING_NAMES.join(', ')}`,
-      collected((text) => text),
-    )
-    .option(
-      '--retries <n>',
-      'retries for inconclusive or invalid scenarios; failed scenarios are not retried',
-      integerFrom(0),
-      1,
-    )
-    .option(
-      '--allow-lasting-changes',
-      'allow scenarios whose changes to an attached cluster cannot be undone',
-    )
-    .option(
-      '--abort-when <condition>',
-      'condition that ends the run and heals all faults immediately: "api down 60s", "vip lost 20s", ' +
-        '"etcd unhealthy 30s", "2 nodes not ready 90s" (repeatable)',
-      collected((text) => parseAbortCondition(text).text),
-    )
     .option('--dry-run', 'show what the run would do, without changing anything')
     .option('--verbose', 'with --dry-run: show also the commands for each host')
-    .option('--keep', 'keep the cluster running afterwards')
-    .option('--fresh', 'create a new cluster step by step, even if an idle one or its saved disks exist')
-    .option('--bundle <dir>', `${SEED_PROFILE.name} only: directory with the rpms and images`)
-    .option('--reports <dir>', 'output directory for runs', 'reports')
-    .option('--ui', 'serve a live report on localhost during the run')
     .addOption(jsonFlag('print result.json to stdout'))
     .addHelpText('after', HELP)
     .action(runCommand);
@@ -153,12 +74,13 @@ export function defineCommand(command: Command): void {
 
 async function runCommand(names: readonly string[], flags: RunFlags): Promise<void> {
   const settings = loadSettings(flags.settings);
-  if (flags.cluster !== undefined) await attachNew(flags.cluster, settings);
-  const request = requestFrom(names, flags, settings);
+  const { changes, ...options } = requestFrom(CHANGE_OPTIONS, flags, settings);
+  const { cluster, shard } = options;
+  const scenarios = chosenNames(names, flags.suite);
+  const request = { ...options, scenarios };
+  if (cluster !== undefined) await attachNew(cluster, settings);
   const progress = new Progress(flags);
-  const { change: changes, cluster } = flags;
   if (changes && cluster !== undefined) {
-    const { scenarios = [] } = request;
     const plan = await planChange({ cluster, changes, scenarios }, (text) => progress.note(text));
     print(flags.output, plan, renderChangePlan(plan));
     return;
@@ -180,7 +102,7 @@ async function runCommand(names: readonly string[], flags: RunFlags): Promise<vo
   });
   showOutcome(outcome.folder, outcome.report, flags.output);
   // Shards are reported together, by merge-reports.
-  const notify = flags.shard ? [] : settings.notify;
+  const notify = shard ? [] : settings.notify;
   for (const text of await sendNotifications(notify, outcome.report)) progress.note(text);
   if (outcome.failure) throw outcome.failure;
   process.exitCode = exitCodeOf(outcome.result);
@@ -190,23 +112,6 @@ async function runCommand(names: readonly string[], flags: RunFlags): Promise<vo
 async function attachNew(name: string, { clusters }: Settings): Promise<void> {
   const inventory = clusters[name];
   if (inventory && !(await isAttached(name))) await attach(inventory);
-}
-
-function requestFrom(names: readonly string[], flags: RunFlags, settings: Settings): RunRequest {
-  const { cluster, seed, repeat, retries, shard, workers, reports, keep, fresh, ui } = flags;
-  const { load, objects, probeImage } = flags;
-  return {
-    ...labFrom(flags),
-    ...buildFrom(flags),
-    ...safetyPolicyOf(flags),
-    ...{ cluster, seed, repeat, retries, shard, workers, reports, keep, fresh, ui },
-    ...{ load, objects, probeImage },
-    scenarios: chosenNames(names, flags.suite),
-    durationMs: flags.for,
-    limits: [...settings.limits, ...(flags.limit ?? [])],
-    probes: [...settings.probes, ...(flags.probe ?? [])],
-    command: pasteableCommand(['holdfast', 'run', ...process.argv.slice(3)]),
-  };
 }
 
 function chosenNames(names: readonly string[], suite: string | undefined): readonly string[] {

@@ -3,7 +3,7 @@ import { loadTopology } from '../../design/read-topology.ts';
 import { shellQuote } from '../../hosts/host.ts';
 import { refuseReleaseFlags } from '../../run/choose-profile.ts';
 import { choicesOf } from '../../run/construction.ts';
-import type { ProfileChoice } from '../../run/run-request.ts';
+import type { ProfileChoice } from '../../run/options/options.ts';
 import { openBundle } from '../../seed-v1.4.5/install/bundle-folder.ts';
 import { planFor } from '../../seed-v1.4.5/install/plan.ts';
 import { planByHost, type ShownAction, type ShownPlan } from '../../seed-v1.4.5/plan/by-host.ts';

@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { serveReports } from '../../report/serve.ts';
+import { integerFrom } from '../../run/options/values.ts';
 import { UsageError } from '../../util/errors.ts';
-import { integerFrom } from '../flags/options.ts';
+import { parserOf } from '../flags/options.ts';
 
 const HELP = `
 The server listens on localhost only. Stop it with Ctrl-C.
@@ -16,7 +17,7 @@ Examples:
 export function defineCommand(command: Command): void {
   command
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
-    .option('--port <n>', 'port to listen on; 0 selects a free port', integerFrom(0, 65_535), 0)
+    .option('--port <n>', 'port to listen on; 0 selects a free port', parserOf(integerFrom(0, 65_535)), 0)
     .addHelpText('after', HELP)
     .action(async ({ reports, port }: { reports: string; port: number }) => {
       if (!existsSync(reports))

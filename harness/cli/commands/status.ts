@@ -9,8 +9,7 @@ import type { Lab } from '../../hosts/provider.ts';
 import { attachCluster, clustersNamed, findLabs, type FoundLab, noLabText } from '../../run/labs.ts';
 import { explainError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
-import { CLUSTER_FLAG } from '../flags/cluster-flag.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
 
 const QUERY_TIMEOUT_MS = 15_000;

@@ -8,8 +8,9 @@ import { indexPage } from '../../report/trend/index-page.ts';
 import { nightOf } from '../../report/trend/measures.ts';
 import { trendText } from '../../report/trend/text.ts';
 import { type Trend, trendOf } from '../../report/trend/trend.ts';
+import { integerFrom } from '../../run/options/values.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { jsonFlag, integerFrom } from '../flags/options.ts';
+import { jsonFlag, parserOf } from '../flags/options.ts';
 import { type OutputFormat, print } from '../terminal/outputs.ts';
 
 const HELP = `
@@ -40,8 +41,8 @@ interface TrendFlags {
 export function defineCommand(command: Command): void {
   command
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
-    .option('--last <n>', 'maximum number of earlier runs to compare with', integerFrom(1), 30)
-    .option('--newest <n>', 'number of newest runs to check together', integerFrom(1), 1)
+    .option('--last <n>', 'maximum number of earlier runs to compare with', parserOf(integerFrom(1)), 30)
+    .option('--newest <n>', 'number of newest runs to check together', parserOf(integerFrom(1)), 1)
     .option('--against <run>', 'compare with this run ID instead of the earlier runs')
     .option('--gate', 'exit with code 1 if a value or the design is worse')
     .option('--all', 'also list values that are not worse')

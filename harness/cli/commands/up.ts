@@ -1,22 +1,14 @@
 // holdfast up: creates a cluster and keeps it running.
-import { type Command, Option } from 'commander';
+import { type Command } from 'commander';
 import { create, type Created } from '../../run/create.ts';
-import type { BuildChoice } from '../../run/run-request.ts';
+import { CREATE_OPTIONS } from '../../run/options/options.ts';
 import { SEED_PROFILE } from '../../seed-v1.4.5/plan/index.ts';
-import { CHOICES } from '../../seed-v1.4.5/plan/row.ts';
 import { interruptible } from '../../util/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
-import { addLabFlags, labFrom, type LabFlags } from '../flags/lab-flags.ts';
-import { jsonFlag } from '../flags/options.ts';
-import { addProfileFlags, buildFrom } from '../flags/profile-flags.ts';
+import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
 import { shownBy } from '../terminal/terminal-view.ts';
 import { type SeedPlanFlags, showSeedPlan } from './seed-plan.ts';
-
-type UpFlags = LabFlags &
-  BuildChoice &
-  SeedPlanFlags &
-  ProgressFlags & { readonly sequential?: true; readonly fresh?: true };
 
 const HELP = `
 Examples:
@@ -28,30 +20,16 @@ Examples:
   holdfast up --profile v1.4.5 --bundle k8s    install from the rpms and images in the directory k8s`;
 
 export function defineCommand(command: Command): void {
-  addProfileFlags(addLabFlags(command))
-    .option('--fresh', 'create the cluster step by step, even if disks of an earlier one were saved')
-    .option('--sequential', 'provision one step and one host at a time (for comparison)')
+  addFlags(command, CREATE_OPTIONS)
     .option(
       '--dry-run',
       `${SEED_PROFILE.name} only: print the installation plan for each host, without changing anything`,
     )
-    .option('--bundle <dir>', `${SEED_PROFILE.name} only: directory with the rpms and images`)
-    .addOption(
-      new Option('--packages <from>', `${SEED_PROFILE.name} only: package source`).choices(CHOICES.packages),
-    )
-    .addOption(
-      new Option(
-        '--bind-vip <with>',
-        `${SEED_PROFILE.name} only: command that binds the VIP until keepalived takes over`,
-      ).choices(CHOICES.vip),
-    )
-    .option('--image <tag>', `${SEED_PROFILE.name} only: host image, instead of the CentOS stand-in`)
     .addOption(jsonFlag('print the lab and the duration of each step as JSON'))
     .addHelpText('after', HELP)
-    .action(async (flags: UpFlags) => {
+    .action(async (flags: SeedPlanFlags & ProgressFlags) => {
       if (flags.dryRun) return showSeedPlan(flags);
-      const { fresh, sequential } = flags;
-      const request = { ...labFrom(flags), ...buildFrom(flags), fresh, sequential };
+      const request = requestFrom(CREATE_OPTIONS, flags);
       const progress = new Progress(flags);
       const created = await interruptible(progress, (signal) => create(request, shownBy(progress, signal)));
       print(flags.output, summaryOf(created), textOf(created));

@@ -1,31 +1,20 @@
 // holdfast watch: measures what clients of a cluster see while others change it.
 import type { Command } from 'commander';
-import { pasteableCommand } from '../../hosts/host.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { exitCodeOf } from '../../judge/result.ts';
-import type { ProbeDefinition } from '../../record/events.ts';
-import { PROBE_IMAGE } from '../../run/inside-cluster.ts';
+import { WATCH_OPTIONS, type WatchRequest } from '../../run/options/options.ts';
 import { loadSettings } from '../../run/settings-file.ts';
 import { watch } from '../../run/watch.ts';
 import { interruptible } from '../../util/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
-import { addClientFlags } from '../flags/client-flags.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
 import { sendNotifications } from '../settings/notify.ts';
 import { showOutcome } from '../terminal/outcome.ts';
 import type { ProgressFlags } from '../terminal/outputs.ts';
 import { shownBy } from '../terminal/terminal-view.ts';
 
 interface WatchFlags extends ProgressFlags {
-  readonly context?: string;
-  readonly kubeconfig?: string;
   readonly settings?: string;
-  readonly reports: string;
-  readonly limit?: readonly string[];
-  readonly probe?: readonly ProbeDefinition[];
-  readonly writes?: true;
-  readonly fromNodes?: true;
-  readonly probeImage?: string;
 }
 
 const HELP = `
@@ -40,40 +29,26 @@ Examples:
   holdfast watch --probe shop=https://shop.example.com/health --limit "shop availability 99.9%" -- ./upgrade.sh`;
 
 export function defineCommand(command: Command): void {
-  addClientFlags(command)
+  addFlags(command, WATCH_OPTIONS)
     .argument('[command...]', 'command to run meanwhile, after --')
-    .option('--context <name>', 'context of the kubeconfig (default: the current one)')
-    .option('--kubeconfig <file>', 'kubeconfig (default: as kubectl: KUBECONFIG, or ~/.kube/config)')
-    .option('--writes', 'measure writes too, in a namespace that is removed afterwards')
-    .option('--from-nodes', 'measure from pods on some nodes too; they are removed afterwards')
-    .option(
-      '--probe-image <image>',
-      `image of these pods, with Node.js 18 or newer (default: ${PROBE_IMAGE})`,
-    )
     .option('--settings <file>', 'probes and limits of your project (default: holdfast.yaml, if it exists)')
-    .option('--reports <dir>', 'output directory for runs', 'reports')
     .addOption(jsonFlag('print result.json to stdout, and the output of the command to stderr'))
     .addHelpText('after', HELP)
     .action(watchCluster);
 }
 
 async function watchCluster(during: readonly string[], flags: WatchFlags): Promise<void> {
-  const { context, kubeconfig, reports, output, writes, fromNodes, probeImage } = flags;
+  const { output } = flags;
   const settings = loadSettings(flags.settings);
-  const probes = [...settings.probes, ...(flags.probe ?? [])];
-  const [usable, others] = [true, false].map((is) =>
-    settings.limits.filter((limit) => canMeasure(limit, probes, flags) === is),
-  );
-  const limits = [...(usable ?? []), ...(flags.limit ?? [])];
+  const measured = requestFrom(WATCH_OPTIONS, flags, settings);
+  const others = settings.limits.filter((limit) => !canMeasure(limit, measured));
+  const limits = settings.limits.filter((limit) => !others.includes(limit));
   // Live lines would overwrite what the command prints.
   const progress = new Progress({ ...flags, plain: during.length > 0 || output !== undefined });
-  for (const limit of others ?? [])
-    progress.note(`not judged, because this watch does not measure it: ${limit}`);
+  for (const limit of others) progress.note(`not judged, because this watch does not measure it: ${limit}`);
   const request = {
-    ...{ context, kubeconfig, reports, limits, writes, fromNodes, probeImage },
+    ...requestFrom(WATCH_OPTIONS, flags, { ...settings, limits }),
     ...(during.length > 0 && { during, toStderr: output !== undefined }),
-    probes,
-    command: pasteableCommand(['holdfast', 'watch', ...process.argv.slice(3)]),
   };
   const outcome = await interruptible(
     progress,
@@ -85,16 +60,13 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
   if (outcome.failure) throw outcome.failure;
   const { exitCode = 0, result } = outcome;
   if (exitCode !== 0) progress.note(`${during[0] ?? ''} failed with exit code ${exitCode}`);
-  const isDecided = limits.length > 0 || (result.run.interrupted ?? result.cleanupFailures) !== undefined;
+  const isDecided =
+    Boolean(request.limits?.length) || (result.run.interrupted ?? result.cleanupFailures) !== undefined;
   process.exitCode = exitCode || (isDecided ? exitCodeOf(result) : 0);
 }
 
 /** The limits of a project may also concern what only `holdfast run` measures, or a watch with other flags. */
-function canMeasure(
-  limit: string,
-  probes: readonly ProbeDefinition[],
-  { writes, fromNodes }: WatchFlags,
-): boolean {
+function canMeasure(limit: string, { probes = [], writes, fromNodes }: WatchRequest): boolean {
   const { subject } = parseLimit(limit);
   if (subject === 'api-write') return writes === true;
   if (subject === 'dns' || subject === 'service') return fromNodes === true;

@@ -1,71 +1,35 @@
-// Parsers for flag values.
-import { InvalidArgumentError, Option } from 'commander';
-import type { Shard } from '../../record/events.ts';
-import type { Workers } from '../../run/run-request.ts';
-import { durationOf } from '../../util/duration.ts';
+// Makes flags of a table of options (run/options/options.ts), and a request to the library of their values.
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { pasteableCommand } from '../../hosts/host.ts';
+import type { OptionTable, RequestOf } from '../../run/options/request.ts';
+import type { Value } from '../../run/options/values.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
+
+export const CLUSTER_FLAG = '--cluster <name>';
+export const CLUSTER_HELP = 'name or run ID of the cluster, if there are several';
 
 /** The flag --json of a command, which has a summary of its own; the others are added to all commands (program.ts). */
 export function jsonFlag(summary: string): Option {
   return new Option('--json', summary).implies({ output: 'json' });
 }
 
-/** @throws InvalidArgumentError, which commander reports with the name of the flag */
-export function integerFrom(lowest: number, highest = Infinity): (text: string) => number {
-  return (text) => {
-    const value = Number(text);
-    if (!Number.isSafeInteger(value) || value < lowest || value > highest) {
-      const range = highest === Infinity ? `of at least ${lowest}` : `from ${lowest} to ${highest}`;
-      throw new InvalidArgumentError(`expected a whole number ${range}.`);
-    }
-    return value;
-  };
+export function addFlags(command: Command, table: OptionTable): Command {
+  for (const spec of Object.values(table)) {
+    if (spec.flag === undefined) continue;
+    const flag = new Option(spec.flag, spec.help)
+      .default(spec.default)
+      .makeOptionMandatory(spec.isRequired === true);
+    if (spec.choices) flag.choices(spec.choices);
+    command.addOption('parse' in spec ? flag.argParser(parserOf(spec)) : flag);
+  }
+  return command;
 }
 
-/** Parses "1200" or "50k". @throws InvalidArgumentError, which commander reports with the name of the flag */
-export function countUpTo(most: number): (text: string) => number {
-  return (text) => {
-    const [, number = '', thousands] = /^(\d+(?:\.\d+)?)(k)?$/.exec(text) ?? [];
-    const value = Number(number) * (thousands ? 1_000 : 1);
-    if (number !== '' && Number.isInteger(value) && value >= 1 && value <= most) return value;
-    throw new InvalidArgumentError(`expected a number such as 1200 or 50k (maximum: ${most / 1_000}k).`);
-  };
-}
-
-/**
- * Parses "500ms", "30s", "2m" or "1h" to milliseconds.
- * @param longest the maximum, such as "1h"
- * @throws InvalidArgumentError, which commander reports with the name of the flag
- */
-export function durationUpTo(longest: string): (text: string) => number {
-  return (text) => {
-    const durationMs = durationOf(text);
-    if (durationMs === undefined || durationMs <= 0 || durationMs > (durationOf(longest) ?? Infinity)) {
-      throw new InvalidArgumentError(`expected a duration such as 500ms, 30s or 2m (maximum: ${longest}).`);
-    }
-    return durationMs;
-  };
-}
-
-export type NamedValues = Readonly<Record<string, string>>;
-
-/** Parser for a repeatable `name=value` flag. @throws InvalidArgumentError */
-export function collectNamed(text: string, before: NamedValues): NamedValues {
-  const at = text.indexOf('=');
-  if (at <= 0) throw new InvalidArgumentError('expected name=value.');
-  return { ...before, [text.slice(0, at)]: text.slice(at + 1) };
-}
-
-/**
- * Parser for a repeatable flag.
- * @param parse may throw a HoldfastError, which commander then reports with the name of the flag
- */
-export function collected<T>(
-  parse: (text: string) => T,
-): (text: string, before?: readonly T[]) => readonly T[] {
-  return (text, before = []) => {
+/** commander reports its errors with the name of the flag. */
+export function parserOf<T>(value: Value<T>): (argument: string, before?: T) => T | undefined {
+  return (argument, before) => {
     try {
-      return [...before, parse(text)];
+      return value.parse?.(argument, before);
     } catch (thrown) {
       const hint = thrown instanceof HoldfastError ? thrown.hint : undefined;
       throw new InvalidArgumentError([asError(thrown).message, hint].filter(Boolean).join('; '));
@@ -73,15 +37,18 @@ export function collected<T>(
   };
 }
 
-/** Parses "3/8". @throws InvalidArgumentError, which commander reports with the name of the flag */
-export function parseShard(text: string): Shard {
-  const [, current, total] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
-  if (current && total && current <= total) return { current, total };
-  throw new InvalidArgumentError('expected a part and the number of parts, such as 1/4 to 4/4.');
-}
-
-/** @throws InvalidArgumentError, which commander reports with the name of the flag */
-export function parseWorkers(text: string): Workers {
-  if (text === 'auto' || /^[1-9]\d*$/.test(text)) return text === 'auto' ? text : Number(text);
-  throw new InvalidArgumentError('expected a number of clusters, or auto.');
+/** @param settings of holdfast.yaml, whose lists the flags continue */
+export function requestFrom<Table extends OptionTable>(
+  table: Table,
+  flags: object,
+  settings: object = {},
+): RequestOf<Table> {
+  const entries = Object.entries(table).flatMap(([key, { flag }]) => {
+    if (key === 'command') return [[key, pasteableCommand(['holdfast', ...process.argv.slice(2)])]];
+    if (flag === undefined) return [];
+    const given: unknown = Reflect.get(flags, new Option(flag).attributeName());
+    const set: unknown = Reflect.get(settings, key);
+    return [[key, Array.isArray(set) ? set.concat(given ?? []) : given]];
+  });
+  return Object.fromEntries(entries) as RequestOf<Table>;
 }

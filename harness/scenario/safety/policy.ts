@@ -8,34 +8,15 @@ import { UsageError } from '../../util/errors.ts';
 /** From the flags of `holdfast run` and `holdfast inject`. */
 export interface SafetyPolicy {
   /** Name of the attached cluster that may be broken. */
-  readonly yesBreak?: string;
+  readonly yesBreak?: string | undefined;
   /** How many hosts may be affected at once. Default: 1 on attached clusters, unlimited on labs. */
-  readonly allowHosts?: number;
-  readonly allowQuorumLoss?: true;
-  readonly allowLastingChanges?: true;
+  readonly allowHosts?: number | undefined;
+  readonly allowQuorumLoss?: boolean | undefined;
+  readonly allowLastingChanges?: boolean | undefined;
   /** How many requests per second the load may send. Default: 50 on attached clusters, unlimited on labs. */
-  readonly allowLoad?: number;
+  readonly allowLoad?: number | undefined;
   /** Syntax: abort-when.ts. */
-  readonly abortWhen?: readonly string[];
-}
-
-/** The safety options of a request or of a command, without others. */
-export function safetyPolicyOf({
-  yesBreak,
-  allowHosts,
-  allowQuorumLoss,
-  allowLastingChanges,
-  allowLoad,
-  abortWhen,
-}: SafetyPolicy): SafetyPolicy {
-  return {
-    ...(yesBreak !== undefined && { yesBreak }),
-    ...(allowHosts !== undefined && { allowHosts }),
-    ...(allowQuorumLoss && { allowQuorumLoss }),
-    ...(allowLastingChanges && { allowLastingChanges }),
-    ...(allowLoad !== undefined && { allowLoad }),
-    ...(abortWhen && { abortWhen }),
-  };
+  readonly abortWhen?: readonly string[] | undefined;
 }
 
 export type Owned = Pick<LabDescriptor, 'provider' | 'topology'>;

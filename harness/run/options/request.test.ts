@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { UsageError } from '../util/errors.ts';
+import { UsageError } from '../../util/errors.ts';
+import { RUN_OPTIONS } from './options.ts';
 import { commandFor } from './request.ts';
-import { run } from './run.ts';
+import { run } from '../run.ts';
 
 test.each<[request: object, message: string]>([
   [{ scenario: ['soak'] }, 'unknown option of run() "scenario"'],
@@ -25,7 +26,7 @@ test('reports show the command that does the same as a request', () => {
     probes: [{ name: 'shop', url: 'https://shop.example.com' }],
     shard: { current: 1, total: 2 },
   };
-  expect(commandFor('run', ['soak'], options)).toBe(
+  expect(commandFor(['run', 'soak'], RUN_OPTIONS, options)).toBe(
     "holdfast run soak --seed 7 --for 90000ms --keep --yes-break prod --limit 'api outage 5s' " +
       '--probe shop=https://shop.example.com --shard 1/2',
   );

@@ -1,0 +1,57 @@
+// What follows from a table of options (options.ts): the type of a request, its validation, and the command that does the same.
+import { inspect } from 'node:util';
+import { pasteableCommand } from '../../hosts/host.ts';
+import { UsageError } from '../../util/errors.ts';
+import { unknownName } from '../../util/suggest.ts';
+import type { Value } from './values.ts';
+
+export interface OptionSpec<T = unknown> extends Value<T> {
+  /** As in --help: "--for <duration>". Without one, only the library takes it. */
+  readonly flag?: string;
+  readonly help?: string;
+  readonly default?: T;
+  readonly isRequired?: boolean;
+}
+
+export type OptionTable = Readonly<Record<string, OptionSpec>>;
+
+export type RequestOf<Table extends OptionTable> = {
+  readonly [Key in keyof Table]?: (Table[Key] extends Value<infer T> ? T : never) | undefined;
+};
+
+export function option<T>(flag: string, value: Value<T>, help: string): OptionSpec<T> {
+  return { ...value, flag, help };
+}
+
+/**
+ * Programs in JavaScript have no types, so a misspelt key would be ignored.
+ * @throws UsageError for an unknown key or a value of another kind
+ */
+export function requireOptions(name: string, table: OptionTable, request: object): void {
+  const given = new Map<string, unknown>(Object.entries(request));
+  const unknown = [...given.keys()].find((key) => !Object.hasOwn(table, key));
+  if (unknown !== undefined) throw unknownName(`option of ${name}()`, unknown, Object.keys(table));
+  for (const [key, { schema, isRequired }] of Object.entries(table)) {
+    const value = given.get(key);
+    if (value === undefined && !isRequired) continue;
+    const [issue] = schema.safeParse(value).error?.issues ?? [];
+    if (issue) throw new UsageError(`${name}(): ${key} must be ${issue.message}, not ${inspect(value)}`);
+  }
+}
+
+/** The part of a request that a smaller table describes. */
+export function partOf<Table extends OptionTable>(table: Table, request: RequestOf<Table>): RequestOf<Table> {
+  const entries = Object.entries(request).filter(([key, value]) => key in table && value !== undefined);
+  return Object.fromEntries(entries) as RequestOf<Table>;
+}
+
+/** @param words the name of the command, and its arguments */
+export function commandFor(words: readonly string[], table: OptionTable, request: object): string {
+  const flags = Object.entries(request).flatMap(([key, value]: [string, unknown]) => {
+    const [flag] = table[key]?.flag?.split(' ') ?? [];
+    if (flag === undefined || value === undefined || value === false) return [];
+    if (value === true) return [flag];
+    return (table[key]?.format?.(value) ?? [value].map(String)).flatMap((argument) => [flag, argument]);
+  });
+  return pasteableCommand(['holdfast', ...words, ...flags]);
+}

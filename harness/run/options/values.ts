@@ -1,0 +1,102 @@
+// The kinds of values that options take: as data in the library, and as text on the command line.
+import { z } from 'zod';
+import type { FaultParams } from '../../faults/fault.ts';
+import type { Shard } from '../../record/events.ts';
+import { durationOf } from '../../util/duration.ts';
+import { UsageError } from '../../util/errors.ts';
+
+export interface Value<T = unknown> {
+  /** Its error says what is expected. */
+  readonly schema: z.ZodType<T>;
+  readonly choices?: readonly string[];
+  /**
+   * Reads the argument of a flag. Default: as it is.
+   * @param before the value so far, if the flag is repeated
+   * @throws UsageError
+   */
+  parse?(argument: string, before?: T): T;
+  /** The reverse, with one argument for each repetition. */
+  format?(value: T): readonly string[];
+}
+
+export const TEXT: Value<string> = { schema: z.string('a text') };
+export const SWITCH: Value<boolean> = { schema: z.boolean('true or false') };
+export const TEXTS = listOf((argument) => argument);
+
+export function oneOf<const T extends string>(choices: readonly T[]): Value<T> {
+  return { schema: z.enum(choices, choices.join(' or ')), choices };
+}
+
+export function integerFrom(lowest: number, highest = Infinity): Value<number> {
+  const expected = `a whole number ${highest === Infinity ? `of at least ${lowest}` : `from ${lowest} to ${highest}`}`;
+  const schema = z.int(expected).min(lowest).max(highest);
+  return { schema, parse: (argument) => schema.safeParse(Number(argument)).data ?? refuse(expected) };
+}
+
+/** "1200" or "50k" */
+export function countUpTo(most: number): Value<number> {
+  const parse = (argument: string): number => {
+    const [, number = '', thousands] = /^(\d+(?:\.\d+)?)(k)?$/.exec(argument) ?? [];
+    const value = Number(number) * (thousands ? 1_000 : 1);
+    if (Number.isInteger(value) && value >= 1 && value <= most) return value;
+    return refuse(`a number such as 1200 or 50k (maximum: ${most / 1_000}k)`);
+  };
+  return { ...integerFrom(1), parse };
+}
+
+/** In milliseconds. @param longest on the command line, such as "1h" */
+export function durationUpTo(longest: string): Value<number> {
+  const parse = (argument: string): number => {
+    const durationMs = durationOf(argument) ?? 0;
+    if (durationMs > 0 && durationMs <= (durationOf(longest) ?? Infinity)) return durationMs;
+    return refuse(`a duration such as 500ms, 30s or 2m (maximum: ${longest})`);
+  };
+  return { schema: z.number('a number of at least 0').min(0), parse, format: (ms) => [`${ms}ms`] };
+}
+
+/** The code that uses an entry validates it. */
+export function listOf<T>(
+  parse: (argument: string) => T,
+  format: (one: T) => string = String,
+): Value<readonly T[]> {
+  return {
+    schema: z.array(z.custom<T>(), 'a list'),
+    parse: (argument, before = []) => [...before, parse(argument)],
+    format: (values) => values.map(format),
+  };
+}
+
+export const NAMED_VALUES: Value<FaultParams> = {
+  schema: z.record(z.string(), z.custom<FaultParams[string]>(), 'an object'),
+  parse: (argument, before) => {
+    const at = argument.indexOf('=');
+    return at > 0 ? { ...before, [argument.slice(0, at)]: argument.slice(at + 1) } : refuse('name=value');
+  },
+  format: (values) => Object.entries(values).map(([name, value]) => `${name}=${String(value)}`),
+};
+
+const PARTS = 'an object such as { current: 3, total: 8 }';
+
+export const SHARD: Value<Shard> = {
+  schema: z.object({ current: z.int(PARTS), total: z.int(PARTS) }, PARTS),
+  parse: (argument) => {
+    const [, current, total] = (/^(\d+)\/(\d+)$/.exec(argument) ?? []).map(Number);
+    if (current && total && current <= total) return { current, total };
+    return refuse('a part and the number of parts, such as 1/4 to 4/4');
+  },
+  format: ({ current, total }) => [`${current}/${total}`],
+};
+
+const COUNT_OR_AUTO = 'a whole number of at least 1, or "auto"';
+
+export const LAB_COUNT: Value<number | 'auto'> = {
+  schema: z.union([z.int(COUNT_OR_AUTO).min(1), z.literal('auto')], COUNT_OR_AUTO),
+  parse: (argument) => {
+    if (argument === 'auto') return argument;
+    return /^[1-9]\d*$/.test(argument) ? Number(argument) : refuse('a number of clusters, or auto');
+  },
+};
+
+function refuse(expected: string): never {
+  throw new UsageError(`expected ${expected}.`);
+}
