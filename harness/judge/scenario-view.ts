@@ -143,10 +143,15 @@ const awayTimesOf = memoize((record: ScenarioRecord): readonly Unmeasured[] => {
   return away.length === 0 ? [] : awayTimes(away, apiSamples(record), recordEndMs(record));
 }, eventCount);
 
-/** When the machine of `holdfast watch` was away, or the login of its user had expired. */
+/** When the measuring machine was away, or the login of its user had expired. */
 export const unmeasuredTimesOf = memoize((record: ScenarioRecord): readonly Unmeasured[] => {
-  if (!record.started.watched) return [];
-  return [...awayTimesOf(record), ...rejectedTimes(apiSamples(record), recordEndMs(record))];
+  const hasLogin = eventsOfType(record.events, 'probes.started').some(({ probes }) =>
+    probes.some((one) => one.loginExpires),
+  );
+  return [
+    ...awayTimesOf(record),
+    ...(hasLogin ? rejectedTimes(apiSamples(record), recordEndMs(record)) : []),
+  ];
 }, eventCount);
 
 /** All series that were started, including those without samples. */

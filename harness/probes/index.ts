@@ -35,6 +35,8 @@ export interface ProbeContext {
   readonly dnsAddress?: string | undefined;
   /** Whether the cluster runs the pods of the probe `new-pod`. */
   readonly runsNewPods?: boolean | undefined;
+  /** Path of the collection to which probes write. Default: that in the namespace of runs. */
+  readonly records?: string;
   /** Set if holdfast may not write to the cluster: an object that exists, which the probes read instead of their own. */
   readonly readOnly?: ReadableObject;
 }
@@ -280,7 +282,11 @@ function readsThroughVip(
   path: (object: ReadableObject) => string,
   what: Pick<ProbeDefinition, 'capability' | 'task' | 'cached' | 'httpVersion' | 'slowMs'>,
 ): Probe['series'] {
-  return ({ topology, readOnly = { collection: recordsIn(OF_RUNS.name), name: PROBE_OBJECT } }) => [
+  return ({
+    topology,
+    records = recordsIn(OF_RUNS.name),
+    readOnly = { collection: records, name: PROBE_OBJECT },
+  }) => [
     {
       kind: 'https',
       ...throughVip(topology, path(readOnly)),

@@ -86,8 +86,8 @@ export interface ScenarioStarted {
   readonly limits?: readonly string[];
   /** The scenario injects no fault, so nothing may fail. */
   readonly faultless?: true;
-  /** holdfast only measured while others changed the cluster, so nothing is expected of it. Only the checks above judge it. */
-  readonly watched?: true;
+  /** Others change the cluster and holdfast does not, so the design promises nothing. Only the checks above judge it. */
+  readonly changedByOthers?: true;
 }
 
 /** The command that ran during `holdfast watch`. */

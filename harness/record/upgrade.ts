@@ -104,6 +104,8 @@ export function upgradedEvent(event: JournalEvent): JournalEvent {
       return { ...event, topology: upgradedDescription(event.topology) };
     case 'lab.ready':
       return { ...event, descriptor: upgradedLab(event.descriptor) };
+    case 'scenario.started':
+      return 'watched' in event ? { ...event, changedByOthers: true } : event;
     case 'probes.started':
       return { ...event, probes: event.probes.map(upgradedProbe) };
     case 'probes.stopped':

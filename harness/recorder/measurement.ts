@@ -3,16 +3,16 @@ import { readLinkAddresses } from '../cluster/link-addresses.ts';
 import type { Description } from '../design/description.ts';
 import { hasVipHolder } from '../design/facts.ts';
 import type { Host } from '../hosts/host.ts';
+import { OF_RUNS, OwnNamespace } from '../kube/namespace.ts';
 import { type ArpWatchOptions, startArpWatch } from '../probes/arp-watch.ts';
 import { type HostClocks, MeasuredClocks, sharedClock } from '../probes/clock/host-clocks.ts';
 import type { Watch } from '../probes/stream-watch.ts';
 import { startVipWatch } from '../probes/vip-watch.ts';
 import { startWireWatch } from '../probes/wire-watch.ts';
 import { asError } from '../util/errors.ts';
-import { Scope } from '../util/scope.ts';
-import { type Keep, type MarkProbes, type MeasuredCluster, startAllProbes } from './probing.ts';
-
-const STOP_TIMEOUT_MS = 30_000;
+import { Ledger } from './ledger.ts';
+import { Recorder } from './recorder.ts';
+import { type MarkProbes, type MeasuredCluster, startAllProbes } from './probing.ts';
 
 export interface Measurement {
   readonly mark: MarkProbes;
@@ -23,11 +23,10 @@ export interface Measurement {
 /** Resolves when every probe has delivered a sample. If one part fails to start, the others are stopped. */
 export async function startMeasurement(measured: MeasuredCluster): Promise<Measurement> {
   const { windows, clock, cluster } = measured;
-  const scope = new Scope();
-  const keep: Keep = (name, watch) =>
-    scope.push({ name: `stopping ${name}`, timeoutMs: STOP_TIMEOUT_MS, undo: () => watch.stop() });
+  const namespace = new OwnNamespace(cluster, OF_RUNS);
+  const recorder = new Recorder(clock, new Ledger({ api: cluster, namespace, clock }));
   const measuredClocks = new MeasuredClocks({ journal: windows, clock });
-  keep('the clock measurement', measuredClocks);
+  recorder.keep('the clock measurement', measuredClocks);
   const clocks: HostClocks = {
     of: (host) =>
       host === measured.lab.observer && isWithoutLinux(cluster.topology)
@@ -35,8 +34,8 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
         : measuredClocks.of(host),
   };
   try {
-    const watching = hasVipHolder(cluster.topology) ? startVipWatches(measured, clocks, keep) : undefined;
-    const probing = startAllProbes(measured, clocks, keep);
+    const watching = hasVipHolder(cluster.topology) ? startVipWatches(measured, clocks, recorder) : undefined;
+    const probing = startAllProbes(measured, clocks, recorder);
     // If one fails, the other must have kept its watches before they are stopped.
     await Promise.allSettled([watching, probing]);
     const [capture, markProbes] = [await watching, await probing];
@@ -48,10 +47,10 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
         ]);
         return switchedMs;
       },
-      stop: () => scope.closeTogether(),
+      stop: () => recorder.stop(),
     };
   } catch (thrown) {
-    await scope.close();
+    await recorder.stop();
     throw thrown;
   }
 }
@@ -64,7 +63,7 @@ function isWithoutLinux({ observer }: Description): boolean {
 async function startVipWatches(
   { lab, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
   clocks: HostClocks,
-  keep: Keep,
+  recorder: Recorder,
 ): Promise<Capture | undefined> {
   const owners = new Map(masters.map(({ name: host, address }) => [address, { host }]));
   let addresses: Readonly<Record<string, string>> = {};
@@ -80,7 +79,10 @@ async function startVipWatches(
   const options: ArpWatchOptions = { host: lab.observer, vip, owners, journal: windows, clock, clocks };
   // Some hosts have another link address after each boot.
   const onReturn = (host: Host): void => void readOwners([host]).catch(() => undefined);
-  keep("the watch of the VIP's addresses", await startVipWatch({ ...options, hosts: masters, onReturn }));
+  recorder.keep(
+    "the watch of the VIP's addresses",
+    await startVipWatch({ ...options, hosts: masters, onReturn }),
+  );
   if (isWithoutLinux(topology)) {
     const text =
       "cannot watch VRRP and ARP packets, or the observer's ARP entry: the observer does not run Linux";
@@ -93,7 +95,7 @@ async function startVipWatches(
   ): Promise<W | undefined> => {
     try {
       const watch = await starting;
-      keep(`the watch of ${what}`, watch);
+      recorder.keep(`the watch of ${what}`, watch);
       return watch;
     } catch (thrown) {
       // The observer may not be allowed to capture packets. The addresses are enough.

@@ -1,5 +1,4 @@
 // Starts the probes on the observer and inside pods, and the write ledger that some of them use.
-import { randomUUID } from 'node:crypto';
 import type { Cluster } from '../cluster/cluster.ts';
 import { compareEtcdMembers } from '../cluster/etcd-hashes.ts';
 import { readEtcdCredentials, unreachableMembers } from '../cluster/etcd-members.ts';
@@ -9,19 +8,19 @@ import { apiPort, electionsOf, etcdTls, hasWorkload, releaseOf, serverNameOf } f
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { KubeCredentials } from '../kube/client.ts';
-import { OF_RUNS } from '../kube/namespace.ts';
 import type { HostClocks } from '../probes/clock/host-clocks.ts';
 import type { ProbeContext, ProbeSelection } from '../probes/index.ts';
 import { startNodeProbes } from '../probes/node-probes.ts';
 import type { NewPods } from '../probes/protocol.ts';
-import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
+import { type ProbesOptions } from '../probes/sampler.ts';
 import { canSwitch, selectProbes } from '../probes/selection.ts';
 import type { Watch } from '../probes/stream-watch.ts';
-import { LEDGER_KEYS, prepareLedger, readLedger, removeLedger } from '../probes/workload/ledger.ts';
+import { prepareLedger } from '../probes/workload/ledger.ts';
 import type { JournalWriter, ProbeDefinition } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
 import { prepareNewPods } from './new-pods.ts';
+import { Recorder } from './recorder.ts';
 import type { Windows } from './windows.ts';
 
 const NEW_POD = 'new-pod';
@@ -40,9 +39,6 @@ export interface MeasuredCluster {
   /** After this time the probes end by themselves, in case holdfast is gone. */
   readonly maxDurationMs: number;
 }
-
-/** Stops the watch at the end of the measurement. */
-export type Keep = (name: string, watch: Watch) => void;
 
 /** The end of a scenario. */
 export interface Ending {
@@ -64,10 +60,9 @@ export type MarkProbes = (ending: Ending) => Promise<number | undefined>;
 export async function startAllProbes(
   measured: MeasuredCluster,
   clocks: HostClocks,
-  keep: Keep,
+  recorder: Recorder,
 ): Promise<MarkProbes> {
   const { lab, cluster, windows, clock, maxDurationMs } = measured;
-
   const [etcd, newPods, observed] = await Promise.all([
     readEtcdCredentials(lab),
     prepareLedger(cluster).then(() => newPodsFor(measured)),
@@ -75,7 +70,6 @@ export async function startAllProbes(
   ]);
   const select = await selectorFor(measured, etcd, newPods !== undefined);
   let definitions = select(measured.selection);
-  let ledger = randomUUID();
   const groupOn = (host: Host, from?: string) => ({
     host,
     definitions: ofProber(definitions, from),
@@ -85,37 +79,27 @@ export async function startAllProbes(
     maxDurationMs,
   });
   const groups: readonly ProbesOptions[] = [
-    { ...groupOn(lab.observer), ...observed, ledger: { id: ledger, keys: LEDGER_KEYS }, etcd, newPods },
+    { ...groupOn(lab.observer), ...observed, etcd, newPods },
     ...hostsWithRole(cluster.topology, 'node').map(({ name }) => ({
       ...groupOn(lab.host(name), name),
       command: inProbePod,
     })),
   ];
-  keep('the probes on workers', await startOnNodes(measured, definitions, clocks));
-  const running = await startGroups(groups, keep);
+  recorder.keep('the probes on workers', await startOnNodes(measured, definitions, clocks));
+  await recorder.startProbers(groups);
   return async ({ journal, recoveryMs, next }) => {
-    const ended = ledger;
-    ledger = randomUUID();
     const switched =
-      next && running.has(lab.observer) && wantsNewPods(next) === wantsNewPods(measured.selection)
+      next && ofProber(definitions).length > 0 && wantsNewPods(next) === wantsNewPods(measured.selection)
         ? switchable(definitions, next, select)
         : undefined;
     definitions = switched ?? definitions;
-    const marked = [...running].map(([host, probes]) =>
-      probes.mark({
-        ledger,
-        recoveryMs,
-        probes: switched && host === lab.observer ? ofProber(switched) : undefined,
-      }),
-    );
+    const marked = recorder.mark({ recoveryMs, probes: switched && ofProber(switched) });
     const comparing = compareEtcdMembers(lab);
-    await Promise.all(marked);
+    await marked;
     const markedMs = clock.now();
-    await recordLedger(measured, ended, journal);
+    await recorder.readBack(journal);
     const compared = await comparing;
     if (compared) journal.append({ type: 'etcd.hashes', atMs: clock.now(), ...compared });
-    // What remains after an error is removed by the next measurement.
-    void removeLedger(cluster, OF_RUNS.name, ended).catch(() => undefined);
     return switched && markedMs;
   };
 }
@@ -138,44 +122,6 @@ function switchable(
 /** @param from the node with the pod of the prober; undefined: the observer */
 function ofProber(definitions: readonly ProbeDefinition[], from?: string): readonly ProbeDefinition[] {
   return definitions.filter((one) => one.from === from && one.kubeconfig === undefined);
-}
-
-async function startGroups(
-  groups: readonly ProbesOptions[],
-  keep: Keep,
-): Promise<ReadonlyMap<Host, RunningProbes>> {
-  const started = await Promise.allSettled(
-    groups
-      .filter((group) => group.definitions.length > 0)
-      .map(async (group) => {
-        const probes = await startProbes(group);
-        keep(`the probes on ${group.host.name}`, probes);
-        return [group.host, probes] as const;
-      }),
-  );
-  return new Map(
-    started.map((one) => {
-      if (one.status === 'rejected') throw one.reason;
-      return one.value;
-    }),
-  );
-}
-
-async function recordLedger(
-  { cluster, clock }: MeasuredCluster,
-  id: string,
-  journal: JournalWriter,
-): Promise<void> {
-  try {
-    journal.append({
-      type: 'ledger.read',
-      atMs: clock.now(),
-      ...(await readLedger(cluster, OF_RUNS.name, id)),
-    });
-  } catch (thrown) {
-    const text = `cannot read back the write ledger: ${asError(thrown).message}`;
-    journal.append({ type: 'note', atMs: clock.now(), text });
-  }
 }
 
 function startOnNodes(

@@ -17,7 +17,7 @@ export class Narrator {
   tell(event: JournalEvent): string | undefined {
     if (event.type === 'scenario.started') {
       this.#startedAtMs = event.atMs;
-      if (event.watched) {
+      if (event.changedByOthers) {
         this.#api = 'API';
         this.#changes = new ClusterChanges();
       }

@@ -68,7 +68,9 @@ describe('a fault by hand', () => {
       'fault.prepared',
       'fault.injected',
       'fault.evidence',
+      'step.started',
       'fault.healed',
+      'step.finished',
       'run.finished',
     ]);
     expect(stateMeanwhile).toEqual(['off', 1, 1]);

@@ -1,6 +1,7 @@
 // Performs a scenario with one fault without measuring it: recorded, injected, confirmed, active for its time, healed.
 import type { Lab } from '../hosts/provider.ts';
 import type { Evidence, JournalEvent, JournalWriter } from '../record/events.ts';
+import { readEvents } from '../record/journal.ts';
 import type { RunFolder } from '../record/run-folder.ts';
 import { declaredInjection } from '../scenario/declared-faults.ts';
 import type { Stage } from '../scenario/definition.ts';
@@ -8,12 +9,11 @@ import { Injections } from '../scenario/injections.ts';
 import { type OneFault, scenarioWith } from '../scenario/one-fault.ts';
 import type { SafetyPolicy } from '../scenario/safety/policy.ts';
 import type { RunClock } from '../util/clock.ts';
-import { asError, explainError, HoldfastError } from '../util/errors.ts';
+import { HoldfastError } from '../util/errors.ts';
 import { trackTask } from '../util/progress.ts';
 import { formatDuration } from '../util/text.ts';
 import { letTimePass } from '../util/wait.ts';
-import { forgetRun, noteRun } from './noted-runs.ts';
-import { finishRun, startRun } from './run-frame.ts';
+import { experiment, type Frame, healAtEnd } from './experiment.ts';
 import type { Watching } from './watching.ts';
 
 const COUNTDOWN_INTERVAL_MS = 1_000;
@@ -45,9 +45,26 @@ export interface HandWatching extends Watching {
 }
 
 export async function injectByHand(order: HandOrder, watch: Required<HandWatching>): Promise<HandOutcome> {
-  const { lab, folder, fault, targets, safety, limitMs, seed, command, profile } = order;
+  const { lab, folder, fault, seed, command, profile } = order;
   const { topology, provider } = lab.descriptor;
-  const { journal, clock } = startRun(folder, { seed, command, topology, profile, provider, plan: [] });
+  const details = { seed, command, topology, profile, provider, plan: [] };
+  const { failure, result } = await experiment({ folder, details, watch, isJournalOnly: true }, (frame) =>
+    act(frame, order, watch),
+  );
+  const outcome = outcomeOf(readEvents(folder.journal));
+  const [left] = result.cleanupFailures ?? [];
+  if (!left || outcome.healed)
+    return { ...outcome, failure: failure ?? (left && new HoldfastError(left.reason)) };
+  const unhealed = new HoldfastError(`${fault.name} could not be healed: ${left.reason}`, {
+    cause: failure,
+    hint: 'run holdfast heal; the hosts also heal themselves at the time limit',
+  });
+  return { ...outcome, failure: unhealed };
+}
+
+async function act(frame: Frame, order: HandOrder, watch: Required<HandWatching>): Promise<void> {
+  const { lab, fault, targets, safety, limitMs } = order;
+  const { journal, clock } = frame;
   const events: JournalEvent[] = [];
   const recorder: JournalWriter = {
     append: (event) => {
@@ -66,38 +83,9 @@ export async function injectByHand(order: HandOrder, watch: Required<HandWatchin
     requireEffect(fault.name, events, watch);
     return injection;
   };
-  const errors: Error[] = [];
-  try {
-    recorder.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: true });
-    await noteRun(lab, folder);
-    await scenario.body({ inject, observe: (forMs) => countDown(forMs, events, clock, watch) });
-  } catch (thrown) {
-    errors.push(asError(watch.signal.aborted ? watch.signal.reason : thrown));
-  }
-  if (events.some(({ type }) => type === 'fault.prepared')) {
-    const unhealed = await watch.phase(`healing ${fault.name}`, () => injections.healAll());
-    if (unhealed.length > 0) errors.push(unhealedError(fault.name, unhealed));
-  }
-  const outcome = outcomeOf(events);
-  if (outcome.healed) {
-    await forgetRun(lab, folder).catch((thrown: unknown) => {
-      if (errors.length === 0) errors.push(asError(thrown));
-    });
-  }
-  const failure =
-    errors.length > 1 ? new AggregateError(errors, errors.map(explainError).join('\n')) : errors[0];
-  if (failure) {
-    recorder.append({ type: 'run.interrupted', atMs: clock.now(), reason: explainError(failure) });
-  }
-  finishRun({ journal, clock });
-  return { ...outcome, failure };
-}
-
-function unhealedError(kind: string, errors: readonly Error[]): HoldfastError {
-  return new HoldfastError(`${kind} could not be healed`, {
-    cause: new AggregateError(errors, errors.map(({ message }) => message).join('; ')),
-    hint: 'run holdfast heal; the hosts also heal themselves at the time limit',
-  });
+  journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: true });
+  await healAtEnd(frame, lab);
+  await scenario.body({ inject, observe: (forMs) => countDown(forMs, events, clock, watch) });
 }
 
 /** @throws HoldfastError if the fault had no effect */

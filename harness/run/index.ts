@@ -32,7 +32,7 @@ export type { Created } from './create.ts';
 export type { HealedLab } from './heal.ts';
 export type { Injected } from './inject.ts';
 export type { MergeRequest } from './merge.ts';
-export type { RunOutcome } from './outcome.ts';
+export type { RunOutcome } from './experiment.ts';
 export type { RunPreview } from './preview.ts';
 export type {
   ChangeRequest,

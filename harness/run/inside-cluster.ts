@@ -1,17 +1,19 @@
 // What a watch does on the cluster itself. Only what the user asked for: otherwise a watch changes nothing.
 import type { Description } from '../design/description.ts';
-import type { ClientIdentity, KubeClient } from '../kube/client.ts';
+import type { KubeClient } from '../kube/client.ts';
 import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import { requireRights } from '../kube/rights.ts';
-import type { ProberConfig } from '../probes/protocol.ts';
 import { selectProbes } from '../probes/selection.ts';
-import type { ProbeDefinition } from '../record/events.ts';
-import { asError } from '../util/errors.ts';
+import { recordsIn } from '../probes/workload/ledger.ts';
+import type { JournalWriter, ProbeDefinition } from '../record/events.ts';
+import { Ledger } from '../recorder/ledger.ts';
+import { Recorder } from '../recorder/recorder.ts';
+import type { RunClock } from '../util/clock.ts';
 import { PodSamples } from './pod-samples.ts';
 import { PROBE_IMAGE } from './probe-pod-objects.ts';
 import { POD_RIGHTS, ProbePods } from './probe-pods.ts';
 import type { ApiAccess } from './watch-access.ts';
-import { type Measured, WatchedWrites, WRITE_RIGHTS } from './watched-writes.ts';
+import { withLogin } from './watched-cluster.ts';
 
 export interface InsideRequest {
   readonly writes?: boolean | undefined;
@@ -19,10 +21,12 @@ export interface InsideRequest {
   readonly probeImage?: string | undefined;
 }
 
+const WRITE_RIGHTS = ['create', 'list', 'deletecollection'].map((verb) => ({ verb, resource: 'configmaps' }));
+
 interface Parts {
   readonly client: KubeClient;
   readonly namespace: OwnNamespace;
-  readonly writes: WatchedWrites | undefined;
+  readonly writes: boolean;
   readonly pods: ProbePods | undefined;
   readonly image: string;
 }
@@ -31,7 +35,6 @@ export class InsideCluster {
   /** For the prober on this machine. */
   readonly definitions: readonly ProbeDefinition[];
   readonly #parts: Parts;
-  #samples: PodSamples | undefined;
   /** Nodes without a pod, and why. */
   #missing: readonly string[] = [];
 
@@ -49,13 +52,11 @@ export class InsideCluster {
     if (request.writes) await requireRights(client, '--writes', WRITE_RIGHTS);
     if (request.fromNodes) await requireRights(client, '--from-nodes', POD_RIGHTS);
     const pods = request.fromNodes ? await ProbePods.plan(client, topology) : undefined;
-    const writes = request.writes ? new WatchedWrites(client, namespace) : undefined;
-    const { url, serverName } = access.server;
-    const series = writes ? selectProbes({ topology }, { only: ['api-write'] }) : [];
-    const definitions = series.map((one) => {
-      return { ...one, url: `${url}${writes?.collection ?? ''}`, serverName, loginExpires: true as const };
-    });
-    const { probeImage: image = PROBE_IMAGE } = request;
+    const { writes = false, probeImage: image = PROBE_IMAGE } = request;
+    const series = writes ? selectProbes({ topology, records: recordsIn(namespace.name) }) : [];
+    const definitions = series
+      .filter(({ capability }) => capability === 'api-write')
+      .map((one) => withLogin(one, access.server));
     return new InsideCluster({ client, namespace, writes, pods, image }, definitions);
   }
 
@@ -69,8 +70,13 @@ export class InsideCluster {
     return this.#parts.pods?.definitions ?? [];
   }
 
-  get ledger(): ProberConfig['ledger'] {
-    return this.#parts.writes?.ledger;
+  ledger(clock: RunClock): Ledger | undefined {
+    const { writes, client: api, namespace } = this.#parts;
+    return writes ? new Ledger({ api, namespace, clock, isContinuous: true }) : undefined;
+  }
+
+  get isUsed(): boolean {
+    return this.#parts.writes || this.#parts.pods !== undefined;
   }
 
   /** Of the writes, if they are measured and limits judge the watch. */
@@ -80,40 +86,29 @@ export class InsideCluster {
 
   /** Resolves when everything runs. @throws HoldfastError; then something may have to be removed */
   async open(): Promise<void> {
-    const { writes, pods, namespace, image } = this.#parts;
-    if (!writes && !pods) return;
+    const { pods, namespace, image } = this.#parts;
+    if (!this.isUsed) return;
     await namespace.create();
     this.#missing = (await pods?.create(namespace.name, image)) ?? [];
   }
 
-  begin(measured: Measured): void {
-    const { journal, clock } = measured;
-    const { writes, pods, namespace, client: api } = this.#parts;
-    writes?.begin(measured);
+  /** Brings the samples of the pods into the journal. */
+  record(recorder: Recorder, journal: JournalWriter, clock: RunClock): void {
+    const { pods, namespace, client: api } = this.#parts;
     for (const text of this.#missing) {
       journal.append({ type: 'note', atMs: clock.now(), text: `not measured from ${text}` });
     }
     const definitions = this.inPods;
-    if (pods) this.#samples = new PodSamples({ api, namespace: namespace.name, definitions, journal, clock });
+    if (pods)
+      recorder.keep(
+        'the probes in pods',
+        new PodSamples({ api, namespace: namespace.name, definitions, journal, clock }),
+      );
   }
 
-  renew(client: ClientIdentity): void {
-    this.#parts.client.identity = client;
-  }
-
-  /** After the last sample of the prober. */
-  async end(): Promise<void> {
-    await Promise.all([this.#parts.writes?.end(), this.#samples?.end()]);
-  }
-
-  /** Idempotent. @returns why something is left, if it is */
-  async remove(): Promise<string | undefined> {
-    const { writes, pods, namespace } = this.#parts;
-    pods?.stop();
-    if (!writes && !pods) return undefined;
-    return namespace.remove().then(
-      () => undefined,
-      (thrown: unknown) => asError(thrown).message,
-    );
+  /** Idempotent. */
+  async remove(): Promise<void> {
+    this.#parts.pods?.stop();
+    if (this.isUsed) await this.#parts.namespace.remove();
   }
 }

@@ -18,10 +18,10 @@ import { reproduceCommand } from '../report/reporters/digest.ts';
 import { reportOfJournal, writeReports } from '../report/reports.ts';
 import { kindOf } from '../report/trend/measures.ts';
 import { UsageError } from '../util/errors.ts';
+import type { RunOutcome } from './experiment.ts';
 import { OUTPUT_OPTIONS, REPORTS } from './options/options.ts';
 import { requireOptions } from './options/request.ts';
 import { TEXTS } from './options/values.ts';
-import type { RunOutcome } from './outcome.ts';
 
 interface ShardRun {
   readonly folder: string;

@@ -6,8 +6,8 @@ import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { readEvents } from '../record/journal.ts';
 import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { UsageError } from '../util/errors.ts';
+import { finishRun, startRun } from './experiment.ts';
 import { addNote } from './note.ts';
-import { finishRun, startRun } from './run-frame.ts';
 
 test('a note is on the timeline of the running measurement, and no other', () => {
   const reports = mkdtempSync(join(tmpdir(), 'holdfast-note-'));

@@ -39,7 +39,7 @@ export class PodSamples {
   }
 
   /** Resolves when all samples until now are in the journal, or a note about what is missing. */
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     const { journal, clock } = this.#options;
     const untilMs = clock.now();
     this.#ending.abort();

@@ -60,7 +60,6 @@ export function chooseNodes(nodes: readonly V1Node[]): readonly string[] {
 export class ProbePods {
   readonly definitions: readonly ProbeDefinition[];
   readonly #api: Api;
-
   readonly #nodes: readonly string[];
   #prolongation: NodeJS.Timeout | undefined;
 
@@ -71,7 +70,6 @@ export class ProbePods {
       call(api, ({ core }) => core.readNamespacedService({ namespace: 'default', name: 'kubernetes' })).catch(
         unless(404),
       ),
-      ,
     ]);
     const names = chooseNodes(nodes);
     if (names.length === 0)
@@ -83,7 +81,6 @@ export class ProbePods {
 
   private constructor(api: Api, nodes: readonly string[], definitions: readonly ProbeDefinition[]) {
     this.#api = api;
-
     this.#nodes = nodes;
     this.definitions = definitions;
   }

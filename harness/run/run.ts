@@ -7,34 +7,28 @@ import { providerKind } from '../hosts/providers.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
 import { describeLoad } from '../load/levels.ts';
 import { dismantleLedger } from '../probes/workload/ledger.ts';
-import type { CleanupFailed, JournalEvent } from '../record/events.ts';
-import { type Journal, readEvents, sizeOf } from '../record/journal.ts';
+import type { JournalEvent } from '../record/events.ts';
+import { readEvents, sizeOf } from '../record/journal.ts';
 import { makeRunFolder, newRunId, type RunFolder } from '../record/run-folder.ts';
 import { RecorderProcess } from '../recorder/connection.ts';
 import { serveRun } from '../report/live.ts';
-import { LiveReports } from '../report/reports.ts';
 import type { Served } from '../report/serve.ts';
 import type { ScenarioContext } from '../scenario/context.ts';
 import { scenarioName } from '../scenario/files.ts';
 import { requireConsent } from '../scenario/safety/policy.ts';
-import type { ClockOrigin, RunClock } from '../util/clock.ts';
-import { asError, explainError, HoldfastError, UsageError } from '../util/errors.ts';
-import { type Phase, trackTask } from '../util/progress.ts';
+import { explainError, HoldfastError, UsageError } from '../util/errors.ts';
 import { requireCapacity } from './capacity.ts';
 import { type CompleteRequest, completeRequest, planOf, requirePermitted } from './complete-request.ts';
+import { experiment, type Frame, healAtEnd, type RunOutcome } from './experiment.ts';
 import { findIdleCluster } from './idle-cluster.ts';
 import { claimFound, claimLab, isLabBusy } from './lab-leases.ts';
 import { withCluster } from './labs.ts';
 import { describeHealing, healLeftovers, unreachableError } from './leftovers.ts';
 import { removeLoadRemains } from './load-remains.ts';
 import { startLoad } from './load.ts';
-import { forgetRun, noteRun } from './noted-runs.ts';
 import type { RunRequest } from './options/options.ts';
-import type { RunOutcome } from './outcome.ts';
 import { withEngine } from './prepare-images.ts';
 import { healEach, unhealedFaults } from './recorded-faults.ts';
-import { recordingProgress } from './recording-progress.ts';
-import { finishRun, startRun } from './run-frame.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
 import { watched, type Watching } from './watching.ts';
 import { ScenarioWorker } from './worker.ts';
@@ -59,9 +53,8 @@ export async function run(request: RunRequest = {}, watching: Watching = {}): Pr
 
 /** Performs a request that has been validated. */
 export async function perform(request: CompleteRequest, watch: Required<Watching>): Promise<RunOutcome> {
-  const { signal, note } = watch;
   const folder = makeRunFolder(request.reports, newRunId(new Date()));
-  const { journal, origin, clock } = startRun(folder, {
+  const details = {
     seed: request.seed,
     command: request.command,
     topology: request.topology,
@@ -71,42 +64,57 @@ export async function perform(request: CompleteRequest, watch: Required<Watching
     plan: planOf(request).map(scenarioName),
     ...(request.shard && { shard: request.shard }),
     ...(request.change && { change: request.change }),
-  });
-  note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
-  const served = request.ui ? await serveLive(folder, note) : undefined;
-  const phase: Phase = (title, work) =>
-    watch.phase(title, (listener) => work(recordingProgress(listener, title, journal, clock)));
-  const reports = new LiveReports(folder, (error) => note(explainError(error)));
-  await reports.write();
-  const context: RunContext = { request, watch, phase, signal, folder, journal, clock, reports };
-  let provider: Provider | undefined;
-  let lab: Lab | undefined;
-  let failure: Error | undefined;
-  let processes: OwnProcesses | undefined;
+  };
+  watch.note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
+  const open: Open = {};
   try {
-    provider = await request.build.openProvider(phase, signal);
-    // They take seconds to load, which they do while the cluster is created or surveyed.
-    processes = {
-      worker: new ScenarioWorker(join(folder.path, 'scenarios.log'), signal),
-      recorder: new RecorderProcess(),
-    };
-    lab = await clusterFor(context, provider);
-    lab = await surveyed(context, lab, provider);
-    await noteRun(lab, folder);
-    requireConsent(lab.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
-    await performScenarios(context, lab, origin, processes);
-  } catch (thrown) {
-    failure = asError(thrown);
-    journal.append({ type: 'run.interrupted', atMs: clock.now(), reason: explainError(failure) });
+    return await experiment({ folder, details, watch }, (frame) =>
+      act({ ...frame, request, watch, signal: watch.signal }, open),
+    );
+  } finally {
+    open.lab?.close?.();
+    await open.page?.close();
   }
-  await processes?.recorder.stop();
-  processes?.worker.close();
-  if (lab && provider) await cleanUp(context, lab, provider);
-  lab?.close?.();
-  finishRun({ journal, clock });
-  const report = await reports.write();
-  await served?.close();
-  return { result: report.result, folder: folder.path, failure, report };
+}
+
+/** What outlasts the action: the cleanup needs the hosts, and the live page shows the last report. */
+interface Open {
+  lab?: Lab;
+  page?: Served | undefined;
+}
+
+async function act(context: RunContext, open: Open): Promise<void> {
+  const { request, watch, folder, phase, signal } = context;
+  if (request.ui) open.page = await serveLive(folder, watch.note);
+  await context.reports.write();
+  const provider = await request.build.openProvider(phase, signal);
+  // They take seconds to load, which they do while the cluster is created or surveyed.
+  const worker = new ScenarioWorker(join(folder.path, 'scenarios.log'), signal);
+  const recorder = new RecorderProcess();
+  try {
+    const found = await clusterFor(context, provider);
+    open.lab = found;
+    if (found.descriptor.runId === folder.id && !request.keep)
+      context.atEnd({ name: 'removing the cluster', what: 'lab', work: () => provider.destroy(folder.id) });
+    const lab = await surveyed(context, found, provider);
+    open.lab = lab;
+    context.atEnd({
+      name: "hosts' logs",
+      work: () => collectHostLogs(lab.hosts, join(folder.path, 'hosts')),
+    });
+    if (request.attached)
+      context.atEnd({
+        name: 'removing the namespace holdfast',
+        what: 'namespace',
+        work: () => withCluster(lab, dismantleLedger),
+      });
+    await healAtEnd(context, lab);
+    requireConsent(lab.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
+    await performScenarios(context, lab, { worker, recorder });
+  } finally {
+    await recorder.stop();
+    worker.close();
+  }
 }
 
 interface OwnProcesses {
@@ -114,15 +122,10 @@ interface OwnProcesses {
   readonly recorder: RecorderProcess;
 }
 
-interface RunContext {
+interface RunContext extends Frame {
   readonly request: CompleteRequest;
   readonly watch: Required<Watching>;
-  readonly phase: Phase;
   readonly signal: AbortSignal;
-  readonly folder: RunFolder;
-  readonly journal: Journal;
-  readonly clock: RunClock;
-  readonly reports: LiveReports;
 }
 
 /** Errors are only reported: the run continues without the live report. */
@@ -177,13 +180,11 @@ async function clusterFor(context: RunContext, provider: Provider): Promise<Lab>
 }
 
 /** The same lab, with what is true of its cluster now. */
-async function surveyed({ watch, journal, clock }: RunContext, lab: Lab, provider: Provider): Promise<Lab> {
+async function surveyed({ note, journal, clock }: RunContext, lab: Lab, provider: Provider): Promise<Lab> {
   const { cluster, problem } = await knownCluster(lab);
   if (problem !== undefined) {
     const instead = cluster.isPlanned ? 'its topology' : 'an earlier survey';
-    const text = `cannot survey the cluster, so limits depend on ${instead}: ${problem}`;
-    journal.append({ type: 'note', atMs: clock.now(), text });
-    watch.note(text);
+    note(`cannot survey the cluster, so limits depend on ${instead}: ${problem}`);
   }
   if (cluster.isPlanned) return lab;
   journal.append({ type: 'cluster.surveyed', atMs: clock.now(), cluster });
@@ -193,14 +194,11 @@ async function surveyed({ watch, journal, clock }: RunContext, lab: Lab, provide
 }
 
 /** Heals what killed runs left, so that this run does not measure it. */
-async function healDeadRuns({ phase, watch, signal, journal, clock }: RunContext, lab: Lab): Promise<void> {
+async function healDeadRuns({ phase, watch, signal, note }: RunContext, lab: Lab): Promise<void> {
   const healing = await phase('healing leftovers of earlier runs', (progress) =>
     healLeftovers({ lab, progress, signal }),
   );
-  for (const text of describeHealing(healing)) {
-    journal.append({ type: 'note', atMs: clock.now(), text });
-    watch.note(text);
-  }
+  for (const text of describeHealing(healing)) note(text);
   signal.throwIfAborted();
   if (healing.problems.length === 0) return removeLoadRemains(lab, watch.note);
   throw (
@@ -214,10 +212,9 @@ async function healDeadRuns({ phase, watch, signal, journal, clock }: RunContext
 async function performScenarios(
   context: RunContext,
   lab: Lab,
-  clock: ClockOrigin,
   { worker, recorder }: OwnProcesses,
 ): Promise<void> {
-  const { folder, request } = context;
+  const { folder, request, origin: clock } = context;
   const { journal } = folder;
   const { durationMs, seed, safety, limits, ownProbes, probeImage: podImage } = request;
   const measured = { lab: lab.descriptor, journal, clock, durationMs, ownProbes, podImage };
@@ -277,7 +274,7 @@ async function loadOf(
  * @returns the verdict if a retry may change it; "stopped" if the run must not inject further faults
  */
 async function judgeScenario(
-  { watch, signal, folder, journal, clock, reports }: RunContext,
+  { watch, signal, folder, journal, clock, reports, interrupt }: RunContext,
   lab: Lab,
   scenario: string,
   fromByte: number,
@@ -295,7 +292,7 @@ async function judgeScenario(
   const abort = events.find((event) => event.type === 'safety.abort');
   if (abort) {
     const reason = `stopped by --abort-when "${abort.condition}" in ${scenario}: ${abort.detail}`;
-    journal.append({ type: 'run.interrupted', atMs: clock.now(), reason });
+    interrupt(reason);
     watch.note(reason);
     return 'stopped';
   }
@@ -306,29 +303,4 @@ async function judgeScenario(
 /** A refused fault is refused again, and a step of maintenance cannot be repeated. */
 function isLasting(event: JournalEvent): boolean {
   return event.type === 'fault.refused' || (event.type === 'fault.prepared' && event.changes !== undefined);
-}
-
-/** Heals, collects logs and removes the cluster, unless it is to stay. Failures are recorded. */
-async function cleanUp(context: RunContext, lab: Lab, provider: Provider): Promise<void> {
-  const { request, phase, folder, journal, clock } = context;
-  const ours = lab.descriptor.runId === folder.id;
-  await phase('cleaning up', async (progress) => {
-    const step = (
-      name: string,
-      what: CleanupFailed['what'] | undefined,
-      work: () => Promise<unknown>,
-    ): Promise<unknown> =>
-      trackTask(progress, name, work).catch((thrown: unknown) => {
-        if (what === undefined) return;
-        journal.append({ type: 'cleanup.failed', atMs: clock.now(), what, reason: explainError(thrown) });
-      });
-    await step('healing', 'faults', async () => {
-      await healEach(lab, unhealedFaults(readEvents(folder.journal)), journal, clock);
-      await forgetRun(lab, folder);
-    });
-    if (request.attached)
-      await step('removing the namespace holdfast', 'namespace', () => withCluster(lab, dismantleLedger));
-    await step("hosts' logs", undefined, () => collectHostLogs(lab.hosts, join(folder.path, 'hosts')));
-    if (ours && !request.keep) await step('removing the cluster', 'lab', () => provider.destroy(folder.id));
-  });
 }

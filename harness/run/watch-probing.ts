@@ -5,10 +5,11 @@ import { join } from 'node:path';
 import type { KubeconfigChoice } from '../cluster/access/kubeconfig-choice.ts';
 import { LocalHost } from '../hosts/local-host.ts';
 import { sharedClock } from '../probes/clock/host-clocks.ts';
-import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
+import { type ProbesOptions } from '../probes/sampler.ts';
 import type { JournalEvent, JournalWriter, ProbeDefinition } from '../record/events.ts';
 import { FoldingJournal } from '../record/folding.ts';
 import { LiveState } from '../record/live-state.ts';
+import { Recorder } from '../recorder/recorder.ts';
 import { explainError } from '../util/errors.ts';
 import type { InsideCluster } from './inside-cluster.ts';
 import { OwnMachine } from './own-machine.ts';
@@ -18,6 +19,8 @@ import type { WatchedCluster } from './watched-cluster.ts';
 
 /** The prober also ends with this process, so this is only the longest timer of Node.js. */
 const NO_LIMIT_MS = 2 ** 31 - 1;
+/** Keeps fewer than 2,000 records on the cluster. */
+const READING_INTERVAL_MS = 5 * 60_000;
 
 export interface WatchSubject {
   readonly choice: KubeconfigChoice;
@@ -41,15 +44,18 @@ export async function startWatchProbing(
   clock: WakingClock,
 ): Promise<WatchProbing> {
   const folding = new FoldingJournal(journal);
-  const machine = new OwnMachine({ clock, journal, target: access.target });
+  const recorder = new Recorder(clock, inside.ledger(clock));
+  recorder.keep('the monitor of this machine', new OwnMachine({ clock, journal, target: access.target }));
   const live = new LiveState();
   const lost = new AbortController();
   const programs = mkdtempSync(join(tmpdir(), 'holdfast-watch-'));
-  let probes: RunningProbes | undefined;
   const renewal = new Renewal({
     choice,
     first: access.credentials,
-    onRenewed: (client) => [probes, inside].forEach((one) => one?.renew(client)),
+    onRenewed: (client) => {
+      access.client.identity = client;
+      recorder.renew(client);
+    },
     onProblem: (text) => journal.append({ type: 'note', atMs: clock.now(), text }),
   });
   const withLogin = namesOf(definitions, ({ loginExpires }) => loginExpires === true);
@@ -70,22 +76,19 @@ export async function startWatchProbing(
   };
   const stop = async (): Promise<void> => {
     renewal.stop();
-    await machine.stop();
-    await probes?.stop();
-    await inside.end();
-    folding.flush();
+    const [failure] = await recorder.stop();
     rmSync(programs, { recursive: true, force: true });
+    if (failure) throw failure;
+    folding.flush();
   };
   try {
-    probes = await startProbes({
-      ...access.config,
-      ...onThisMachine(programs, clock),
-      definitions,
-      clusterWatch: cluster.clusterWatch,
-      ledger: inside.ledger,
-      journal: { append: see },
-    });
-    inside.begin({ probes, journal: { append: see }, clock });
+    const seen = { append: see };
+    const { clusterWatch } = cluster;
+    await recorder.startProbers([
+      { ...access.config, ...onThisMachine(programs, clock), definitions, clusterWatch, journal: seen },
+    ]);
+    recorder.readBackEvery(READING_INTERVAL_MS, seen);
+    inside.record(recorder, seen, clock);
   } catch (thrown) {
     await stop();
     throw thrown;

@@ -7,13 +7,11 @@ import { ownProbe } from '../probes/own-probes.ts';
 import { subjectsIn } from '../probes/selection.ts';
 import type { JournalWriter } from '../record/events.ts';
 import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
-import { LiveReports } from '../report/reports.ts';
-import { asError, explainError } from '../util/errors.ts';
+import type { RunClock } from '../util/clock.ts';
+import { experiment, type RunOutcome } from './experiment.ts';
 import { InsideCluster } from './inside-cluster.ts';
 import { REPORTS, WATCH_OPTIONS, type WatchRequest } from './options/options.ts';
 import { commandFor, requireOptions } from './options/request.ts';
-import type { RunOutcome } from './outcome.ts';
-import { finishRun, startRun } from './run-frame.ts';
 import { WakingClock } from './waking-clock.ts';
 import { openAccess } from './watch-access.ts';
 import { requireProgram, runCommand } from './watch-command.ts';
@@ -51,7 +49,8 @@ export async function watch(request: WatchRequest = {}, watching: Watching = {})
       await inside.open();
       return await record({ request, view, subject });
     } finally {
-      await inside.remove();
+      // If the experiment began, it has recorded a failure.
+      await inside.remove().catch(() => undefined);
     }
   } finally {
     access.close();
@@ -72,34 +71,25 @@ async function record(context: Context): Promise<WatchOutcome> {
   const folder = makeJournalFolder(reports, newRunId(new Date()));
   linkLatest(reports, folder.id);
   const equivalent = commandFor(['watch'], WATCH_OPTIONS, request);
-  const { journal, clock: awake } = startRun(folder, {
+  const details = {
     seed: 0,
     command: command ?? `${equivalent}${during ? ` ${pasteableCommand(['--', ...during])}` : ''}`,
     topology,
     profile: topology.cluster.kubernetesVersion,
     provider: 'kubeconfig',
     plan: ['watch'],
-  });
-  const clock = new WakingClock(awake);
+  };
   view.note(`run ${folder.id}, output directory: ${folder.path}`);
-  const interrupt = (reason: string): void =>
-    journal.append({ type: 'run.interrupted', atMs: clock.now(), reason });
-  let failure: Error | undefined;
-  let exitCode: number | undefined;
-  try {
-    const ended = await view.scenario(folder.journal, clock, () => measure(context, journal, clock));
-    ({ exitCode } = ended);
+  let ended: Ended = {};
+  const plan = { folder, details, watch: view, clock: (awake: RunClock) => new WakingClock(awake) };
+  const outcome = await experiment(plan, async ({ journal, clock, atEnd, interrupt }) => {
+    const { inside } = subject;
+    if (inside.isUsed)
+      atEnd({ name: 'removing the namespace', what: 'namespace', work: () => inside.remove() });
+    ended = await view.scenario(folder.journal, clock, () => measure(context, journal, clock));
     if (ended.lost !== undefined) interrupt(ended.lost);
-  } catch (thrown) {
-    failure = asError(thrown);
-    interrupt(explainError(failure));
-  }
-  const reason = await subject.inside.remove();
-  if (reason !== undefined)
-    journal.append({ type: 'cleanup.failed', atMs: clock.now(), what: 'namespace', reason });
-  finishRun({ journal, clock });
-  const report = await new LiveReports(folder, (error) => view.note(explainError(error))).write();
-  return { result: report.result, folder: folder.path, failure, report, exitCode };
+  });
+  return { ...outcome, exitCode: ended.exitCode };
 }
 
 interface Ended {
@@ -125,7 +115,7 @@ async function measure(context: Context, journal: JournalWriter, clock: WakingCl
     ],
     limits,
     faultless: true,
-    watched: true,
+    changedByOthers: true,
   });
   for (const text of notes) journal.append({ type: 'note', atMs: clock.now(), text });
   try {

@@ -37,12 +37,7 @@ export async function findWatchedCluster(access: ApiAccess): Promise<WatchedClus
   const topology = describeThroughApi(server, version, isDirect ? await apiserversOf(client) : undefined);
   const tried = await Promise.all(
     selectProbes({ topology, readOnly: READABLE }).map(async (one) => {
-      const { authenticated, host } = one;
-      const definition = {
-        ...one,
-        ...(authenticated && { loginExpires: true as const }),
-        ...(authenticated && host === undefined && { serverName: server.serverName }),
-      };
+      const definition = withLogin(one, server);
       return { definition, problem: await problemOf(definition, tls) };
     }),
   );
@@ -59,6 +54,12 @@ export async function findWatchedCluster(access: ApiAccess): Promise<WatchedClus
       ...(note === undefined ? [] : [note]),
     ],
   };
+}
+
+/** The same series with the login of the user. */
+export function withLogin(series: ProbeDefinition, { serverName }: ApiServer): ProbeDefinition {
+  if (!series.authenticated) return series;
+  return { ...series, loginExpires: true, ...(series.host === undefined && { serverName }) };
 }
 
 /** @throws EnvironmentError */
@@ -128,7 +129,6 @@ function describeThroughApi(
   return {
     name: context,
     vip: { address: hostOf(server), prefixLength: 0 },
-
     hosts: apiservers?.hosts ?? [],
     observer: { name: 'this machine', address: '127.0.0.1', local: true },
     cluster: {

@@ -12,9 +12,9 @@ import { startOwnProcess } from '../util/own-process.ts';
 import { count } from '../util/text.ts';
 import { labsThatFit } from './capacity.ts';
 import type { CompleteRequest } from './complete-request.ts';
+import type { RunOutcome } from './experiment.ts';
 import { merge } from './merge.ts';
 import type { RunRequest } from './options/options.ts';
-import type { RunOutcome } from './outcome.ts';
 import type { Watching } from './watching.ts';
 
 /** @throws UsageError or EnvironmentError if the user asked for more clusters than possible */

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import type { RunOutcome } from '../../harness/run/outcome.ts';
+import type { RunOutcome } from '../../harness/run/experiment.ts';
 import { run } from '../../harness/run/run.ts';
 import type { Watching } from '../../harness/run/watching.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';

@@ -6,7 +6,7 @@ import type { FaultName } from '../../harness/faults/index.ts';
 import { providerKind } from '../../harness/hosts/providers.ts';
 import { readRun } from '../../harness/record/journal.ts';
 import { ClusterRecorder } from '../../harness/recorder/cluster-recorder.ts';
-import { startRun } from '../../harness/run/run-frame.ts';
+import { startRun } from '../../harness/run/experiment.ts';
 import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';
 import { executeScenario } from '../../harness/scenario/execute.ts';
 import type { SafetyPolicy } from '../../harness/scenario/safety/policy.ts';

@@ -27,7 +27,7 @@ export class LiveLanes {
 
   /** @param event that the live state has already seen */
   see(event: JournalEvent): void {
-    if (event.type === 'scenario.started' && event.watched) this.#series = new Map();
+    if (event.type === 'scenario.started' && event.changedByOthers) this.#series = new Map();
     if (event.type === 'vip.address') {
       const changes = this.#holders.get(event.host) ?? [];
       this.#holders.set(event.host, changes);

@@ -63,7 +63,7 @@ const LAST: readonly Cause[] = [busyMachine];
 
 /** Why a scenario failed. Empty if it did not fail, or if no rule proves its cause. */
 export function causesOf(record: ScenarioRecord, result: ScenarioResult): readonly ScenarioCause[] {
-  if (result.verdict !== 'fail' || result.watched) return [];
+  if (result.verdict !== 'fail' || record.started.changedByOthers) return [];
   const proven = provenBy(CAUSES, record, result);
   return proven.length > 0 ? proven : provenBy(LAST, record, result);
 }

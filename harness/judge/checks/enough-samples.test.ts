@@ -28,7 +28,7 @@ describe('a prober on a node', () => {
       (event) => event.type !== 'sample' || event.probe !== `service-from-${NODES[0]}` || event.atMs > 70_000,
     );
     const watched = late.map((event): JournalEvent =>
-      event.type === 'scenario.started' ? { ...event, watched: true } : event,
+      event.type === 'scenario.started' ? { ...event, changedByOthers: true } : event,
     );
     expect(enoughSamples.judge(recordOf(late)).verdict).toBe('inconclusive');
     expect(enoughSamples.judge(recordOf(watched)).verdict).toBe('pass');

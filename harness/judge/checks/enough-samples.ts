@@ -31,26 +31,26 @@ export const enoughSamples = {
 } as const satisfies Check;
 
 function judgeSamplers(record: ScenarioRecord, samplers: readonly Sampler[]): Judgement {
-  const watched = samplers.flatMap((sampler) =>
+  const covered = samplers.flatMap((sampler) =>
     sampler.series.map((series) => ({
       sampler,
       series,
-      coverage: coverageOf(series, sampler, record.started.watched),
+      coverage: coverageOf(series, sampler, record.started.changedByOthers),
     })),
   );
-  const least = Math.min(1, ...watched.map(({ coverage }) => coverage.got / coverage.due));
+  const least = Math.min(1, ...covered.map(({ coverage }) => coverage.got / coverage.due));
   const measured = { value: Math.floor(1000 * least) / 10, unit: '% of the expected samples' };
   const doubts = [
     ...doubtsAboutAbsence(record),
     ...samplers.flatMap(doubtsAboutEnd),
-    ...watched.flatMap(({ series, coverage }) => doubtsAboutSeries(series, coverage)),
+    ...covered.flatMap(({ series, coverage }) => doubtsAboutSeries(series, coverage)),
     ...samplers.flatMap((sampler) => noiseDoubts(record, sampler)),
   ];
   if (doubts.length > 0) return inconclusive(sentences(doubts), measured);
-  const total = watched.reduce((sum, { coverage }) => sum + coverage.got, 0);
+  const total = covered.reduce((sum, { coverage }) => sum + coverage.got, 0);
   const longestMs = Math.max(...samplers.map(({ startedMs, dueUntilMs }) => dueUntilMs - startedMs));
   const from = samplers.length > 1 ? ` and ${samplers.length} samplers` : '';
-  return pass(`${total} samples from ${watched.length} series${from} in ${ms(longestMs)}.`, measured);
+  return pass(`${total} samples from ${covered.length} series${from} in ${ms(longestMs)}.`, measured);
 }
 
 /** Shorter ones hide no outage that matters. */
@@ -80,10 +80,10 @@ interface Coverage {
   readonly widestHoleMs: number;
 }
 
-function coverageOf({ definition, samples }: Series, sampler: Sampler, isWatched = false): Coverage {
+function coverageOf({ definition, samples }: Series, sampler: Sampler, mayBeginLate = false): Coverage {
   const { intervalMs, timeoutMs } = definition;
-  // In a watch, each series in a pod begins with its first success.
-  const firstMs = isWatched && sampler.from !== undefined ? samples[0]?.atMs : undefined;
+  // Among the changes of others, each series in a pod begins with its first success.
+  const firstMs = mayBeginLate && sampler.from !== undefined ? samples[0]?.atMs : undefined;
   const startMs = firstMs ?? sampler.startedMs;
   // While the prober stops, it waits for pending samples and starts no new ones.
   const endMs = Math.max(samples.at(-1)?.atMs ?? 0, sampler.dueUntilMs - timeoutMs);

@@ -38,7 +38,7 @@ export interface FaultSpan extends Span {
 export const faultSpans = memoize(spansOf, ({ events }) => events.length);
 
 function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
-  if (record.started.watched) return { unknown: 'Others changed the cluster' };
+  if (record.started.changedByOthers) return { unknown: 'Others changed the cluster' };
   const courses = injectedFaults(record).toSorted(
     (one, other) => one.injected.fromMs - other.injected.fromMs,
   );

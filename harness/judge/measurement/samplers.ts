@@ -68,7 +68,7 @@ function windowOf({ atMs, windowMs }: ProberNoise): Span {
 }
 
 function absencesOf(record: ScenarioRecord, host: string): Span[] {
-  if (record.started.watched) return restartsOf(record, host);
+  if (record.started.changedByOthers) return restartsOf(record, host);
   return injectedFaults(record)
     .filter(({ effect }) => [...(effect?.hostsDown ?? []), ...(effect?.hostsFrozen ?? [])].includes(host))
     .map(({ injected, healed }) => ({

@@ -28,7 +28,7 @@ function upgrade(probes: readonly ProbeDefinition[]): readonly JournalEvent[] {
       iteration: 1,
       hypothesis: '',
       checks: [],
-      watched: true,
+      changedByOthers: true,
     },
     { type: 'probes.started', atMs: 0, probes },
     ...[pod(0, 'v1.33.4'), ...(probes.length > 0 ? samples : []), pod(68_080, 'v1.34.3')],

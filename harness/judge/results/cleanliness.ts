@@ -13,7 +13,7 @@ export interface FingerprintComparison {
 
 export function compareFingerprints(record: ScenarioRecord): FingerprintComparison {
   // holdfast changed nothing.
-  if (record.started.watched) return { cleanliness: 'clean', differences: [] };
+  if (record.started.changedByOthers) return { cleanliness: 'clean', differences: [] };
   const taken = eventsOfType(record.events, 'fingerprint');
   const before = taken.find(({ when }) => when === 'before');
   const after = taken.findLast(({ when }) => when === 'after');

@@ -15,7 +15,7 @@ import { repairsIn, whyMisled } from './repairs.ts';
 
 /** One sentence each: first what this scenario measured, then weaknesses of the configuration. */
 export function findingsOf(record: ScenarioRecord): readonly string[] {
-  if (record.started.watched) return [];
+  if (record.started.changedByOthers) return [];
   const spans = faultSpans(record);
   const proven =
     'unknown' in spans

@@ -76,9 +76,9 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     iteration: started.iteration,
     attempt: started.attempt,
     unavailable: finished?.unavailable,
-    watched: started.watched,
+    watched: started.changedByOthers,
     command: commandOf(record),
-    changes: started.watched && changesOf(record),
+    changes: started.changedByOthers && changesOf(record),
     hypothesis: started.hypothesis,
     verdict: worstVerdict(checks.map(({ verdict }) => verdict)),
     cleanliness,
@@ -112,7 +112,7 @@ function judgeChecks(record: ScenarioRecord): { readonly checks: CheckResult[]; 
   const { started, run } = record;
   const checks: CheckResult[] = [];
   const skipped: string[] = [];
-  for (const name of started.watched ? started.checks : checkNames(started.checks)) {
+  for (const name of started.changedByOthers ? started.checks : checkNames(started.checks)) {
     const missing = missingRequirement(run.topology, CHECKS.get(name)?.needs);
     if (missing === undefined) checks.push(...judgeCheck(name, record));
     else skipped.push(`Not judged: ${name}, because ${missing}.`);
@@ -132,8 +132,8 @@ function commandOf({ events }: ScenarioRecord): ScenarioResult['command'] {
 
 /** Without limits, a doubtful measurement decides nothing, but readers have to know. */
 function doubtsAbout(record: ScenarioRecord): string[] {
-  const { watched, checks } = record.started;
-  if (!watched || checks.includes(enoughSamples.name)) return [];
+  const { changedByOthers, checks } = record.started;
+  if (!changedByOthers || checks.includes(enoughSamples.name)) return [];
   return judgeCheck(enoughSamples.name, record)
     .filter(({ verdict }) => verdict !== 'pass')
     .map(({ explanation }) => `Doubtful: ${explanation}`);

@@ -91,17 +91,22 @@ function entryOf({ metadata }: V1ConfigMap): LedgerRead['entries'][number] {
 }
 
 /** Slowly, so that the cluster has time for other work. Idempotent. @throws HoldfastError if some records are left */
-export function removeLedger(api: Api, namespace: string, id: string): Promise<void> {
-  return removeRecords(api, namespace, `${LEDGER_LABEL}=${id}`, REMOVAL_PAUSE_MS);
+export function removeLedger(api: Api, namespace: string, id: string, signal?: AbortSignal): Promise<void> {
+  return removeRecords(api, namespace, `${LEDGER_LABEL}=${id}`, () => letTimePass(REMOVAL_PAUSE_MS, signal));
 }
 
-async function removeRecords(api: Api, namespace: string, labelSelector: string, pauseMs = 0): Promise<void> {
+async function removeRecords(
+  api: Api,
+  namespace: string,
+  labelSelector: string,
+  pause?: () => Promise<void>,
+): Promise<void> {
   const which = { namespace, labelSelector, limit: REMOVAL_PAGE };
   for (let page = 0; page < MOST_PAGES; page += 1) {
     // The answer lists the deleted objects, and says whether there are more.
     const { metadata } = await call(api, ({ core }) => core.deleteCollectionNamespacedConfigMap(which));
     if (!metadata?._continue) return;
-    await letTimePass(pauseMs);
+    await pause?.();
   }
   throw new HoldfastError(`some ledger records are left after removing ${MOST_PAGES} pages`);
 }

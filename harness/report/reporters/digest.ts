@@ -20,9 +20,9 @@ export function nameOf(scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'at
   return `${name}${iteration > 1 ? ` (${iteration})` : ''}${attempt > 1 ? `, attempt ${attempt}` : ''}`;
 }
 
-/** A watch without limits shows what happened, and judges nothing. */
-export function isJudged({ watched, checks }: ScenarioResult): boolean {
-  return !watched || checks.some(({ name }) => name === 'limits-kept');
+/** The changes of others are only shown, unless there are limits. */
+export function isJudged({ changes, checks }: ScenarioResult): boolean {
+  return !changes || checks.some(({ name }) => name === 'limits-kept');
 }
 
 /** The verdict, and whether a later attempt replaced it. */
@@ -148,9 +148,9 @@ export function relativeTime(atMs: number, scenario: ScenarioResult): string {
 }
 
 /** Each with the command that finishes the cleanup: "cleanup failed: removing the lab: … → holdfast down --cluster …" */
-export function cleanupFailureLines({ run, cleanupFailures = [] }: RunResultFile): string[] {
-  // Each watch has a namespace of its own.
-  const namespace = run.provider === 'kubeconfig' ? '-l holdfast.purpose=watch' : 'holdfast';
+export function cleanupFailureLines({ run, scenarios, cleanupFailures = [] }: RunResultFile): string[] {
+  // Beside the work of others, each measurement has a namespace of its own.
+  const namespace = scenarios.some(({ changes }) => changes) ? '-l holdfast.purpose=watch' : 'holdfast';
   return cleanupFailures.map(({ what, reason, run: id = run.id }) => {
     const remedies = {
       faults: ['healing the faults', 'holdfast heal'],

@@ -16,7 +16,7 @@ export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLi
       atMs: event.atMs,
       text: commandText(event),
     })),
-    ...(result.watched ? clientProbes(result) : apiProbes(result)).flatMap(({ name }) =>
+    ...(result.changes ? clientProbes(result) : apiProbes(result)).flatMap(({ name }) =>
       episodes.filter(({ probe }) => probe === name).flatMap(outageLines),
     ),
     ...result.vip.moves.map(vipLine),

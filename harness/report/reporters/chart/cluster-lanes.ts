@@ -22,7 +22,7 @@ export function clusterLanes(record: ScenarioRecord, axis: Axis): Lane[] {
 
 /** What others did to the cluster. It happened within the span. */
 function changeLanes(record: ScenarioRecord, axis: Axis): Lane[] {
-  const changes = record.started.watched ? changesOf(record) : [];
+  const changes = record.started.changedByOthers ? changesOf(record) : [];
   const subjectOf = ({ what, host }: ClusterChange): string =>
     what === 'note' ? 'notes' : `changes of ${host ?? 'the control plane'}`;
   return [...groupedBy(changes, subjectOf)].map(([name, some]) => ({

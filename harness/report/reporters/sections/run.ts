@@ -56,7 +56,7 @@ function computeSections(exact: RunReport): ReportSections {
   const { run, verdict, cleanliness } = result;
   const shared = findingsOfAll(result.scenarios.filter(counts));
   const merged = run.shards?.filter((shard) => shard.run !== undefined).length;
-  const [watched] = result.scenarios.filter((one) => one.watched);
+  const [watched] = result.scenarios.filter((one) => one.changes);
   return {
     verdict: watched && !isJudged(watched) ? 'watched' : verdict,
     headline: watched ? run.topology : [headline(report), ...reservations(report)].join('; '),

@@ -45,7 +45,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
   const notJudged = ['Not judged', ...(result.notJudged ?? []).map(notJudgedText)];
   // The summary already explains failures with a known cause.
   const isExplained = result.verdict !== 'fail' || (!isAlone && result.causes !== undefined);
-  const isFolded = isExplained && !result.watched;
+  const isFolded = isExplained && !result.changes;
   return {
     ...section(
       nameOf(result),
@@ -71,7 +71,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
     ),
     marks: [
       ...(isJudged(result) ? [{ text: verdictText(result), badge: result.verdict }] : []),
-      ...(result.watched ? [] : [{ text: result.cleanliness, badge: result.cleanliness }]),
+      ...(result.changes ? [] : [{ text: result.cleanliness, badge: result.cleanliness }]),
       ...(result.unavailable === undefined ? [] : [{ text: result.unavailable }]),
       ...(isFolded && impact !== undefined ? [{ text: impact, tone: 'soft' as const }] : []),
     ],

@@ -47,7 +47,7 @@ function watchedRun(started: Partial<ScenarioStarted> = {}, rejected = false): J
         iteration: 1,
         hypothesis: 'What clients saw.',
       },
-      ...{ checks: ['scenario-completed'], faultless: true, watched: true },
+      ...{ checks: ['scenario-completed'], faultless: true, changedByOthers: true },
       ...started,
     },
     { type: 'probes.started', atMs: 0, probes },

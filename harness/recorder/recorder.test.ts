@@ -1,16 +1,19 @@
 // The ledger of a long watch, with a store that can lose records.
 import { expect, test } from 'vitest';
+import { PROBES } from '../../fixtures/runs/good-run-plan.ts';
 import type { ApiAnswer } from '../kube/client.ts';
 import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import type { Mark } from '../probes/protocol.ts';
-import type { JournalEvent, LedgerRead } from '../record/events.ts';
+import type { ProbesOptions } from '../probes/sampler.ts';
+import type { JournalEvent, JournalWriter, LedgerRead } from '../record/events.ts';
 import { clockOriginNow, runClock } from '../util/clock.ts';
 import { waitFor } from '../util/wait.ts';
-import { type Measured, WatchedWrites } from './watched-writes.ts';
+import { Ledger } from './ledger.ts';
+import { Recorder } from './recorder.ts';
 
 interface Store {
-  readonly writes: WatchedWrites;
-  readonly measured: Measured;
+  readonly recorder: Recorder;
+  readonly journal: JournalWriter;
   readonly readings: () => readonly LedgerRead[];
   readonly notes: () => readonly string[];
   /** By ledger, with the numbers of their records. */
@@ -21,7 +24,7 @@ interface Store {
 }
 
 /** Each ledger has one record, which appears when the ledger begins. */
-function makeStore(): Store {
+async function makeStore(): Promise<Store> {
   const events: JournalEvent[] = [];
   const records = new Map<string, number[]>();
   const request = (method: string, path: string): Promise<ApiAnswer> => {
@@ -37,7 +40,7 @@ function makeStore(): Store {
     if (method === 'DELETE') records.delete(id);
     return Promise.resolve({ status: 200, body: JSON.stringify({ metadata: {}, items }) });
   };
-  const writes = new WatchedWrites({ request }, new OwnNamespace({ request }, ofThisProcess('watch')));
+  const namespace = new OwnNamespace({ request }, ofThisProcess('watch'));
   const write = (id: string): void => {
     store.ledger = id;
     records.set(id, [(records.get(id) ?? []).length + nextRecord()]);
@@ -54,27 +57,31 @@ function makeStore(): Store {
   };
   const clock = runClock(clockOriginNow());
   const store: Store = {
-    writes,
+    recorder: new Recorder(clock, new Ledger({ api: { request }, namespace, clock, isContinuous: true })),
     records,
-    measured: { probes, clock, journal: { append: (event) => void events.push(event) } },
+    journal: { append: (event) => void events.push(event) },
     readings: () => events.filter((event) => event.type === 'ledger.read'),
     notes: () => events.flatMap((event) => (event.type === 'note' ? [event.text] : [])),
     status: 200,
     ledger: '',
   };
-  write(writes.ledger.id);
+  const group = { host: { name: 'observer' }, definitions: PROBES } as ProbesOptions;
+  await store.recorder.startProbers([group], ({ ledger }) => {
+    write(ledger?.id ?? '');
+    return Promise.resolve(probes);
+  });
   return store;
 }
 
 const LIMIT = { timeoutMs: 20_000, intervalMs: 10 };
 
 test('records are read back and removed while others are written', async () => {
-  const { writes, measured, readings, records } = makeStore();
-  writes.begin(measured, 20);
+  const { recorder, journal, readings, records } = await makeStore();
+  recorder.readBackEvery(20, journal);
   await waitFor('readings', LIMIT, () =>
     Promise.resolve(readings().length >= 3 ? { done: true } : { missing: 'some' }),
   );
-  await writes.end();
+  await recorder.stop();
   const numbers = readings().flatMap(({ entries }) => entries.map(({ record }) => record));
   expect(numbers).toEqual(numbers.map((_, index) => index + 1));
   expect(numbers.length).toBeGreaterThan(3);
@@ -82,15 +89,15 @@ test('records are read back and removed while others are written', async () => {
 });
 
 test('what cannot be read during an outage is read afterwards, in the order of writing', async () => {
-  const store = makeStore();
+  const store = await makeStore();
   store.status = 500;
-  store.writes.begin(store.measured, 50);
+  store.recorder.readBackEvery(50, store.journal);
   await waitFor('the second ledger', LIMIT, () =>
     Promise.resolve(store.records.size > 1 ? { done: true } : { missing: 'one' }),
   );
   expect(store.readings()).toEqual([]);
   store.status = 200;
-  await store.writes.end();
+  await store.recorder.stop();
   const numbers = store.readings().flatMap(({ entries }) => entries.map(({ record }) => record));
   expect(numbers).toEqual(numbers.map((_, index) => index + 1));
   expect(numbers.length).toBeGreaterThan(1);
