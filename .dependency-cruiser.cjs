@@ -1,37 +1,25 @@
 // Imports point one way (docs/architecture.md). Each folder lists what it may import of ours; all else is an error.
+const DATA = ['record', 'config', 'model', 'util'];
+const ACCESS = ['kube', 'hosts', ...DATA];
+const CLUSTERS = ['lab', 'cluster', ...ACCESS];
+const PARTS = ['measure', 'maintenance', 'faults', 'judge', ...CLUSTERS];
 const mayImport = {
   util: [],
-  design: ['util'],
-  record: ['design', 'util'],
-  judge: ['record', 'design', 'util'],
-  report: ['judge', 'record', 'design', 'util'],
-  hosts: ['record', 'design', 'util'],
-  kube: ['hosts', 'design', 'util'],
-  images: ['hosts', 'design', 'util'],
-  cluster: ['kube', 'images', 'hosts', 'record', 'design', 'util'],
-  'seed-v1.4.5': ['cluster', 'images', 'hosts', 'design', 'util'],
-  faults: ['kube', 'hosts', 'record', 'design', 'util'],
-  probes: ['kube', 'hosts', 'record', 'design', 'util'],
-  load: ['kube', 'probes', 'hosts', 'record', 'design', 'util'],
-  recorder: ['kube', 'cluster', 'probes', 'hosts', 'record', 'design', 'util'],
-  scenario: ['kube', 'recorder', 'cluster', 'faults', 'probes', 'hosts', 'judge', 'record', 'design', 'util'],
-  run: [
-    'kube',
-    'load',
-    'recorder',
-    'scenario',
-    'report',
-    'seed-v1.4.5',
-    'cluster',
-    'faults',
-    'probes',
-    'hosts',
-    'images',
-    'judge',
-    'record',
-    'design',
-    'util',
-  ],
+  model: ['util'],
+  config: ['model', 'util'],
+  record: ['model', 'util'],
+  judge: DATA,
+  report: ['judge', ...DATA],
+  hosts: ['model', 'util'],
+  kube: ['hosts', 'model', 'util'],
+  faults: ACCESS,
+  cluster: ACCESS,
+  lab: ['cluster', ...ACCESS],
+  maintenance: CLUSTERS,
+  measure: CLUSTERS,
+  scenario: PARTS,
+  run: ['scenario', 'report', ...PARTS],
+  advise: ['run', 'scenario', ...PARTS],
 };
 
 const oneWay = Object.entries(mayImport).map(([folder, allowed]) => ({

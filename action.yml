@@ -53,7 +53,7 @@ runs:
         node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" --version
         # hashFiles() ignores files outside the workspace. "latest" changes, but rarely within a week.
         [ "$KUBERNETES" != latest ] || KUBERNETES=latest-$(date +%G-%V)
-        files=$(cd "$GITHUB_ACTION_PATH" && find fixtures/images harness/images -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
+        files=$(cd "$GITHUB_ACTION_PATH" && find fixtures/images harness/lab/images -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
         echo "images=holdfast-images-$KUBERNETES-${files:0:16}" >> "$GITHUB_OUTPUT"
     - uses: actions/cache/restore@v4
       id: images

@@ -5,7 +5,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 import { MERGE_GAP_MS } from '../harness/judge/timelines/series.ts';
 import { explainError } from '../harness/util/errors.ts';
-import { interruptible } from '../harness/util/interruptible.ts';
+import { interruptible } from '../harness/util/processes/interruptible.ts';
 import { seededRandom } from '../harness/util/random.ts';
 import { Progress } from '../harness/util/terminal-progress.ts';
 import { markdownTable } from '../harness/util/text.ts';

@@ -1,9 +1,9 @@
 // Compares the lateness of samples without and with a watch on a cluster with thousands of pods, whose apiserver ends the watch every
 // second. Both are measured alternately, so that other work on the machine affects them equally.
-import { startProbes } from '../harness/probes/sampler.ts';
+import { startProbes } from '../harness/measure/probes/sampler.ts';
 import type { JournalEvent } from '../harness/record/events.ts';
-import { bundleProgram } from '../harness/util/bundle.ts';
 import { clockOriginNow, runClock } from '../harness/util/clock.ts';
+import { bundleProgram } from '../harness/util/processes/bundle.ts';
 import { letTimePass } from '../harness/util/wait.ts';
 import type { CrowdedApi } from '../test/support/probes/crowded-api-program.ts';
 import { REFERENCE_SERVER_PATH } from '../test/support/probes/reference-server.ts';

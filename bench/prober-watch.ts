@@ -1,11 +1,11 @@
 // Runs the real prober against a reference server on the loopback interface of a host, and collects its output.
 import { X509Certificate } from 'node:crypto';
-import { type ProbesOptions, startProbes } from '../harness/probes/sampler.ts';
+import { type ProbesOptions, startProbes } from '../harness/measure/probes/sampler.ts';
+import type { JournalEvent, ProbeDefinition, ProberNoise, Sample } from '../harness/record/events.ts';
+import { clockOriginNow, runClock, type RunClock } from '../harness/util/clock.ts';
 import type { ReferenceScript } from '../test/support/probes/reference-server-program.ts';
 import { type ReferenceServer, startReferenceServer } from '../test/support/probes/reference-server.ts';
 import { sharedClocks } from '../test/support/probes/shared-clocks.ts';
-import type { JournalEvent, ProbeDefinition, ProberNoise, Sample } from '../harness/record/events.ts';
-import { clockOriginNow, runClock, type RunClock } from '../harness/util/clock.ts';
 import type { Place } from './prober-place.ts';
 
 /** A series without a port, which is known only when the listener has started. */

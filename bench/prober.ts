@@ -5,7 +5,7 @@
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { EXIT_CODES, explainError, HoldfastError, UsageError } from '../harness/util/errors.ts';
-import { interruptible } from '../harness/util/interruptible.ts';
+import { interruptible } from '../harness/util/processes/interruptible.ts';
 import { seededRandom } from '../harness/util/random.ts';
 import { Progress } from '../harness/util/terminal-progress.ts';
 import { type Crowd, measureCrowd } from './prober-crowd.ts';

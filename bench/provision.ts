@@ -2,11 +2,11 @@
 // Measures the time from existing images to a steady cluster: booted from saved disks, created step by step, and, for comparison,
 // one host and one step at a time.
 import { parseArgs } from 'node:util';
-import { DEFAULT_PROFILE } from '../harness/images/profiles/index.ts';
-import { create } from '../harness/run/create.ts';
-import { destroy } from '../harness/run/destroy.ts';
-import { withEngine } from '../harness/run/prepare-images.ts';
-import { interruptible } from '../harness/util/interruptible.ts';
+import { DEFAULT_PROFILE } from '../harness/lab/images/profiles/index.ts';
+import { create } from '../harness/run/labs/create.ts';
+import { destroy } from '../harness/run/labs/destroy.ts';
+import { withEngine } from '../harness/run/labs/prepare-images.ts';
+import { interruptible } from '../harness/util/processes/interruptible.ts';
 import type { StepTime } from '../harness/util/steps.ts';
 import { Progress } from '../harness/util/terminal-progress.ts';
 

@@ -22,9 +22,9 @@ const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const PACKAGED = join(ROOT, 'dist');
 const MODULES = {
   cli: 'harness/cli/main.ts',
-  recorder: 'harness/recorder/main.ts',
-  worker: 'harness/scenario/worker.ts',
-  part: 'harness/run/part.ts',
+  recorder: 'harness/measure/recorder/main.ts',
+  worker: 'harness/scenario/main.ts',
+  part: 'harness/run/shards/part.ts',
   // What scenarios of the user import as `holdfast`.
   index: 'harness/index.ts',
 };

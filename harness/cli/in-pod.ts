@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { type PodsRecord, podsRecords } from '../run/pods/records.ts';
 import { referencedVariables } from '../util/environment.ts';
 import { UsageError } from '../util/errors.ts';
-import { interruptible } from '../util/interruptible.ts';
+import { interruptible } from '../util/processes/interruptible.ts';
 
 interface Flags {
   readonly cluster?: string;
@@ -38,7 +38,7 @@ async function passOn(record: PodsRecord, command: Command): Promise<void> {
   if (ui) throw new UsageError(`--ui is not available: holdfast runs in a pod on ${record.cluster}`);
   const [{ runInPod }, { settingsFile }] = await Promise.all([
     import('../run/pods/command-in-pod.ts'),
-    import('../run/settings-file.ts'),
+    import('../run/options/settings-file.ts'),
   ]);
   const named = command.name() === 'run' ? [...command.args, settings ?? settingsFile() ?? []].flat() : [];
   const paths = named.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());

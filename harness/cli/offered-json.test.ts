@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { loadTopology } from '../design/read-topology.ts';
+import { loadTopology } from '../config/read-topology.ts';
 import { previewScenario } from '../run/scenario-preview.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { makeProgram } from './program.ts';

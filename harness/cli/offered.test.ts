@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { currentName } from '../design/former-names.ts';
 import { FAULTS } from '../faults/index.ts';
-import { profileNamed } from '../images/profiles/index.ts';
 import * as library from '../index.ts';
+import { profileNamed } from '../lab/images/profiles/index.ts';
+import { currentName } from '../model/former-names.ts';
 import { readCatalogue } from './commands/list.ts';
 import { makeProgram } from './program.ts';
 import { comparisonJson, runJson } from './terminal/former-keys.ts';

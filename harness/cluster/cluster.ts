@@ -1,8 +1,13 @@
 // Queries the state of a running cluster (VIP holders, nodes, etcd, workload) without depending on the VIP.
 import { X509Certificate } from 'node:crypto';
 import type * as k8s from '@kubernetes/client-node';
-import { controlPlanePods, type PodStates } from '../design/control-plane-pods.ts';
-import { type Description, hostsWithRole } from '../design/description.ts';
+import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
+import type { Host } from '../hosts/host.ts';
+import type { Lab } from '../hosts/provider.ts';
+import { call, findAt, listAt, listNodes, listPods, sendTo, unless } from '../kube/calls.ts';
+import { type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from '../kube/client.ts';
+import { controlPlanePods, type PodStates } from '../model/control-plane-pods.ts';
+import { type Description, hostsWithRole } from '../model/description.ts';
 import {
   apiPort,
   electionPath,
@@ -13,25 +18,20 @@ import {
   releaseOf,
   rowOf,
   serverNameOf,
-} from '../design/facts.ts';
-import { electionIn, lastHeartbeatMs, type RenewedObject } from '../design/heartbeats.ts';
-import { parseKeepalivedConf } from '../design/keepalived-conf.ts';
-import { LOGAPI_NODE_PORT } from '../design/ports.ts';
-import type { ReleaseFacts } from '../design/release-facts.ts';
-import { type VrrpInstance, withoutPasswords } from '../design/vrrp.ts';
-import type { Host } from '../hosts/host.ts';
-import type { Lab } from '../hosts/provider.ts';
-import { call, findAt, listAt, listNodes, listPods, sendTo, unless } from '../kube/calls.ts';
-import { type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from '../kube/client.ts';
+} from '../model/facts.ts';
+import { electionIn, lastHeartbeatMs, type RenewedObject } from '../model/heartbeats.ts';
+import { LOGAPI_NODE_PORT } from '../model/ports.ts';
+import type { ReleaseFacts } from '../model/release-facts.ts';
+import { type VrrpInstance, withoutPasswords } from '../model/vrrp.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
-import { withScriptContents } from './check-scripts.ts';
-import { etcdLeaderOf, healthyEtcdEndpoints } from './etcd-members.ts';
 import { readAnyCredentials } from './host-credentials.ts';
-import type { HostStates } from './host-state.ts';
-import { downloadKeepalivedConf } from './keepalived-reader.ts';
-import { containerIds, isPodReady, isReady } from './readiness.ts';
-import { vipHolders } from './vip.ts';
+import { etcdLeaderOf, healthyEtcdEndpoints } from './state/etcd-members.ts';
+import type { HostStates } from './state/host-state.ts';
+import { containerIds, isPodReady, isReady } from './state/readiness.ts';
+import { vipHolders } from './state/vip.ts';
+import { withScriptContents } from './survey/check-scripts.ts';
+import { downloadKeepalivedConf } from './survey/keepalived-reader.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
 /**

@@ -7,18 +7,18 @@ import { BALANCED, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
-import { etcdEndpoints } from '../design/etcd-shell.ts';
-import { preferredHolder } from '../design/facts.ts';
-import type { Plan } from '../design/topology.ts';
-import { withScriptContents } from './check-scripts.ts';
+import { etcdEndpoints } from '../model/etcd-shell.ts';
+import { preferredHolder } from '../model/facts.ts';
+import type { Plan } from '../model/topology/topology.ts';
 import { Cluster } from './cluster.ts';
 import {
   etcdLeaderOf,
   healthyEtcdEndpoints,
   readEtcdCredentials,
   unreachableMembers,
-} from './etcd-members.ts';
-import { inspectSteadyState } from './steady.ts';
+} from './state/etcd-members.ts';
+import { inspectSteadyState } from './state/steady.ts';
+import { withScriptContents } from './survey/check-scripts.ts';
 
 const PEM = Buffer.from('pem').toString('base64');
 const ADMIN_CONF = `apiVersion: v1

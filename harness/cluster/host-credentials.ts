@@ -1,7 +1,7 @@
 // The administrator's credentials, from the kubeconfig of a control-plane node. They stay in memory.
-import { KUBECONFIG } from '../design/facts.ts';
 import type { Host } from '../hosts/host.ts';
 import type { KubeCredentials } from '../kube/client.ts';
+import { KUBECONFIG } from '../model/facts.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 
 const READ_TIMEOUT_MS = 10_000;
@@ -9,7 +9,7 @@ const READ_TIMEOUT_MS = 10_000;
 export async function readCredentials(master: Host): Promise<KubeCredentials> {
   const [{ stdout }, { parseKubeconfig }] = await Promise.all([
     master.run(['sh', '-c', `cat "${KUBECONFIG}"`], { timeoutMs: READ_TIMEOUT_MS }),
-    import('./access/kubeconfig.ts'),
+    import('../kube/login/kubeconfig.ts'),
   ]);
   const config = parseKubeconfig(stdout, `${master.name}:kubeconfig`);
   const [cluster, user] = [config.getCurrentCluster(), config.getCurrentUser()];

@@ -1,6 +1,6 @@
 // Power control of hosts that this machine runs: containers and virtual machines.
-import { waitForSystemd, type SystemdWaitOptions } from './containers/systemd.ts';
 import type { Host, Power, PowerState } from './host.ts';
+import { waitForSystemd, type SystemdWaitOptions } from './systemd.ts';
 
 /** `cut` switches off without a shutdown. */
 export type PowerCommand = 'cut' | 'start' | 'pause' | 'resume';

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 import { asError, HoldfastError } from '../util/errors.ts';
-import { signalProcess } from '../util/own-process.ts';
+import { signalProcess } from '../util/processes/own-process.ts';
 import { withTimeout } from '../util/wait.ts';
 import { shellQuote } from './host.ts';
 import { familyOf } from './processes.ts';

@@ -1,7 +1,7 @@
 // Providers create and remove the hosts of a lab. They do not install Kubernetes.
 import type { Readable } from 'node:stream';
-import type { LabDescriptor } from '../design/description.ts';
-import type { Plan } from '../design/topology.ts';
+import type { LabDescriptor } from '../model/description.ts';
+import type { Plan } from '../model/topology/topology.ts';
 import type { ProgressListener } from '../util/progress.ts';
 import type { Host, Power } from './host.ts';
 

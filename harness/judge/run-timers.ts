@@ -1,8 +1,8 @@
 // The timers that the limits of a run depend on, each with its source.
 import { z } from 'zod';
-import type { ClusterTimers, Description } from '../design/description.ts';
-import { balancerOf, isRouted, timerOf, vipLease } from '../design/facts.ts';
-import type { VrrpInstance } from '../design/vrrp.ts';
+import type { ClusterTimers, Description } from '../model/description.ts';
+import { balancerOf, isRouted, timerOf, vipLease } from '../model/facts.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
 
 export const timerResult = z
   .object({

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../fixtures/runs/record-of.ts';
-import { selectProbes } from '../probes/selection.ts';
+import { selectProbes } from '../measure/probes/selection.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../record/events.ts';
 import { limitsKept } from './checks/limits-kept.ts';
 import { probeResults } from './results/probe-results.ts';

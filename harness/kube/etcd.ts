@@ -1,6 +1,6 @@
 // Asks etcd through its JSON gateway. Each host asks its own member, so that certificate and key do not leave the host.
-import { etcdShell, NEEDS_CURL } from '../design/etcd-shell.ts';
 import type { Lab } from '../hosts/provider.ts';
+import { etcdShell, NEEDS_CURL } from '../model/etcd-shell.ts';
 import { asError, CommandError } from '../util/errors.ts';
 
 const TIMEOUT_MS = 10_000;

@@ -1,7 +1,7 @@
 // The events of a run's journal, one JSON object per line. `atMs` is the time since the start of the run (harness/util/clock.ts).
 // Everything that holdfast reports is computed from these events.
-import type { ClusterDescription, Description, LabDescriptor, ProcessName } from '../design/description.ts';
-import type { VrrpInstance } from '../design/vrrp.ts';
+import type { ClusterDescription, Description, LabDescriptor, ProcessName } from '../model/description.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
 import type { ClockOrigin } from '../util/clock.ts';
 import type { ChangeTried } from './change-tried.ts';
 import type { LogsCollected } from './logs.ts';

@@ -96,7 +96,7 @@ export interface FoldedSamples {
   readonly latenciesMs: Readonly<Record<string, number>>;
 }
 
-/** The result of writing one record to the ledger (harness/probes/prober/ledger.ts). */
+/** The result of writing one record to the ledger (harness/measure/prober/ledger.ts). */
 export interface LedgerAppend {
   readonly key: string;
   /** Counted over all keys. */
@@ -350,7 +350,7 @@ export interface ClockMeasured {
   readonly host: string;
   /** Identifies the boot. Only measurements of the same boot can be compared. */
   readonly boot: string;
-  /** How the host read its clock (harness/probes/clock/ways.ts); same kernel: nothing had to be measured. */
+  /** How the host read its clock (harness/measure/clock/ways.ts); same kernel: nothing had to be measured. */
   readonly way: 'same kernel' | 'perl' | 'python' | 'node' | 'timer_list' | 'uptime';
   /** The host's CLOCK_MONOTONIC minus holdfast's, in nanoseconds, as a decimal string (JSON has no bigint). */
   readonly offsetNs: string;

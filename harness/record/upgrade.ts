@@ -1,6 +1,6 @@
 // Upgrades what earlier versions of holdfast stored, when it is read: records of clusters, journals and results. No other file depends
 // on their age.
-import { CONTROL_PLANE_PODS, controlPlanePods } from '../design/control-plane-pods.ts';
+import { CONTROL_PLANE_PODS, controlPlanePods } from '../model/control-plane-pods.ts';
 import {
   type ClusterDescription,
   type ClusterTimers,
@@ -8,10 +8,10 @@ import {
   hostsWithRole,
   type LabDescriptor,
   type Supervisor,
-} from '../design/description.ts';
-import { DEFAULT_TIMERS_MS } from '../design/facts.ts';
-import { releaseFacts } from '../design/release-facts.ts';
-import { describePlan, type Topology } from '../design/topology.ts';
+} from '../model/description.ts';
+import { DEFAULT_TIMERS_MS } from '../model/facts.ts';
+import { releaseFacts } from '../model/release-facts.ts';
+import { describePlan, type Topology } from '../model/topology/topology.ts';
 import type { FaultHealed, JournalEvent } from './events.ts';
 import type { ProbeDefinition } from './observations.ts';
 

@@ -1,7 +1,7 @@
 // Bundles the script and the style of the report page.
 import { fileURLToPath } from 'node:url';
 import { HoldfastError } from '../util/errors.ts';
-import { bundledFiles } from '../util/esbuild.ts';
+import { bundledFiles } from '../util/processes/esbuild.ts';
 import type { PageAssets } from './report.ts';
 
 const ENTRY = new URL('./page/main.ts', import.meta.url);

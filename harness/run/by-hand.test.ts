@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
-import { loadTopology } from '../design/read-topology.ts';
+import { loadTopology } from '../config/read-topology.ts';
 import { faultNamed } from '../faults/index.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { readRun } from '../record/journal.ts';
 import { makeJournalFolder } from '../record/run-folder.ts';
 import { InterruptedError } from '../util/errors.ts';
 import { type HandOutcome, type HandWatching, injectByHand } from './by-hand.ts';
-import { watched } from './watching.ts';
+import { watched } from './caller.ts';
 
 const { topology } = loadTopology();
 const MASTER1 = '10-10-102-91.master';

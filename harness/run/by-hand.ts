@@ -13,8 +13,8 @@ import { HoldfastError } from '../util/errors.ts';
 import { trackTask } from '../util/progress.ts';
 import { formatDuration } from '../util/text.ts';
 import { letTimePass } from '../util/wait.ts';
+import type { Watching } from './caller.ts';
 import { experiment, type Frame, healAtEnd } from './experiment.ts';
-import type { Watching } from './watching.ts';
 
 const COUNTDOWN_INTERVAL_MS = 1_000;
 

@@ -5,8 +5,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
 import { makeJournalFolder } from '../record/run-folder.ts';
 import { HoldfastError, InterruptedError } from '../util/errors.ts';
+import { watched } from './caller.ts';
 import { experiment, type Frame, type RunOutcome } from './experiment.ts';
-import { watched } from './watching.ts';
 
 function perform(action: (frame: Frame) => void, signal = new AbortController().signal): Promise<RunOutcome> {
   const reports = mkdtempSync(join(tmpdir(), 'experiment-'));

@@ -15,10 +15,10 @@ import { type ClockOrigin, clockOriginNow, runClock, type RunClock } from '../ut
 import { asError, explainError } from '../util/errors.ts';
 import { type Phase, trackTask } from '../util/progress.ts';
 import { ABOUT } from '../util/version.ts';
-import { forgetRun, noteRun } from './noted-runs.ts';
-import { healEach, unhealedFaults } from './recorded-faults.ts';
+import type { Watching } from './caller.ts';
+import { forgetRun, noteRun } from './healing/noted-runs.ts';
+import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
 import { recordingProgress } from './recording-progress.ts';
-import type { Watching } from './watching.ts';
 
 type Details = Omit<
   RunStarted,

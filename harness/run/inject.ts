@@ -1,12 +1,12 @@
 // Injects one fault into a running cluster, and heals it after its time.
 import { randomInt } from 'node:crypto';
-import { readMarker } from '../cluster/marker.ts';
-import { isLab } from '../design/facts.ts';
-import { loadTopology } from '../design/read-topology.ts';
+import { loadTopology } from '../config/read-topology.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Lab } from '../hosts/provider.ts';
+import { readMarker } from '../lab/build/marker.ts';
+import { isLab } from '../model/facts.ts';
 import { makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { type OneFault, scenarioWith } from '../scenario/one-fault.ts';
@@ -18,13 +18,13 @@ import { namedTargets, resolveTargets } from '../scenario/targets.ts';
 import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
 import { seededRandom } from '../util/random.ts';
 import { type HandOrder, type HandOutcome, type HandWatching, injectByHand } from './by-hand.ts';
-import { claimLab, requireUnused } from './lab-leases.ts';
-import { findLabs, pickCluster, withCluster, withLab } from './labs.ts';
-import { requireReachable } from './leftovers.ts';
+import { watched, type Watching } from './caller.ts';
+import { requireReachable } from './healing/leftovers.ts';
+import { claimLab, requireUnused } from './labs/lab-leases.ts';
+import { findLabs, pickCluster, withCluster, withLab } from './labs/labs.ts';
 import { INJECT_OPTIONS, type InjectRequest, REPORTS, SAFETY_OPTIONS } from './options/options.ts';
 import { commandFor, partOf, requireOptions } from './options/request.ts';
 import { previewDefinition } from './scenario-preview.ts';
-import { watched, type Watching } from './watching.ts';
 
 export interface Injected extends HandOutcome {
   readonly run: string;

@@ -1,17 +1,17 @@
 // The load of --load: clients beside the scenarios of a run, in a namespace of their own.
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
-import { endpointUrl } from '../design/facts.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { databaseSize, lintSize, mebibytes } from '../judge/lint/lint-etcd.ts';
 import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import { requireRights, type Right } from '../kube/rights.ts';
-import type { Load, LoadReport } from '../load/levels.ts';
-import { type Clients, startClients } from '../load/start-clients.ts';
+import type { Load, LoadReport } from '../measure/load/levels.ts';
+import { type Clients, startClients } from '../measure/load/start-clients.ts';
+import { endpointUrl } from '../model/facts.ts';
 import { followJournal, type Journal, sizeOf } from '../record/journal.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
-import { attachCluster } from './labs.ts';
+import { attachCluster } from './labs/labs.ts';
 
 const RIGHTS: readonly Right[] = [
   ...['create', 'list', 'watch', 'patch', 'delete'].map((verb) => ({ verb, resource: 'configmaps' })),

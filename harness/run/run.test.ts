@@ -6,10 +6,10 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { STACKED } from '../../fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import type { Provider } from '../hosts/provider.ts';
-import { DEFAULT_PROFILE } from '../images/profiles/index.ts';
+import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
 import { reportOfJournal } from '../report/reports.ts';
+import { watched } from './caller.ts';
 import { perform } from './run.ts';
-import { watched } from './watching.ts';
 
 test('a cleanup that fails is in the result, and in what its journal says later', async () => {
   const reports = mkdtempSync(join(tmpdir(), 'run-'));

@@ -1,38 +1,43 @@
 // One run: get a cluster, perform the scenarios, heal, judge, report, clean up.
 import { join } from 'node:path';
-import { collectHostLogs } from '../cluster/host-logs.ts';
+import { collectHostLogs } from '../cluster/state/host-logs.ts';
 import { knownCluster } from '../cluster/survey/known-cluster.ts';
 import type { Lab, Provider } from '../hosts/provider.ts';
-import { providerKind } from '../hosts/providers.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
-import { describeLoad } from '../load/levels.ts';
-import { dismantleLedger } from '../probes/workload/ledger.ts';
+import { providerKind } from '../lab/providers/providers.ts';
+import { describeLoad } from '../measure/load/levels.ts';
+import { RecorderProcess } from '../measure/recorder/connection.ts';
+import { dismantleLedger } from '../measure/workload/ledger.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { readEvents, sizeOf } from '../record/journal.ts';
 import { makeRunFolder, newRunId, type RunFolder } from '../record/run-folder.ts';
-import { RecorderProcess } from '../recorder/connection.ts';
 import { serveRun } from '../report/live.ts';
 import type { Served } from '../report/serve.ts';
 import type { ScenarioContext } from '../scenario/context.ts';
 import { scenarioName } from '../scenario/files.ts';
 import { requireConsent } from '../scenario/safety/policy.ts';
 import { explainError, HoldfastError, UsageError } from '../util/errors.ts';
-import { requireCapacity } from './capacity.ts';
-import { type CompleteRequest, completeRequest, planOf, requirePermitted } from './complete-request.ts';
+import { watched, type Watching } from './caller.ts';
 import { experiment, type Frame, healAtEnd, type RunOutcome } from './experiment.ts';
-import { findIdleCluster } from './idle-cluster.ts';
-import { claimFound, claimLab, isLabBusy } from './lab-leases.ts';
-import { withCluster } from './labs.ts';
-import { describeHealing, healLeftovers, unreachableError } from './leftovers.ts';
-import { removeLoadRemains } from './load-remains.ts';
+import { describeHealing, healLeftovers, unreachableError } from './healing/leftovers.ts';
+import { removeLoadRemains } from './healing/load-remains.ts';
+import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
+import { requireCapacity } from './labs/capacity.ts';
+import { findIdleCluster } from './labs/idle-cluster.ts';
+import { claimFound, claimLab, isLabBusy } from './labs/lab-leases.ts';
+import { withCluster } from './labs/labs.ts';
+import { withEngine } from './labs/prepare-images.ts';
 import { startLoad } from './load.ts';
+import {
+  type CompleteRequest,
+  completeRequest,
+  planOf,
+  requirePermitted,
+} from './options/complete-request.ts';
 import type { RunRequest } from './options/options.ts';
-import { withEngine } from './prepare-images.ts';
-import { healEach, unhealedFaults } from './recorded-faults.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
-import { watched, type Watching } from './watching.ts';
-import { ScenarioWorker } from './worker.ts';
-import { countWorkers, runOnWorkers } from './workers.ts';
+import { ScenarioWorker } from './scenario-process.ts';
+import { countWorkers, runOnWorkers } from './shards/parallel-labs.ts';
 
 /**
  * Runs scenarios on an idle cluster, or on a new one that is removed afterwards.

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { FOUND } from '../../fixtures/runs/found-topology.ts';
-import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../fixtures/runs/good-run.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
+import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../fixtures/runs/record-of.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { scenarioResult } from '../judge/results/judge.ts';
-import { ownKernel } from '../probes/clock/clock-reader.ts';
+import { ownKernel } from '../measure/clock/clock-reader.ts';
 import { clockOriginNow, runClock } from '../util/clock.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
 

@@ -1,11 +1,11 @@
 // Records what the programs of the cluster logged during a scenario that did not pass.
-import { type ProgramLogs, readProgramLogs } from '../cluster/program-logs.ts';
+import { type ProgramLogs, readProgramLogs } from '../cluster/state/program-logs.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { closestLines, foldRepeated, isTelling } from '../judge/log-lines.ts';
 import type { ScenarioResult } from '../judge/result.ts';
+import { type HostClock, MeasuredClocks } from '../measure/clock/host-clocks.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
-import { type HostClock, MeasuredClocks } from '../probes/clock/host-clocks.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, CommandError } from '../util/errors.ts';
 import { oneLine } from '../util/escape.ts';

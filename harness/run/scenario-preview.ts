@@ -1,10 +1,10 @@
 // Previews the faults that scenarios declare, for --dry-run and to refuse forbidden faults before a run starts.
-import { isLab, missingRequirement } from '../design/facts.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { checksOf } from '../judge/checks/index.ts';
+import { isLab, missingRequirement } from '../model/facts.ts';
 import { type DeclaredFault, describeFault, describeTarget } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { faultLimitMs } from '../scenario/execute.ts';

@@ -3,21 +3,21 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pasteableCommand } from '../hosts/host.ts';
 import { requireMeasured } from '../judge/limits.ts';
-import { ownProbe } from '../probes/own-probes.ts';
-import { subjectsIn } from '../probes/selection.ts';
+import { openAccess } from '../kube/login/access.ts';
+import { WakingClock } from '../measure/clock/waking-clock.ts';
+import { ownProbe } from '../measure/probes/own-probes.ts';
+import { subjectsIn } from '../measure/probes/selection.ts';
+import { findWatchedCluster } from '../measure/recorder/api-series.ts';
+import { InsideCluster } from '../measure/recorder/inside-cluster.ts';
+import { startWatchProbing, type WatchSubject } from '../measure/recorder/through-api.ts';
 import type { JournalWriter } from '../record/events.ts';
 import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import type { RunClock } from '../util/clock.ts';
+import { watched, type Watching } from './caller.ts';
 import { experiment, type RunOutcome } from './experiment.ts';
-import { InsideCluster } from './inside-cluster.ts';
 import { REPORTS, WATCH_OPTIONS, type WatchRequest } from './options/options.ts';
 import { commandFor, requireOptions } from './options/request.ts';
-import { WakingClock } from './waking-clock.ts';
-import { openAccess } from './watch-access.ts';
 import { requireProgram, runCommand } from './watch-command.ts';
-import { startWatchProbing, type WatchSubject } from './watch-probing.ts';
-import { findWatchedCluster } from './watched-cluster.ts';
-import { watched, type Watching } from './watching.ts';
 
 export interface WatchOutcome extends RunOutcome {
   /** Of the program. After a signal: 128 + its number. Absent without a program. */

@@ -1,9 +1,9 @@
 // The inputs for running one scenario: as the run sends them to its worker, and as the worker uses them.
-import type { LabDescriptor } from '../design/description.ts';
 import type { Lab } from '../hosts/provider.ts';
+import type { Measuring } from '../measure/recorder/cluster-recorder.ts';
+import type { Processes } from '../measure/recorder/cpu.ts';
+import type { LabDescriptor } from '../model/description.ts';
 import type { JournalWriter } from '../record/events.ts';
-import type { Measuring } from '../recorder/cluster-recorder.ts';
-import type { Processes } from '../recorder/cpu.ts';
 import type { ClockOrigin, RunClock } from '../util/clock.ts';
 import type { ScenarioDefinition } from './definition.ts';
 import type { SafetyPolicy } from './safety/policy.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { loadTopology } from '../design/read-topology.ts';
+import { loadTopology } from '../config/read-topology.ts';
 import { rolesByDesign } from './by-design.ts';
 import { declaredInjection, type DeclaredFaults, describeFault } from './declared-faults.ts';
 import { scenario } from './definition.ts';

@@ -1,11 +1,11 @@
 // The definition of a scenario, and the operations available to its body.
 import type { Cluster } from '../cluster/cluster.ts';
-import type { Operation } from '../cluster/operation.ts';
-import type { Need } from '../design/facts.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import type { CheckName } from '../judge/checks/index.ts';
-import type { ProbeSelection } from '../probes/index.ts';
-import type { Logapi } from '../probes/workload/logapi.ts';
+import type { Operation } from '../maintenance/operation.ts';
+import type { ProbeSelection } from '../measure/probes/index.ts';
+import type { Logapi } from '../measure/workload/logapi.ts';
+import type { Need } from '../model/facts.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
 import type { Injection } from './injections.ts';
 import { faultHeadline } from './safety/preview.ts';

@@ -1,5 +1,5 @@
 // Demands: states that a scenario expects to reach while it runs, recorded with the result.
-import { type Logapi, LOGAPI_AS_DEPLOYED, missingOf } from '../probes/workload/logapi.ts';
+import { type Logapi, LOGAPI_AS_DEPLOYED, missingOf } from '../measure/workload/logapi.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';

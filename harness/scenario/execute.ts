@@ -1,13 +1,13 @@
 // Runs one scenario: wait for steady state, measure, inject and heal, wait for steady state again. The verdict is computed later
 // from the journal.
 import { Cluster } from '../cluster/cluster.ts';
-import { takeFingerprint } from '../cluster/fingerprint.ts';
-import type { HostStates } from '../cluster/host-state.ts';
-import { inspectSteadyState, steadyStateAttempts } from '../cluster/steady.ts';
-import type { Description } from '../design/description.ts';
-import { hasWorkload, isLab, missingRequirement, releaseOf } from '../design/facts.ts';
+import { takeFingerprint } from '../cluster/state/fingerprint.ts';
+import type { HostStates } from '../cluster/state/host-state.ts';
+import { inspectSteadyState, steadyStateAttempts } from '../cluster/state/steady.ts';
 import { checksOf } from '../judge/checks/index.ts';
-import { Logapi } from '../probes/workload/logapi.ts';
+import { Logapi } from '../measure/workload/logapi.ts';
+import type { Description } from '../model/description.ts';
+import { hasWorkload, isLab, missingRequirement, releaseOf } from '../model/facts.ts';
 import type {
   FingerprintTaken,
   JournalEvent,
@@ -19,7 +19,7 @@ import type {
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
 import { type Attempt, letTimePass, untilAborted, waitFor, withTimeout } from '../util/wait.ts';
-import { AbortWatch } from './abort-watch.ts';
+import { AbortWatch } from './abort-monitor.ts';
 import type { ExecuteOptions } from './context.ts';
 import { declaredInjection } from './declared-faults.ts';
 import type { ScenarioDefinition, Stage } from './definition.ts';

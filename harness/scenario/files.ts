@@ -3,8 +3,8 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { SUITES } from '../../scenarios/suites.ts';
-import { currentName } from '../design/former-names.ts';
 import { pasteableCommand } from '../hosts/host.ts';
+import { currentName } from '../model/former-names.ts';
 import { asError, UsageError } from '../util/errors.ts';
 import type { ScenarioDefinition } from './definition.ts';
 

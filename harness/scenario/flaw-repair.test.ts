@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { findMisled } from '../cluster/vip-neighbours.ts';
-import { loadTopology } from '../design/read-topology.ts';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
+import { findMisled } from '../cluster/state/vip-neighbours.ts';
+import { loadTopology } from '../config/read-topology.ts';
 import type { JournalEvent } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { FlawRepair } from './flaw-repair.ts';

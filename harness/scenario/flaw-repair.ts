@@ -1,10 +1,10 @@
 // Repairs what a failover leaves behind on some hosts, and what would last for minutes or forever, so that it does not affect the next
 // scenario. A cluster that was repaired did not recover: the check nodes-ready-afterwards fails.
-import { endConnectionsFromVip, withDeadConnections } from '../cluster/dead-connections.ts';
-import { findMisled, flushVipArpEntries } from '../cluster/vip-neighbours.ts';
-import type { Description } from '../design/description.ts';
-import { hasVipHolder, isLab } from '../design/facts.ts';
+import { endConnectionsFromVip, withDeadConnections } from '../cluster/state/dead-connections.ts';
+import { findMisled, flushVipArpEntries } from '../cluster/state/vip-neighbours.ts';
 import type { Lab } from '../hosts/provider.ts';
+import type { Description } from '../model/description.ts';
+import { hasVipHolder, isLab } from '../model/facts.ts';
 import type { JournalWriter, SteadyState } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { loadTopology } from '../design/read-topology.ts';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
+import { loadTopology } from '../config/read-topology.ts';
 import type { JournalEvent } from '../record/events.ts';
+import { unhealedFaults } from '../run/healing/recorded-faults.ts';
 import { clockOriginNow, runClock } from '../util/clock.ts';
-import { unhealedFaults } from '../run/recorded-faults.ts';
 import { Injections } from './injections.ts';
 
 const { topology } = loadTopology();

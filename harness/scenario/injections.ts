@@ -1,11 +1,11 @@
 // Injects and heals the faults of a scenario. Every fault is in the journal before it is injected, so that any process can heal
 // it.
 import { randomBytes } from 'node:crypto';
-import type { Operation } from '../cluster/operation.ts';
 import type { Fault, FaultCall, FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Lab } from '../hosts/provider.ts';
+import type { Operation } from '../maintenance/operation.ts';
 import type { FaultEffect, FaultPrepared, JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, HoldfastError } from '../util/errors.ts';

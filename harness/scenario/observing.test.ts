@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
-import type { Plan } from '../design/topology.ts';
+import type { Plan } from '../model/topology/topology.ts';
 import type { FaultEffect } from '../record/events.ts';
 import type { LiveFault } from '../record/live-state.ts';
 import { awaitVipMove, outlastOutage } from './observing.ts';

@@ -1,10 +1,10 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
-import type { Description } from '../design/description.ts';
-import { holderLease } from '../design/facts.ts';
 import { expectationsOf } from '../judge/expectations/expectations.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
 import { etcdElectionMs } from '../judge/expectations/timers.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
+import type { Description } from '../model/description.ts';
+import { holderLease } from '../model/facts.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';

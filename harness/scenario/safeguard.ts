@@ -1,8 +1,8 @@
 // Safety checks before a fault is injected. A refused fault changes nothing.
 import type { Cluster } from '../cluster/cluster.ts';
-import { inspectSteadyState } from '../cluster/steady.ts';
-import { pendingUndosOn } from '../faults/on-host.ts';
-import { UNDO_REHEARSAL } from '../faults/own-undo.ts';
+import { inspectSteadyState } from '../cluster/state/steady.ts';
+import { pendingUndosOn } from '../faults/undo/on-host.ts';
+import { UNDO_REHEARSAL } from '../faults/undo/own-undo.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { asError, EnvironmentError, UsageError } from '../util/errors.ts';

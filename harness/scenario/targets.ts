@@ -1,8 +1,8 @@
 // Resolves the targets of faults: host names, places such as master2, and roles such as vip-holder.
 import type { Cluster } from '../cluster/cluster.ts';
-import { type Description, type HostRole, hostsWithRole } from '../design/description.ts';
-import { hasVipHolder, missingRequirement } from '../design/facts.ts';
-import { hostAliases } from '../design/host-names.ts';
+import { type Description, type HostRole, hostsWithRole } from '../model/description.ts';
+import { hasVipHolder, missingRequirement } from '../model/facts.ts';
+import { hostAliases } from '../model/topology/host-names.ts';
 import { EnvironmentError, HoldfastError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 

@@ -1,12 +1,12 @@
 // Scenarios in YAML, for users who do not write TypeScript: a list of faults, each healed before the next one.
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
-import { LocatedYaml } from '../design/located-yaml.ts';
 import { FAULTS, type KnownFault } from '../faults/index.ts';
 import { parseLimit } from '../judge/limits.ts';
+import { LocatedYaml } from '../model/located-yaml.ts';
 import { durationOf } from '../util/duration.ts';
-import { scenario, type ScenarioDefinition } from './definition.ts';
 import type { DeclaredFault } from './declared-faults.ts';
+import { scenario, type ScenarioDefinition } from './definition.ts';
 
 const RECOVERY_TIMEOUT_MS = 210_000;
 

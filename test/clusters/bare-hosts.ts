@@ -3,9 +3,9 @@
 import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
-import { loadTopology } from '../../harness/design/read-topology.ts';
-import { type Plan, planIn } from '../../harness/design/topology.ts';
+import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import { type Plan, planIn } from '../../harness/model/topology/topology.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 import { openToSsh, powerCommands, type SshWay, task, writeSshConfig } from '../hosts/ssh-lab.ts';
 

@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/hosts/providers.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { User } from '../distributions/as-a-user.ts';
 import { testImages } from '../hosts/test-images.ts';
-import { makeForeignCluster } from './foreign-cluster.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { problemsIn } from '../support/verdicts.ts';
+import { makeForeignCluster } from './foreign-cluster.ts';
 
 describe('the stand-in for MicroK8s', () => {
   const folder = keptFolder('workers');

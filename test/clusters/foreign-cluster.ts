@@ -5,10 +5,10 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
-import { hostsWithRole } from '../../harness/design/description.ts';
-import { describePlan, type Plan } from '../../harness/design/topology.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import { hostsWithRole } from '../../harness/model/description.ts';
+import { describePlan, type Plan } from '../../harness/model/topology/topology.ts';
 import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 import {

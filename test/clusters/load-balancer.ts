@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import Docker from 'dockerode';
-import { hostsWithRole } from '../../harness/design/description.ts';
-import { observerContainer } from '../../harness/hosts/containers/host-container.ts';
-import { startLabContainer } from '../../harness/hosts/containers/lab-container.ts';
-import { containerName, imageLabels } from '../../harness/hosts/containers/labels.ts';
 import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
-import { followEngine, imageExists } from '../../harness/images/engine.ts';
+import { followEngine, imageExists } from '../../harness/lab/images/engine.ts';
+import { observerContainer } from '../../harness/lab/providers/containers/host-container.ts';
+import { startLabContainer } from '../../harness/lab/providers/containers/lab-container.ts';
+import { containerName, imageLabels } from '../../harness/lab/providers/containers/labels.ts';
+import { hostsWithRole } from '../../harness/model/description.ts';
 
 const NAME = 'lb';
 const PROGRAMS =

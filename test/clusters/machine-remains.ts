@@ -1,8 +1,8 @@
 // What holdfast could leave on this machine and on the hosts of a lab, read independently of holdfast.
 import Docker from 'dockerode';
-import { readInotifyLimits } from '../../harness/hosts/engine/inotify.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
+import { readInotifyLimits } from '../../harness/lab/providers/engine/inotify.ts';
 
 const docker = new Docker();
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { providerKind } from '../../harness/hosts/providers.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { openToSsh } from '../hosts/ssh-lab.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { problemsIn } from '../support/verdicts.ts';

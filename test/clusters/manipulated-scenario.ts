@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Lab } from '../../harness/hosts/provider.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { judgeRun } from '../../harness/judge/results/judge.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
+import { judgeRun } from '../../harness/judge/results/judge.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { ClusterRecorder } from '../../harness/measure/recorder/cluster-recorder.ts';
 import {
   JOURNAL_VERSION,
   type JournalEvent,
@@ -13,7 +14,6 @@ import {
   type RunRecord,
 } from '../../harness/record/events.ts';
 import { openJournal, readRun } from '../../harness/record/journal.ts';
-import { ClusterRecorder } from '../../harness/recorder/cluster-recorder.ts';
 import type { ScenarioDefinition, Stage } from '../../harness/scenario/definition.ts';
 import { executeScenario } from '../../harness/scenario/execute.ts';
 import { clockOriginNow, runClock } from '../../harness/util/clock.ts';

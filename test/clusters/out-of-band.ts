@@ -1,9 +1,9 @@
 // The state of a cluster's hosts and API, read through docker exec and independently of holdfast's own fingerprint. It must be
 // the same before and after holdfast was used.
-import { hostsWithRole } from '../../harness/design/description.ts';
-import { KUBECONFIG } from '../../harness/design/facts.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
+import { hostsWithRole } from '../../harness/model/description.ts';
+import { KUBECONFIG } from '../../harness/model/facts.ts';
 
 /**
  * Kubernetes' chains change with its pods, and the engine's DNS resolver uses other ports after each start of the container. The kubelet

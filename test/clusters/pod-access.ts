@@ -5,9 +5,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { hostsWithRole } from '../../harness/design/description.ts';
-import { containerName } from '../../harness/hosts/containers/labels.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
+import { containerName } from '../../harness/lab/providers/containers/labels.ts';
+import { hostsWithRole } from '../../harness/model/description.ts';
 import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
 
 /** No registry is available. */

@@ -4,9 +4,9 @@ import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { filePath } from '../../harness/images/release/layout.ts';
 import { runResultSchema } from '../../harness/judge/result.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { filePath } from '../../harness/lab/images/release/layout.ts';
 import { documentedProgram } from '../support/documented-program.ts';
 import { installPackage } from '../support/npm-package.ts';
 import { type Ended } from './holdfast-command.ts';

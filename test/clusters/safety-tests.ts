@@ -2,11 +2,11 @@
 // is met.
 import { beforeAll, describe, expect, test } from 'vitest';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { steadyStateAttempts } from '../../harness/cluster/steady.ts';
-import { pendingUndosOn } from '../../harness/faults/on-host.ts';
+import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
+import { pendingUndosOn } from '../../harness/faults/undo/on-host.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
+import { ClusterRecorder } from '../../harness/measure/recorder/cluster-recorder.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
-import { ClusterRecorder } from '../../harness/recorder/cluster-recorder.ts';
 import type { ScenarioDefinition } from '../../harness/scenario/definition.ts';
 import { executeScenario } from '../../harness/scenario/execute.ts';
 import { Injections } from '../../harness/scenario/injections.ts';

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
-import { PACKAGED_VERSIONS } from '../../harness/images/profiles/packaged.ts';
+import { PACKAGED_VERSIONS } from '../../harness/lab/images/profiles/packaged.ts';
 import { run } from '../../harness/run/run.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
-import { newestOfEachMinor, type Tried, withTable } from './table.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { runProgram } from '../support/program.ts';
 import { problemsIn, WITH_ANY_CAUSE } from '../support/verdicts.ts';
+import { newestOfEachMinor, type Tried, withTable } from './table.ts';
 
 const PAGE = fileURLToPath(new URL('../../docs/compatibility.md', import.meta.url));
 /** The loss of a program and of a host. */

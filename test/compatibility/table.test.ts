@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { PACKAGED_VERSIONS } from '../../harness/images/profiles/packaged.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
+import { PACKAGED_VERSIONS } from '../../harness/lab/images/profiles/packaged.ts';
 import { textOfPage } from '../support/manual.ts';
 import { newestOfEachMinor, withTable } from './table.ts';
 

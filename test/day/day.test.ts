@@ -2,13 +2,13 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import type { ClusterReport } from '../../harness/advise/lint-cluster.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { steadyStateAttempts } from '../../harness/cluster/steady.ts';
+import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/hosts/providers.ts';
 import { type RunResultFile, runResultSchema } from '../../harness/judge/result.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { readRun } from '../../harness/record/journal.ts';
-import type { ClusterReport } from '../../harness/run/lint-cluster.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { SUITES } from '../../scenarios/suites.ts';
 import { untilFault } from '../clusters/during-fault.ts';

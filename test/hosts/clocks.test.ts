@@ -5,10 +5,10 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
 import type { HostStream, RunOptions, RunResult, StreamOptions } from '../../harness/hosts/host.ts';
-import { CLOCK_WAYS, type ClockWay } from '../../harness/probes/clock/ways.ts';
-import { MeasuredClocks } from '../../harness/probes/clock/host-clocks.ts';
-import { startProbes } from '../../harness/probes/sampler.ts';
-import { startVipWatch } from '../../harness/probes/vip-watch.ts';
+import { MeasuredClocks } from '../../harness/measure/clock/host-clocks.ts';
+import { CLOCK_WAYS, type ClockWay } from '../../harness/measure/clock/ways.ts';
+import { startVipWatch } from '../../harness/measure/monitors/vip.ts';
+import { startProbes } from '../../harness/measure/probes/sampler.ts';
 import type {
   ClockMeasured,
   JournalEvent,

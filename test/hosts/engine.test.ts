@@ -10,8 +10,8 @@ import { promisify } from 'node:util';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { takeLease } from '../../harness/hosts/leases.ts';
-import { cgroupArguments, type EngineMachine } from '../../harness/hosts/engine/engine-daemon.ts';
-import { ensureEngine, releaseEngine } from '../../harness/hosts/engine/engine.ts';
+import { cgroupArguments, type EngineMachine } from '../../harness/lab/providers/engine/engine-daemon.ts';
+import { ensureEngine, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 
 const execute = promisify(execFile);

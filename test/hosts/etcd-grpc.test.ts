@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { expect, onTestFinished, test } from 'vitest';
-import { byGrpc } from '../../harness/probes/prober/etcd-grpc.ts';
-import { tlsMaterial } from '../../harness/probes/prober/tls-material.ts';
+import { byGrpc } from '../../harness/measure/prober/etcd-grpc.ts';
+import { tlsMaterial } from '../../harness/measure/prober/tls-material.ts';
 import { testImages } from './test-images.ts';
 
 /** @returns its path */

@@ -1,11 +1,11 @@
 // Provides the engine and the images for all tests on real hosts, and releases the engine after the last test.
 import Docker from 'dockerode';
 import type { TestProject } from 'vitest/node';
-import { releaseEngine } from '../../harness/hosts/engine/engine.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { ensureNamed } from '../../harness/images/ensure-images.ts';
-import { COMPONENTS } from '../../harness/images/release/layout.ts';
-import { imageLogFolder, prepareImages } from '../../harness/run/prepare-images.ts';
+import { ensureNamed } from '../../harness/lab/images/ensure-images.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { COMPONENTS } from '../../harness/lab/images/release/layout.ts';
+import { releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
+import { imageLogFolder, prepareImages } from '../../harness/run/labs/prepare-images.ts';
 import { Progress } from '../../harness/util/terminal-progress.ts';
 
 /** Parts of the host image that some projects also use by themselves. They are missing if that image was pulled. */

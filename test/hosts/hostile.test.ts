@@ -1,16 +1,16 @@
 // Undos on hosts that are hostile, but ordinary. holdfast is gone, so the host's timer has to end each fault.
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { inspectHosts } from '../../harness/cluster/host-state.ts';
+import { inspectHosts } from '../../harness/cluster/state/host-state.ts';
 import type { FaultCall, FaultParams } from '../../harness/faults/fault.ts';
 import { faultNamed } from '../../harness/faults/index.ts';
-import { undoPath } from '../../harness/faults/own-undo.ts';
 import { completeParams } from '../../harness/faults/parameters.ts';
-import { KUBELET_SETTINGS } from '../../harness/hosts/containers/host-container.ts';
-import { containerName } from '../../harness/hosts/containers/labels.ts';
+import { undoPath } from '../../harness/faults/undo/own-undo.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/hosts/providers.ts';
+import { KUBELET_SETTINGS } from '../../harness/lab/providers/containers/host-container.ts';
+import { containerName } from '../../harness/lab/providers/containers/labels.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { explainError } from '../../harness/util/errors.ts';
 import { silentProgress } from '../../harness/util/progress.ts';

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { expect, onTestFinished, test } from 'vitest';
-import { ensureImages, ImageBuildError, missingImages } from '../../harness/images/index.ts';
-import { planFrom } from '../../harness/images/plan.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { Workshop } from '../../harness/images/workshop.ts';
+import { ensureImages, ImageBuildError, missingImages } from '../../harness/lab/images/index.ts';
+import { planFrom } from '../../harness/lab/images/plan.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { Workshop } from '../../harness/lab/images/workshop.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { testImages } from './test-images.ts';
 

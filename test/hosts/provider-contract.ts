@@ -1,9 +1,9 @@
 // The contract that the labs of every provider must fulfil.
 import { expect, test } from 'vitest';
-import type { HostPlan } from '../../harness/design/description.ts';
-import { planIn } from '../../harness/design/topology.ts';
 import type { Host, Power } from '../../harness/hosts/host.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { HostPlan } from '../../harness/model/description.ts';
+import { planIn } from '../../harness/model/topology/topology.ts';
 import { UsageError } from '../../harness/util/errors.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';

@@ -4,12 +4,12 @@ import { randomUUID } from 'node:crypto';
 import { promisify } from 'node:util';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ContainersProvider } from '../../harness/hosts/containers/containers.ts';
-import { bridgeName } from '../../harness/hosts/containers/labels.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Lab, ProvisionOptions } from '../../harness/hosts/provider.ts';
-import { TWO_HOSTS } from '../support/hosts/two-hosts.ts';
+import { ContainersProvider } from '../../harness/lab/providers/containers/containers.ts';
+import { bridgeName } from '../../harness/lab/providers/containers/labels.ts';
 import { type ProgressListener, silentProgress } from '../../harness/util/progress.ts';
+import { TWO_HOSTS } from '../support/hosts/two-hosts.ts';
 import { addressLine, output, providerContract } from './provider-contract.ts';
 import { testImages } from './test-images.ts';
 

@@ -2,8 +2,8 @@
 // commands. Tests can still use docker exec to check the hosts independently.
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { containerName } from '../../harness/hosts/containers/labels.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
+import { containerName } from '../../harness/lab/providers/containers/labels.ts';
 import { asError } from '../../harness/util/errors.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 

@@ -2,8 +2,8 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
-import { ensureImages, type ImageSet } from '../../harness/images/index.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
+import { ensureImages, type ImageSet } from '../../harness/lab/images/index.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 
 /** If HOLDFAST_HOST_IMAGE and HOLDFAST_OBSERVER_IMAGE are set, no images are built. */

@@ -1,13 +1,19 @@
 // Faults on a host whose network has more than one IPv4 address: afterwards it is as it was.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type HostState, inspectHosts } from '../../harness/cluster/host-state.ts';
-import { planIn } from '../../harness/design/topology.ts';
+import { type HostState, inspectHosts } from '../../harness/cluster/state/host-state.ts';
 import type { FaultCall, FaultParams } from '../../harness/faults/fault.ts';
 import { faultNamed } from '../../harness/faults/index.ts';
-import { armUndo, begunPath, UNDO_REHEARSAL, undoPath, undoScript } from '../../harness/faults/own-undo.ts';
 import { completeParams } from '../../harness/faults/parameters.ts';
+import {
+  armUndo,
+  begunPath,
+  UNDO_REHEARSAL,
+  undoPath,
+  undoScript,
+} from '../../harness/faults/undo/own-undo.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/hosts/providers.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { planIn } from '../../harness/model/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';

@@ -4,18 +4,18 @@ import { expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../fixtures/runs/record-of.ts';
-import { hostsWithRole } from '../../harness/design/description.ts';
-import { missingRequirement } from '../../harness/design/facts.ts';
-import { loadTopology } from '../../harness/design/read-topology.ts';
-import type { Design } from '../../harness/design/settings.ts';
+import { designOf, effectsOf } from '../../harness/advise/predict.ts';
+import { loadTopology } from '../../harness/config/read-topology.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
+import { hostsWithRole } from '../../harness/model/description.ts';
+import { missingRequirement } from '../../harness/model/facts.ts';
+import type { Design } from '../../harness/model/topology/settings.ts';
 import type {
   FaultEffect,
   JournalEvent,
   ProbeDefinition,
   ScenarioRecord,
 } from '../../harness/record/events.ts';
-import { designOf, effectsOf } from '../../harness/run/predict.ts';
 import { loadScenario, scenarioNames } from '../../harness/scenario/files.ts';
 import { expectCovered, expectTrueFigures } from './invariants.ts';
 

@@ -1,11 +1,11 @@
 // Compares the actions that were run on a host with its planned ones, including their order.
-import { type BundleFolder, matchingFiles } from '../../harness/seed-v1.4.5/install/bundle-folder.ts';
+import { type BundleFolder, matchingFiles } from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
 import {
   type PlannedAction,
   type PlannedRow,
   type SeedPlan,
   withToken,
-} from '../../harness/seed-v1.4.5/plan/plan.ts';
+} from '../../harness/lab/v1.4.5/plan/plan.ts';
 import type { Recorded } from './recorder.ts';
 
 export interface Comparison {

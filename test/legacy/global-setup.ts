@@ -1,5 +1,5 @@
 // Provides the Docker Engine and a bundle for the tests of profile v1.4.5: the one in HOLDFAST_BUNDLE, or the stand-in.
-import { ensureEngine, releaseEngine } from '../../harness/hosts/engine/engine.ts';
+import { ensureEngine, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { Progress } from '../../harness/util/terminal-progress.ts';
 import { standInBundle } from './stand-in-bundle.ts';
 

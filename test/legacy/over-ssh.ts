@@ -1,10 +1,10 @@
 // Connects to the hosts of a lab over SSH instead of docker exec. Their sshd is reachable only from inside the lab.
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { containerName } from '../../harness/hosts/containers/labels.ts';
-import { InventoryProvider } from '../../harness/hosts/inventory/inventory.ts';
-import { LabNotes } from '../../harness/hosts/lab-notes.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
+import { containerName } from '../../harness/lab/providers/containers/labels.ts';
+import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
+import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 
 const KEY = '/run/holdfast-test-key';
 

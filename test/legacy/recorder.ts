@@ -75,7 +75,7 @@ export class RecordedHost implements Host {
   }
 }
 
-/** While kubeadm runs, holdfast looks whether kubelet and the apiserver do (harness/cluster/crash-watch.ts). */
+/** While kubeadm runs, holdfast looks whether kubelet and the apiserver do (harness/lab/build/crash-monitor.ts). */
 function isCrashWatch(argv: readonly string[]): boolean {
   return /NRestarts|_kube-apiserver-/.test(argv.join(' '));
 }

@@ -5,22 +5,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readMarker } from '../../harness/cluster/marker.ts';
-import { loadTopology } from '../../harness/design/read-topology.ts';
-import { planIn } from '../../harness/design/topology.ts';
-import { ContainersProvider } from '../../harness/hosts/containers/containers.ts';
+import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
-import { ensureImages, workloadArchives } from '../../harness/images/index.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
+import { readMarker } from '../../harness/lab/build/marker.ts';
+import { ensureImages, workloadArchives } from '../../harness/lab/images/index.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { ContainersProvider } from '../../harness/lab/providers/containers/containers.ts';
+import { type BundleFolder, openBundle, withImages } from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
+import { createSeedCluster, type SeedCluster } from '../../harness/lab/v1.4.5/install/create.ts';
+import { planFor } from '../../harness/lab/v1.4.5/install/plan.ts';
+import { type SeedPlan, tokenIn } from '../../harness/lab/v1.4.5/plan/plan.ts';
+import { planIn } from '../../harness/model/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
-import {
-  type BundleFolder,
-  openBundle,
-  withImages,
-} from '../../harness/seed-v1.4.5/install/bundle-folder.ts';
-import { createSeedCluster, type SeedCluster } from '../../harness/seed-v1.4.5/install/create.ts';
-import { planFor } from '../../harness/seed-v1.4.5/install/plan.ts';
-import { type SeedPlan, tokenIn } from '../../harness/seed-v1.4.5/plan/plan.ts';
 import { type ProgressListener, silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { compareWithPlan } from './compare.ts';

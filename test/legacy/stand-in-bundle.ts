@@ -4,13 +4,13 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { contentOf } from '../../harness/cluster/make-cluster.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';
-import { releaseFolder } from '../../harness/images/index.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { ensurePackages } from '../../harness/images/release/index.ts';
-import { prepareImages } from '../../harness/run/prepare-images.ts';
+import { contentOf } from '../../harness/lab/build/make-cluster.ts';
+import { releaseFolder } from '../../harness/lab/images/index.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { ensurePackages } from '../../harness/lab/images/release/index.ts';
+import { prepareImages } from '../../harness/run/labs/prepare-images.ts';
 import type { Phase } from '../../harness/util/progress.ts';
 
 const FIXTURES = fileURLToPath(new URL('../../fixtures', import.meta.url));

@@ -1,7 +1,7 @@
 // npm run test:night [-- part… --shard 3/8 --list]: the tests that need more than one cluster, or much time.
 import { parseArgs } from 'node:util';
 import type { Shard } from '../../harness/record/events.ts';
-import { shareOfShard } from '../../harness/run/shards.ts';
+import { shareOfShard } from '../../harness/run/shards/shards.ts';
 import { EXIT_CODES, UsageError } from '../../harness/util/errors.ts';
 import { removeLabsSince } from '../runner/leftovers.ts';
 import { chosen, runStages } from '../runner/stages.ts';

@@ -1,10 +1,10 @@
 // Runs scenarios of a group on a new lab, without retries.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import type { Watching } from '../../harness/run/caller.ts';
 import type { RunOutcome } from '../../harness/run/experiment.ts';
 import { run } from '../../harness/run/run.ts';
-import type { Watching } from '../../harness/run/watching.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import type { Group } from './groups.ts';

@@ -5,7 +5,7 @@ import { closeSync, openSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasProgram, runLocal } from '../../harness/hosts/local.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
-import { signalProcess } from '../../harness/util/own-process.ts';
+import { signalProcess } from '../../harness/util/processes/own-process.ts';
 import { withTimeout } from '../../harness/util/wait.ts';
 
 /** From Debian's package user-mode-linux. */

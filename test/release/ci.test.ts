@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { packPackage } from '../support/npm-package.ts';
 import {
   bash,

@@ -1,11 +1,11 @@
 // The container image of holdfast.
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { capabilitiesWithout, missingCapabilities } from '../../harness/hosts/engine/capabilities.ts';
-import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
+import { capabilitiesWithout, missingCapabilities } from '../../harness/lab/providers/engine/capabilities.ts';
 import { expectPassed, NO_RETRIES } from '../clusters/expect-passed.ts';
 import { remains } from '../clusters/machine-remains.ts';
+import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 
 const SCENARIO = 'kill-kubelet-on-standby';

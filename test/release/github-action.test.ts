@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { imageSpecs } from '../../harness/images/catalogue.ts';
-import { planImages, plannedImage } from '../../harness/images/plan.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
+import { imageSpecs } from '../../harness/lab/images/catalogue.ts';
+import { planImages, plannedImage } from '../../harness/lab/images/plan.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { ensureProgram } from '../support/debian-packages.ts';
 import { installPackage } from '../support/npm-package.ts';
 import {

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { buildMirror } from '../../fixtures/release-mirror/build-mirror.ts';
-import { ensureRelease } from '../../harness/images/release/index.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { filePath } from '../../harness/images/release/layout.ts';
-import { startMirror } from '../support/images/mirror-server.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { ensureRelease } from '../../harness/lab/images/release/index.ts';
+import { filePath } from '../../harness/lab/images/release/layout.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { startHoldfast } from '../clusters/holdfast-command.ts';
+import { startMirror } from '../support/images/mirror-server.ts';
 
 const VERSION = DEFAULT_PROFILE.kubernetesVersion;
 const docker = new Docker();

@@ -1,8 +1,8 @@
 // Removes the labs that a part of the tests has left, for example because Vitest ends on SIGTERM without its cleanup.
-import { labelFilter, RUN_LABEL } from '../../harness/hosts/containers/labels.ts';
-import { findEngine, releaseEngine } from '../../harness/hosts/engine/engine.ts';
-import { providerKind } from '../../harness/hosts/providers.ts';
-import { isLabBusy } from '../../harness/run/lab-leases.ts';
+import { labelFilter, RUN_LABEL } from '../../harness/lab/providers/containers/labels.ts';
+import { findEngine, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { isLabBusy } from '../../harness/run/labs/lab-leases.ts';
 
 /** Keeps older labs, and those that a process is using. @returns the names of what was removed */
 export async function removeLabsSince(start: Date): Promise<readonly string[]> {

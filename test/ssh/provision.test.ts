@@ -4,17 +4,17 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/hosts/providers.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { SUITES } from '../../scenarios/suites.ts';
 import { takeBareFingerprint } from '../clusters/bare-fingerprint.ts';
 import { type BareHosts, makeBareHosts } from '../clusters/bare-hosts.ts';
+import { expectPassed, NO_RETRIES } from '../clusters/expect-passed.ts';
 import { type Ended, startHoldfast } from '../clusters/holdfast-command.ts';
 import { makePlain } from '../clusters/plain-debian.ts';
 import { testImages } from '../hosts/test-images.ts';
 import { keptFolder } from '../support/kept-folder.ts';
-import { expectPassed, NO_RETRIES } from '../clusters/expect-passed.ts';
 
 describe('over SSH', () => {
   const folder = keptFolder('quick-over-ssh');

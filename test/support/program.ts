@@ -1,6 +1,6 @@
 // The frame of the programs that test holdfast: progress, signals, one error, and the exit code.
 import { EXIT_CODES, explainError, HoldfastError } from '../../harness/util/errors.ts';
-import { interruptible } from '../../harness/util/interruptible.ts';
+import { interruptible } from '../../harness/util/processes/interruptible.ts';
 import { Progress } from '../../harness/util/terminal-progress.ts';
 
 export interface ProgramContext {

@@ -1,6 +1,6 @@
 // Test helpers: topology files derived from the reference design, and the error that an invalid file causes.
+import { parseTopology } from '../../harness/config/read-topology.ts';
 import { explainError, UsageError } from '../../harness/util/errors.ts';
-import { parseTopology } from '../../harness/design/read-topology.ts';
 
 /** The message with its hint; throws when the text is accepted. */
 export function rejected(text: string): string {

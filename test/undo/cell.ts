@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import { readRun } from '../../harness/record/journal.ts';
-import { healLeftovers } from '../../harness/run/leftovers.ts';
+import { healLeftovers } from '../../harness/run/healing/leftovers.ts';
 import { asError, EXIT_CODES } from '../../harness/util/errors.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { letTimePass, withTimeout } from '../../harness/util/wait.ts';

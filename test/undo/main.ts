@@ -6,10 +6,10 @@
 // with --json the result, and the table on stderr. Exit code 1 when a cell is not clean or a fault has no row.
 import { parseArgs } from 'node:util';
 import { FAULTS } from '../../harness/faults/index.ts';
-import { healLeftovers } from '../../harness/run/leftovers.ts';
+import { healLeftovers } from '../../harness/run/healing/leftovers.ts';
 import { asError, EXIT_CODES, explainError, HoldfastError, UsageError } from '../../harness/util/errors.ts';
 import { groupedBy } from '../../harness/util/grouped.ts';
-import { interruptible } from '../../harness/util/interruptible.ts';
+import { interruptible } from '../../harness/util/processes/interruptible.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { oneOf, unknownName } from '../../harness/util/suggest.ts';
 import { Progress } from '../../harness/util/terminal-progress.ts';

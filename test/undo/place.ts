@@ -1,15 +1,15 @@
 // The labs for the tests: an idle one, which is kept, or new ones, which are removed at the end.
 import { fileURLToPath } from 'node:url';
-import { hostsWithRole } from '../../harness/design/description.ts';
-import { loadTopology } from '../../harness/design/read-topology.ts';
+import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Lab, Provider } from '../../harness/hosts/provider.ts';
-import { providerKind } from '../../harness/hosts/providers.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
-import { create } from '../../harness/run/create.ts';
-import { findIdleCluster } from '../../harness/run/idle-cluster.ts';
-import { claimLab, isLabBusy } from '../../harness/run/lab-leases.ts';
-import { findLabs, pickCluster } from '../../harness/run/labs.ts';
-import { prepareImages, withEngine } from '../../harness/run/prepare-images.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { hostsWithRole } from '../../harness/model/description.ts';
+import { create } from '../../harness/run/labs/create.ts';
+import { findIdleCluster } from '../../harness/run/labs/idle-cluster.ts';
+import { claimLab, isLabBusy } from '../../harness/run/labs/lab-leases.ts';
+import { findLabs, pickCluster } from '../../harness/run/labs/labs.ts';
+import { prepareImages, withEngine } from '../../harness/run/labs/prepare-images.ts';
 import type { SafetyPolicy } from '../../harness/scenario/safety/policy.ts';
 import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
 import type { Progress } from '../../harness/util/terminal-progress.ts';

@@ -1,6 +1,6 @@
 // Kills a process and all its descendants immediately.
 import { readdirSync, readFileSync } from 'node:fs';
-import { signalProcess } from '../../harness/util/own-process.ts';
+import { signalProcess } from '../../harness/util/processes/own-process.ts';
 
 /** Watchdogs are made to survive the harness, so they are not killed. */
 const WATCHDOG = 'holdfast-watchdog';

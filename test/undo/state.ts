@@ -1,9 +1,9 @@
 // Compares the state of a lab with its previous one: the fingerprint, and anything that holdfast could leave on a host.
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { takeFingerprint } from '../../harness/cluster/fingerprint.ts';
-import { type SteadyFindings, steadyStateAttempts } from '../../harness/cluster/steady.ts';
-import { pidsOf } from '../../harness/faults/processes.ts';
+import { takeFingerprint } from '../../harness/cluster/state/fingerprint.ts';
+import { type SteadyFindings, steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
+import { pidsOf } from '../../harness/faults/process/processes.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import { type Attempt, waitFor } from '../../harness/util/wait.ts';
 import { LOSS_HANDLE } from './network-loss.ts';

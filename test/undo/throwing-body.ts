@@ -1,11 +1,11 @@
 // A program that runs a scenario whose body injects one fault and then throws. It gets its order as JSON on the command line,
 // writes a journal like every scenario, and exits with 0 when the exception was recorded.
-import type { LabDescriptor } from '../../harness/design/description.ts';
 import type { FaultParams } from '../../harness/faults/fault.ts';
 import type { FaultName } from '../../harness/faults/index.ts';
-import { providerKind } from '../../harness/hosts/providers.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { ClusterRecorder } from '../../harness/measure/recorder/cluster-recorder.ts';
+import type { LabDescriptor } from '../../harness/model/description.ts';
 import { readRun } from '../../harness/record/journal.ts';
-import { ClusterRecorder } from '../../harness/recorder/cluster-recorder.ts';
 import { startRun } from '../../harness/run/experiment.ts';
 import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';
 import { executeScenario } from '../../harness/scenario/execute.ts';

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import ssh2 from 'ssh2';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { STACKED } from '../../fixtures/runs/found-topology.ts';
-import { LabNotes } from '../../harness/hosts/lab-notes.ts';
+import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 
 const LIBRARY = fileURLToPath(new URL('../../bin/library.mjs', import.meta.url));
 const PASSWORD = 'secret';

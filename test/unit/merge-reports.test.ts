@@ -16,12 +16,12 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test as base, vi } from 'vitest';
 import { parseRun } from '../../fixtures/runs/record-of.ts';
-import { runOnWorkers } from '../../harness/run/workers.ts';
-import { scenariosOfShard } from '../../harness/run/shards.ts';
 import type { RunResultFile } from '../../harness/judge/result.ts';
 import type { JournalEvent, RunStarted } from '../../harness/record/events.ts';
-import type { Construction } from '../../harness/run/construction.ts';
-import { watched } from '../../harness/run/watching.ts';
+import { watched } from '../../harness/run/caller.ts';
+import type { Construction } from '../../harness/run/labs/construction.ts';
+import { runOnWorkers } from '../../harness/run/shards/parallel-labs.ts';
+import { scenariosOfShard } from '../../harness/run/shards/shards.ts';
 import { SUITES } from '../../scenarios/suites.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -3,19 +3,15 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { loadTopology } from '../../harness/design/read-topology.ts';
+import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
-import { FakeHost } from '../support/hosts/fake-host.ts';
-import {
-  type BundleFolder,
-  openBundle,
-  withImages,
-} from '../../harness/seed-v1.4.5/install/bundle-folder.ts';
-import { createSeedCluster } from '../../harness/seed-v1.4.5/install/create.ts';
-import { planFor } from '../../harness/seed-v1.4.5/install/plan.ts';
+import { type BundleFolder, openBundle, withImages } from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
+import { createSeedCluster } from '../../harness/lab/v1.4.5/install/create.ts';
+import { planFor } from '../../harness/lab/v1.4.5/install/plan.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { compareWithPlan } from '../legacy/compare.ts';
 import { recordedLab } from '../legacy/recorder.ts';
+import { FakeHost } from '../support/hosts/fake-host.ts';
 
 const { topology } = loadTopology('seed');
 const TOKEN = '6c7750.6c759069627a3c78';

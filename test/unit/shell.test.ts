@@ -45,7 +45,7 @@ test('the scripts of the repository have no findings', LIMIT, () => {
     (line) => /^([^:]+):1:/.exec(line)?.[1] ?? [],
   );
   const files = [...new Set([...withShebang, ...git('ls-files', '*.sh')])];
-  expect(files).toEqual(expect.arrayContaining(['.ci/run', 'harness/hosts/inventory/look.sh']));
+  expect(files).toEqual(expect.arrayContaining(['.ci/run', 'harness/lab/providers/inventory/look.sh']));
   expect(findings(ROOT, files)).toEqual([]);
 });
 

@@ -1,9 +1,9 @@
 // Files that users wrote for earlier versions: each fixture has every key that holdfast 0.2 accepted.
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { loadSettings } from '../../harness/run/settings-file.ts';
 import { loadInventory } from '../../harness/cluster/survey/inventory.ts';
-import { loadTopology } from '../../harness/design/read-topology.ts';
+import { loadTopology } from '../../harness/config/read-topology.ts';
+import { loadSettings } from '../../harness/run/options/settings-file.ts';
 import { readYamlScenario } from '../../harness/scenario/yaml-scenario.ts';
 
 function pathOf(name: string): string {

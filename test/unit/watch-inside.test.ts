@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { batches } from '../../harness/probes/prober/pod-batches.ts';
+import { batches } from '../../harness/measure/prober/pod-batches.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
 import type { WatchRequest } from '../../harness/run/options/options.ts';
 import { watch, type WatchOutcome } from '../../harness/run/watch.ts';

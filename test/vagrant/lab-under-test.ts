@@ -1,9 +1,9 @@
 // The lab of virtual machines that all tests share, and what this machine knows of it from outside.
 import { readFile } from 'node:fs/promises';
-import { hostsWithRole } from '../../harness/design/description.ts';
-import { loadTopology } from '../../harness/design/read-topology.ts';
-import type { Plan } from '../../harness/design/topology.ts';
+import { loadTopology } from '../../harness/config/read-topology.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
+import { hostsWithRole } from '../../harness/model/description.ts';
+import type { Plan } from '../../harness/model/topology/topology.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 
 export const RUN_ID = 'machines';

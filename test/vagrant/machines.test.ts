@@ -2,17 +2,17 @@
 // them a network without a way out.
 import { readdir } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { keepalivedConf } from '../../harness/cluster/keepalived.ts';
-import { addressedInterface } from '../../harness/cluster/link-addresses.ts';
-import { vipHolders } from '../../harness/cluster/vip.ts';
-import { hostsWithRole } from '../../harness/design/description.ts';
-import { preferredHolder } from '../../harness/design/facts.ts';
+import { addressedInterface } from '../../harness/cluster/state/link-addresses.ts';
+import { vipHolders } from '../../harness/cluster/state/vip.ts';
 import type { Host } from '../../harness/hosts/host.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';
-import type { MachineLab } from '../../harness/hosts/vagrant/machine-lab.ts';
-import { VagrantProvider } from '../../harness/hosts/vagrant/vagrant.ts';
-import { DEFAULT_PROFILE } from '../../harness/images/profiles/index.ts';
+import { keepalivedConf } from '../../harness/lab/build/keepalived.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import type { MachineLab } from '../../harness/lab/providers/vagrant/machine-lab.ts';
+import { VagrantProvider } from '../../harness/lab/providers/vagrant/vagrant.ts';
+import { hostsWithRole } from '../../harness/model/description.ts';
+import { preferredHolder } from '../../harness/model/facts.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { hostContract } from '../hosts/host-contract.ts';
 import { output, providerContract } from '../hosts/provider-contract.ts';

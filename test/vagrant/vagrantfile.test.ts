@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type LocalRunOptions, runLocal } from '../../harness/hosts/local.ts';
-import { machinePlan } from '../../harness/hosts/vagrant/plan.ts';
-import { vagrantSettings } from '../../harness/hosts/vagrant/settings.ts';
+import { machinePlan } from '../../harness/lab/providers/vagrant/plan.ts';
+import { vagrantSettings } from '../../harness/lab/providers/vagrant/settings.ts';
 import { topologyUnderTest } from './lab-under-test.ts';
 
 const VAGRANTFILE = fileURLToPath(new URL('../../vagrant/Vagrantfile', import.meta.url));

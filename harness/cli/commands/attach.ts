@@ -5,22 +5,17 @@ import { stringify } from 'yaml';
 import type { Discovery } from '../../cluster/survey/discover.ts';
 import { type Inventory, loadInventory } from '../../cluster/survey/inventory.ts';
 import { limitsOf } from '../../cluster/survey/limits.ts';
-import {
-  type Description,
-  type HostPlan,
-  hostsWithRole,
-  type ProcessName,
-} from '../../design/description.ts';
-import { inUrl, supervisorOf, unitOf } from '../../design/facts.ts';
 import { isThroughPods } from '../../hosts/pod-access/host-access.ts';
 import type { AccessPlan } from '../../hosts/pod-access/manifest.ts';
-import { attach } from '../../run/attach.ts';
+import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
+import { type Description, type HostPlan, hostsWithRole, type ProcessName } from '../../model/description.ts';
+import { inUrl, supervisorOf, unitOf } from '../../model/facts.ts';
+import { attach } from '../../run/labs/attach.ts';
+import { loadSettings } from '../../run/options/settings-file.ts';
 import { POD_OBSERVER } from '../../run/pods/nodes-as-hosts.ts';
 import { PodAccess } from '../../run/pods/pod-access.ts';
-import { PROBE_IMAGE } from '../../run/probe-pod-objects.ts';
-import { loadSettings } from '../../run/settings-file.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { interruptible } from '../../util/interruptible.ts';
+import { interruptible } from '../../util/processes/interruptible.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { count } from '../../util/text.ts';

@@ -1,12 +1,12 @@
 // holdfast bundle: checks the packages and images that users supply for v1.4.5.
 import { type Command, Option } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
-import { type BundleFinding, compareWithPlan } from '../../seed-v1.4.5/bundle/compare.ts';
-import { type BundleContents, readBundle } from '../../seed-v1.4.5/bundle/contents.ts';
-import { deviationsFromLock, readLock, writeLock } from '../../seed-v1.4.5/bundle/lock.ts';
-import { VERSION } from '../../seed-v1.4.5/plan/names.ts';
+import { type BundleFinding, compareWithPlan } from '../../lab/v1.4.5/bundle/compare.ts';
+import { type BundleContents, readBundle } from '../../lab/v1.4.5/bundle/contents.ts';
+import { deviationsFromLock, readLock, writeLock } from '../../lab/v1.4.5/bundle/lock.ts';
+import { VERSION } from '../../lab/v1.4.5/plan/names.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { interruptible } from '../../util/interruptible.ts';
+import { interruptible } from '../../util/processes/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { count } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';

@@ -2,9 +2,9 @@
 import { fstatSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { Command } from 'commander';
-import { resolveHostName } from '../../design/host-names.ts';
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
-import { findLabs, pickCluster } from '../../run/labs.ts';
+import { resolveHostName } from '../../model/topology/host-names.ts';
+import { findLabs, pickCluster } from '../../run/labs/labs.ts';
 import { HoldfastError, InterruptedError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, CLUSTER_HELP } from '../flags/options.ts';
 import { noteUnless } from '../terminal/outputs.ts';

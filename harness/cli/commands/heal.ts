@@ -1,10 +1,10 @@
 // holdfast heal: heals faults that crashed runs left behind on the labs.
 import type { Command } from 'commander';
-import { heal, type HealedLab } from '../../run/heal.ts';
-import { noLabText } from '../../run/labs.ts';
-import { describeHealing, type HostHealing, UNREACHABLE_HINT } from '../../run/leftovers.ts';
+import { heal, type HealedLab } from '../../run/healing/heal.ts';
+import { describeHealing, type HostHealing, UNREACHABLE_HINT } from '../../run/healing/leftovers.ts';
+import { noLabText } from '../../run/labs/labs.ts';
 import { EXIT_CODES } from '../../util/errors.ts';
-import { interruptible } from '../../util/interruptible.ts';
+import { interruptible } from '../../util/processes/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { aligned, print, type ProgressFlags } from '../terminal/outputs.ts';

@@ -1,7 +1,6 @@
 // holdfast images: builds, pushes, lists and removes host images. Building installs and starts a Docker Engine if needed.
 import type { Command } from 'commander';
 import type Docker from 'dockerode';
-import { findEngine, noEngineError } from '../../hosts/engine/engine.ts';
 import {
   type ImageListing,
   listImages,
@@ -9,17 +8,18 @@ import {
   type RemovedImages,
   removeImages,
   repositoryFrom,
-} from '../../images/index.ts';
-import { notesOf, profileFrom } from '../../run/choose-profile.ts';
-import { PROFILE_OPTIONS, type ProfileChoice } from '../../run/options/options.ts';
+} from '../../lab/images/index.ts';
+import { findEngine, noEngineError } from '../../lab/providers/engine/engine.ts';
+import { notesOf, profileFrom } from '../../run/labs/choose-profile.ts';
 import {
   boxFolder,
   imageLogFolder,
   prepareImages,
   publishImages,
   withEngine,
-} from '../../run/prepare-images.ts';
-import { interruptible } from '../../util/interruptible.ts';
+} from '../../run/labs/prepare-images.ts';
+import { PROFILE_OPTIONS, type ProfileChoice } from '../../run/options/options.ts';
+import { interruptible } from '../../util/processes/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { addFlags, jsonFlag } from '../flags/options.ts';
 import { aligned, type OutputFormat, print, type ProgressFlags } from '../terminal/outputs.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
-import { SETTINGS_FILE, settingsFile } from '../../run/settings-file.ts';
+import { SETTINGS_FILE, settingsFile } from '../../run/options/settings-file.ts';
 import { UsageError } from '../../util/errors.ts';
 
 const EXAMPLES = fileURLToPath(new URL('../../../fixtures/init/', import.meta.url));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { loadTopology } from '../../design/read-topology.ts';
-import { killProcess } from '../../faults/kill-process.ts';
+import { loadTopology } from '../../config/read-topology.ts';
+import { killProcess } from '../../faults/process/kill-process.ts';
 import { previewOf, renderFaultPreview } from '../../scenario/safety/preview.ts';
 import { renderEvidence } from './inject.ts';
 

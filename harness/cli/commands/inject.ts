@@ -5,7 +5,7 @@ import { inject, type Injected, previewInjection } from '../../run/inject.ts';
 import { INJECT_OPTIONS } from '../../run/options/options.ts';
 import { renderFaultPreview } from '../../scenario/safety/preview.ts';
 import { UsageError } from '../../util/errors.ts';
-import { interruptible } from '../../util/interruptible.ts';
+import { interruptible } from '../../util/processes/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { formatDuration } from '../../util/text.ts';
 import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';

@@ -13,10 +13,10 @@ import { Command } from 'commander';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { goodRun } from '../../../fixtures/runs/good-run.ts';
 import { parseRun } from '../../../fixtures/runs/record-of.ts';
-import { judgeRun } from '../../judge/results/judge.ts';
 import type { RunResultFile } from '../../judge/result.ts';
+import { judgeRun } from '../../judge/results/judge.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { changesBetween } from './judge-changes.ts';
+import { changesBetween } from '../views/judge-changes.ts';
 import { defineCommand } from './judge.ts';
 
 const ID = '20260131-062720-9f3a';

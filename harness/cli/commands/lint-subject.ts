@@ -2,14 +2,14 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { parse } from 'yaml';
 import { podRunning, podsIn } from '../../cluster/survey/manifests.ts';
-import { isSectionKeyword, splitWords } from '../../design/haproxy-syntax.ts';
-import { type K0sConfig, parseK0sConfig } from '../../design/k0s-config.ts';
+import { isSectionKeyword, splitWords } from '../../config/haproxy/haproxy-syntax.ts';
+import { type K0sConfig, parseK0sConfig } from '../../config/k0s-config.ts';
 import {
   listTopologies,
   type LoadedTopology,
   loadTopology,
   parseTopology,
-} from '../../design/read-topology.ts';
+} from '../../config/read-topology.ts';
 import type { KubeVipManifest } from '../../judge/lint/lint-kube-vip.ts';
 import { asError, UsageError } from '../../util/errors.ts';
 

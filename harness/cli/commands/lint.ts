@@ -1,19 +1,19 @@
 // holdfast lint: checks a topology, files of keepalived and HAProxy, or a running cluster. Changes nothing.
 import { basename } from 'node:path';
 import type { Command } from 'commander';
-import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
-import { plannedConfs } from '../../cluster/keepalived.ts';
-import { vipLease } from '../../design/facts.ts';
-import { includesOf } from '../../design/keepalived-includes.ts';
-import { bySeverity, type LintFinding, lintTopology, type Severity } from '../../design/lint.ts';
-import type { Plan } from '../../design/topology.ts';
-import { DEFAULT_PROFILE } from '../../images/profiles/index.ts';
+import type { ClusterReport } from '../../advise/lint-cluster.ts';
+import { includesOf } from '../../config/keepalived/keepalived-includes.ts';
 import { lintHaproxyFiles } from '../../judge/lint/lint-haproxy.ts';
 import { lintK0s } from '../../judge/lint/lint-k0s.ts';
 import { type ConfFile, lintConfFiles } from '../../judge/lint/lint-keepalived.ts';
 import { lintKubeVip, lintLease } from '../../judge/lint/lint-kube-vip.ts';
-import { findLabs, pickCluster, withLab } from '../../run/labs.ts';
-import type { ClusterReport } from '../../run/lint-cluster.ts';
+import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
+import { plannedConfs } from '../../lab/build/keepalived.ts';
+import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
+import { vipLease } from '../../model/facts.ts';
+import { bySeverity, type LintFinding, lintTopology, type Severity } from '../../model/lint.ts';
+import type { Plan } from '../../model/topology/topology.ts';
+import { findLabs, pickCluster, withLab } from '../../run/labs/labs.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { count } from '../../util/text.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
@@ -91,11 +91,11 @@ async function lintRunning(
     });
   }
   if (cluster === undefined) {
-    const { lintKubeconfig } = await import('../../run/lint-kubeconfig.ts');
+    const { lintKubeconfig } = await import('../../advise/lint-kubeconfig.ts');
     return lintKubeconfig({ context, kubeconfig });
   }
   const found = pickCluster(await findLabs(noteUnless(quiet)), cluster);
-  const { lintCluster } = await import('../../run/lint-cluster.ts');
+  const { lintCluster } = await import('../../advise/lint-cluster.ts');
   return withLab(found, lintCluster);
 }
 

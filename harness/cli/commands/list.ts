@@ -1,18 +1,18 @@
 // holdfast list: lists all names that can be used on the command line or in a scenario.
 import type { Command } from 'commander';
 import { DEFAULT_SUITE, SUITES } from '../../../scenarios/suites.ts';
-import { listTopologies, loadTopology } from '../../design/read-topology.ts';
+import { listTopologies, loadTopology } from '../../config/read-topology.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS } from '../../faults/index.ts';
-import { PROVIDERS } from '../../hosts/providers.ts';
-import { PROFILES, RELEASE } from '../../images/profiles/index.ts';
 import { CHECKS } from '../../judge/checks/index.ts';
-import { probes } from '../../probes/index.ts';
+import { PROFILES, RELEASE } from '../../lab/images/profiles/index.ts';
+import { PROVIDERS } from '../../lab/providers/providers.ts';
+import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import { probes } from '../../measure/probes/index.ts';
 import { REPORTERS } from '../../report/reporters/index.ts';
 import { describeFault } from '../../scenario/declared-faults.ts';
-import { SELECTOR_SUMMARIES } from '../../scenario/targets.ts';
-import { SEED_PROFILE } from '../../seed-v1.4.5/plan/index.ts';
 import { loadScenario, scenarioNames } from '../../scenario/files.ts';
+import { SELECTOR_SUMMARIES } from '../../scenario/targets.ts';
 import { oneOf } from '../../util/suggest.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { type OutputFormat, aligned, print } from '../terminal/outputs.ts';

@@ -1,11 +1,11 @@
 // holdfast merge-reports: makes one report of the shards of a run.
 import type { Command } from 'commander';
 import { exitCodeOf } from '../../judge/result.ts';
-import { merge } from '../../run/merge.ts';
-import { loadSettings } from '../../run/settings-file.ts';
+import { loadSettings } from '../../run/options/settings-file.ts';
+import { merge } from '../../run/shards/merge.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { sendNotifications } from '../settings/notify.ts';
+import { sendNotifications } from '../notify.ts';
 import { showOutcome } from '../terminal/outcome.ts';
 import type { ProgressFlags } from '../terminal/outputs.ts';
 

@@ -1,14 +1,14 @@
 // What holdfast predict needs to know about a cluster: from a topology, and from its configuration files if they are given.
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { apiBalancerIn, noticedWithinMs } from '../../design/balancer.ts';
-import { type HostPlan, vipHosts } from '../../design/description.ts';
-import { parseKeepalivedConf } from '../../design/keepalived-conf.ts';
-import { loadTopology } from '../../design/read-topology.ts';
-import type { Design } from '../../design/settings.ts';
-import { describePlan, type Plan } from '../../design/topology.ts';
-import type { TrackScript, VrrpInstance } from '../../design/vrrp.ts';
-import { designOf } from '../../run/predict.ts';
+import { designOf } from '../../advise/predict.ts';
+import { apiBalancerIn, noticedWithinMs } from '../../config/haproxy/balancer.ts';
+import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
+import { loadTopology } from '../../config/read-topology.ts';
+import { type HostPlan, vipHosts } from '../../model/description.ts';
+import type { Design } from '../../model/topology/settings.ts';
+import { describePlan, type Plan } from '../../model/topology/topology.ts';
+import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
 import { readSubject, type Subject } from './lint-subject.ts';
 

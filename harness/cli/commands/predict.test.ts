@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { predict, predictChanges } from '../../run/predict.ts';
+import { predict, predictChanges } from '../../advise/predict.ts';
 import { designOfTopology } from './predict-design.ts';
 import { renderChanges, renderPredictions } from './predict.ts';
 

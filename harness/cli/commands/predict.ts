@@ -1,6 +1,6 @@
 // holdfast predict: shows the longest outages that the design of a cluster allows, without breaking anything.
 import type { Command } from 'commander';
-import { type ClusterPrediction, designOfCluster, predict, predictChanges } from '../../run/predict.ts';
+import { type ClusterPrediction, designOfCluster, predict, predictChanges } from '../../advise/predict.ts';
 import { UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { aligned, noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';

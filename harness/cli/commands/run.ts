@@ -1,27 +1,27 @@
 // holdfast run: runs scenarios on a cluster and reports the results.
 import type { Command } from 'commander';
 import { DEFAULT_SUITE, SUITES } from '../../../scenarios/suites.ts';
+import { planChange } from '../../advise/change-plan.ts';
+import { preview } from '../../advise/preview.ts';
+import { tryChange } from '../../advise/try-change.ts';
 import { exitCodeOf } from '../../judge/result.ts';
-import { attach } from '../../run/attach.ts';
-import { planChange } from '../../run/change-plan.ts';
-import { isAttached } from '../../run/labs.ts';
+import { attach } from '../../run/labs/attach.ts';
+import { isAttached } from '../../run/labs/labs.ts';
 import { CHANGE_OPTIONS } from '../../run/options/options.ts';
-import { preview } from '../../run/preview.ts';
+import { loadSettings, type Settings } from '../../run/options/settings-file.ts';
 import { run } from '../../run/run.ts';
-import { tryChange } from '../../run/try-change.ts';
-import { loadSettings, type Settings } from '../../run/settings-file.ts';
 import { scenariosOf } from '../../scenario/files.ts';
 import { UsageError } from '../../util/errors.ts';
-import { interruptible } from '../../util/interruptible.ts';
+import { interruptible } from '../../util/processes/interruptible.ts';
 import { unknownName } from '../../util/suggest.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
-import { sendNotifications } from '../settings/notify.ts';
+import { sendNotifications } from '../notify.ts';
 import { showOutcome } from '../terminal/outcome.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
 import { shownBy } from '../terminal/terminal-view.ts';
-import { renderChangePlan } from './change-plan.ts';
-import { printPreview } from './dry-run.ts';
+import { renderChangePlan } from '../views/change-plan.ts';
+import { printPreview } from '../views/dry-run.ts';
 
 interface RunFlags extends ProgressFlags {
   readonly suite?: string;

@@ -1,10 +1,10 @@
 // Partly or fully unreachable labs. For a healthy lab, see test/clusters.
 import { describe, expect, it } from 'vitest';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
-import type { LabDescriptor } from '../../design/description.ts';
-import { loadTopology } from '../../design/read-topology.ts';
+import { loadTopology } from '../../config/read-topology.ts';
 import type { Power, PowerState } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
+import type { LabDescriptor } from '../../model/description.ts';
 import { labStatus, type LabStatus, renderStatus } from './status.ts';
 
 const { topology } = loadTopology();

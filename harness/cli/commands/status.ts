@@ -1,12 +1,12 @@
 // holdfast status: shows the state of all labs, even if some of their hosts are down.
 import type { Command } from 'commander';
 import type { NodeStates } from '../../cluster/cluster.ts';
-import { vipHolders } from '../../cluster/vip.ts';
-import { type Description, hostsWithRole } from '../../design/description.ts';
-import { etcdEndpoints } from '../../design/etcd-shell.ts';
+import { vipHolders } from '../../cluster/state/vip.ts';
 import type { PowerState } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
-import { attachCluster, clustersNamed, findLabs, type FoundLab, noLabText } from '../../run/labs.ts';
+import { type Description, hostsWithRole } from '../../model/description.ts';
+import { etcdEndpoints } from '../../model/etcd-shell.ts';
+import { attachCluster, clustersNamed, findLabs, type FoundLab, noLabText } from '../../run/labs/labs.ts';
 import { explainError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';

@@ -1,14 +1,14 @@
 // holdfast up: creates a cluster and keeps it running.
 import { type Command } from 'commander';
-import { create, type Created } from '../../run/create.ts';
+import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import { create, type Created } from '../../run/labs/create.ts';
 import { CREATE_OPTIONS } from '../../run/options/options.ts';
-import { SEED_PROFILE } from '../../seed-v1.4.5/plan/index.ts';
-import { interruptible } from '../../util/interruptible.ts';
+import { interruptible } from '../../util/processes/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { addFlags, jsonFlag, requestFrom } from '../flags/options.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
 import { shownBy } from '../terminal/terminal-view.ts';
-import { type SeedPlanFlags, showSeedPlan } from './seed-plan.ts';
+import { type SeedPlanFlags, showSeedPlan } from '../views/seed-plan.ts';
 
 const HELP = `
 Examples:

@@ -1,6 +1,6 @@
 // Doctor finding about virtual machines, which only the provider `vagrant` needs.
-import { chooseHypervisor, libvirtDriver } from '../../hosts/vagrant/available.ts';
-import type { Finding } from '../../hosts/engine/finding.ts';
+import type { Finding } from '../../lab/providers/engine/finding.ts';
+import { chooseHypervisor, libvirtDriver } from '../../lab/providers/vagrant/available.ts';
 
 export async function machinesFinding(): Promise<Finding> {
   const base = { requirement: 'Vagrant', required: false } as const;

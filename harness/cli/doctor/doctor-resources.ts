@@ -1,9 +1,9 @@
 // Doctor findings about Node.js, memory and disk.
 import { statfs } from 'node:fs/promises';
 import { freemem } from 'node:os';
-import { findEngine } from '../../hosts/engine/engine.ts';
-import { gib, LAB_MEMORY_BYTES } from '../../run/capacity.ts';
-import type { Finding, FindingState } from '../../hosts/engine/finding.ts';
+import { findEngine } from '../../lab/providers/engine/engine.ts';
+import type { Finding, FindingState } from '../../lab/providers/engine/finding.ts';
+import { gib, LAB_MEMORY_BYTES } from '../../run/labs/capacity.ts';
 
 const NODE_VERSION_MIN = [20, 19] as const;
 const GIB = 1024 ** 3;

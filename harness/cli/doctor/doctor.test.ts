@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Finding } from '../../hosts/engine/finding.ts';
+import type { Finding } from '../../lab/providers/engine/finding.ts';
 import { amountFinding, nodeFinding } from './doctor-resources.ts';
 import { diagnose, doctorExitCode, renderFindings } from './doctor.ts';
 

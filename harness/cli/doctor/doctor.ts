@@ -1,13 +1,13 @@
 // Checks whether this machine meets the requirements of holdfast.
-import { type Finding, isUnmet } from '../../hosts/engine/finding.ts';
-import { labFindings } from '../../hosts/engine/requirements.ts';
 import { hasProgram } from '../../hosts/local.ts';
-import { profileFrom } from '../../run/choose-profile.ts';
+import { type Finding, isUnmet } from '../../lab/providers/engine/finding.ts';
+import { labFindings } from '../../lab/providers/engine/requirements.ts';
+import { profileFrom } from '../../run/labs/choose-profile.ts';
 import { EXIT_CODES, type ExitCode } from '../../util/errors.ts';
 import { machinesFinding } from './doctor-machines.ts';
 import { diskFinding, memoryFinding, nodeFinding } from './doctor-resources.ts';
 
-export type { Finding } from '../../hosts/engine/finding.ts';
+export type { Finding } from '../../lab/providers/engine/finding.ts';
 
 export interface DiagnoseOptions {
   /** Findings about the built images. */

@@ -1,9 +1,9 @@
 // Adds the keys that JSON output had in holdfast 0.1, so that scripts which read them keep working.
-import type { Description } from '../../design/description.ts';
-import { supervisorOf } from '../../design/facts.ts';
+import type { ShownPlan } from '../../lab/v1.4.5/plan/by-host.ts';
+import type { Description } from '../../model/description.ts';
+import { supervisorOf } from '../../model/facts.ts';
 import type { ScenarioPreview } from '../../run/scenario-preview.ts';
 import type { FaultPreview } from '../../scenario/safety/preview.ts';
-import type { ShownPlan } from '../../seed-v1.4.5/plan/by-host.ts';
 
 /** Of `holdfast compare`. */
 export function comparisonJson(comparison: { readonly runs: readonly unknown[] }): object {

@@ -11,7 +11,7 @@ function seenUntil(untilMs: number, watched?: true): LiveLanes {
     const writtenMs = event.type === 'sample' ? event.atMs + event.durationMs : event.atMs;
     if (writtenMs > untilMs) continue;
     live.see(event);
-    lanes.see(event.type === 'scenario.started' && watched ? { ...event, watched } : event);
+    lanes.see(event.type === 'scenario.started' && watched ? { ...event, changedByOthers: watched } : event);
   }
   return lanes;
 }

@@ -1,6 +1,6 @@
 // Shows the work of the library on stderr: phases as task lists, scenarios as lines derived from the journal.
 import { Narrator } from '../../report/narrator.ts';
-import { narrated, type Watching } from '../../run/watching.ts';
+import { narrated, type Watching } from '../../run/caller.ts';
 import type { Progress } from '../../util/terminal-progress.ts';
 import { LiveLanes } from './live-lanes.ts';
 

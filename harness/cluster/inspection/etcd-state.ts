@@ -1,9 +1,9 @@
 // Version, size, quota, alarms and members of etcd, through its JSON gateway. Each host queries its own member.
-import { hostsWithRole } from '../../design/description.ts';
-import { etcdCurl, NEEDS_CURL } from '../../design/etcd-shell.ts';
-import type { EtcdMemberState, EtcdState } from '../../design/inspection.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { alarmsOn, askEtcd } from '../../kube/etcd.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import { etcdCurl, NEEDS_CURL } from '../../model/etcd-shell.ts';
+import type { EtcdMemberState, EtcdState } from '../../model/inspection.ts';
 
 interface Status {
   readonly version: string;

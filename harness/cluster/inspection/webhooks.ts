@@ -1,8 +1,8 @@
 // Admission webhooks without which the API rejects writes that a cluster needs to recover.
 import type * as k8s from '@kubernetes/client-node';
-import type { RequiredWebhook } from '../../design/inspection.ts';
 import { call, listAll } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
+import type { RequiredWebhook } from '../../model/inspection.ts';
 
 type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
 type Labels = Readonly<Record<string, string>>;

@@ -1,8 +1,8 @@
 // Uses the discovery documents of a v1.20.2 cluster (recorded and shortened), and variations of them.
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { releaseFacts } from '../../design/release-facts.ts';
 import type { Api } from '../../kube/client.ts';
+import { releaseFacts } from '../../model/release-facts.ts';
 import { leaseSecondsOf, requireApi } from './api.ts';
 
 type Documents = Record<string, unknown>;

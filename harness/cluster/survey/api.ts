@@ -1,11 +1,11 @@
 // Checks that an attached cluster's API serves every resource holdfast uses, so that no scenario fails with a 404 later.
 import type { V1APIGroupList, V1APIResourceList } from '@kubernetes/client-node';
-import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
-import { electionPath } from '../../design/facts.ts';
-import { electionIn, type RenewedObject } from '../../design/heartbeats.ts';
-import type { ReleaseFacts } from '../../design/release-facts.ts';
 import { findAt } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
+import { type Distribution, DISTRIBUTIONS } from '../../model/distributions.ts';
+import { electionPath } from '../../model/facts.ts';
+import { electionIn, type RenewedObject } from '../../model/heartbeats.ts';
+import type { ReleaseFacts } from '../../model/release-facts.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 
 /** API version → resource → verbs that holdfast uses. */

@@ -4,8 +4,8 @@ import {
   type DistributionName,
   PROCESSES,
   type ProcessName,
-} from '../../design/description.ts';
-import { type Distribution, DISTRIBUTIONS } from '../../design/distributions.ts';
+} from '../../model/description.ts';
+import { type Distribution, DISTRIBUTIONS } from '../../model/distributions.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { podRunning } from './manifests.ts';
 

@@ -2,9 +2,9 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import ipaddr from 'ipaddr.js';
-import type { HostPlan } from '../../design/description.ts';
-import type { KeepalivedPlan, Plan, Topology } from '../../design/topology.ts';
 import type { Host } from '../../hosts/host.ts';
+import type { HostPlan } from '../../model/description.ts';
+import type { KeepalivedPlan, Plan, Topology } from '../../model/topology/topology.ts';
 import { UsageError } from '../../util/errors.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 import { hasProgram } from './components.ts';

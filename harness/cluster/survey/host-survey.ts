@@ -1,19 +1,19 @@
 // Collects the facts about one host of an existing cluster with a single read-only script.
 import { posix } from 'node:path';
-import { CONTROL_PLANE } from '../../design/control-plane-pods.ts';
-import type { KubeletAccess, ProcessName } from '../../design/description.ts';
+import { staticPodPids } from '../../config/static-pods.ts';
+import type { Host } from '../../hosts/host.ts';
+import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
+import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
+import type { KubeletAccess, ProcessName } from '../../model/description.ts';
 import {
   type Distribution,
   DISTRIBUTIONS,
   MANIFEST_FOLDERS,
   PARENT_UNITS,
-} from '../../design/distributions.ts';
-import { KUBECONFIG } from '../../design/facts.ts';
-import { staticPodPids } from '../../design/static-pods.ts';
-import type { Host } from '../../hosts/host.ts';
-import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
-import { KEEPALIVED_CONF } from '../keepalived-reader.ts';
+} from '../../model/distributions.ts';
+import { KUBECONFIG } from '../../model/facts.ts';
 import { sectionsOf } from '../sections.ts';
+import { KEEPALIVED_CONF } from './keepalived-reader.ts';
 import { flagsIn, podsIn, type RunningProgram, type StaticPod } from './manifests.ts';
 
 export interface HostSurvey {

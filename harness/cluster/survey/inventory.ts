@@ -1,12 +1,12 @@
 // Reads the inventory of an existing cluster: a short YAML file, or an ssh_config.
 import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
-import type { ObserverPlan, PowerCommands, SshSettings, UpgradePlan } from '../../design/description.ts';
-import { LocatedYaml } from '../../design/located-yaml.ts';
-import { completedSsh, nameOf, readText } from '../../design/read-topology.ts';
-import { checkProtected, type Problem } from '../../design/rules.ts';
-import { address, clusterName, inventoryName, power, ssh, upgrade } from '../../design/schema.ts';
+import { completedSsh, nameOf, readText } from '../../config/read-topology.ts';
 import { hostsOfConfig } from '../../hosts/ssh/openssh.ts';
+import type { ObserverPlan, PowerCommands, SshSettings, UpgradePlan } from '../../model/description.ts';
+import { LocatedYaml } from '../../model/located-yaml.ts';
+import { checkProtected, type Problem } from '../../model/topology/rules.ts';
+import { address, clusterName, inventoryName, power, ssh, upgrade } from '../../model/topology/schema.ts';
 import { UsageError } from '../../util/errors.ts';
 
 export interface Inventory {

@@ -1,7 +1,7 @@
 // The latest description of a cluster: surveyed now, else as it was stored with the lab.
 import { posix } from 'node:path';
-import type { ClusterDescription } from '../../design/description.ts';
 import { type Lab, labNotes } from '../../hosts/provider.ts';
+import type { ClusterDescription } from '../../model/description.ts';
 import { explainError } from '../../util/errors.ts';
 import { surveyCluster } from './survey.ts';
 

@@ -1,6 +1,6 @@
 // kube-vip on a surveyed cluster: how it manages an address (ARP or BGP), and its times.
-import type { BalancerTimes, ClusterDescription, KubeVipLease } from '../../design/description.ts';
-import { KUBE_VIP_LEASE, KUBE_VIP_TIMES, kubeVipDefaults, usesService } from '../../design/kube-vip.ts';
+import type { BalancerTimes, ClusterDescription, KubeVipLease } from '../../model/description.ts';
+import { KUBE_VIP_LEASE, KUBE_VIP_TIMES, kubeVipDefaults, usesService } from '../../model/kube-vip.ts';
 import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { flagOf, podRunning, type StaticPod } from './manifests.ts';

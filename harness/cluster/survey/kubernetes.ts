@@ -1,10 +1,10 @@
 // Reads version, nodes and workload of an existing cluster from its API.
 import type { V1Deployment, VersionInfo } from '@kubernetes/client-node';
-import type { ClusterDescription } from '../../design/description.ts';
-import type { Distribution } from '../../design/distributions.ts';
-import { releaseFacts } from '../../design/release-facts.ts';
 import { findAt, listNodes } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';
+import type { ClusterDescription } from '../../model/description.ts';
+import type { Distribution } from '../../model/distributions.ts';
+import { releaseFacts } from '../../model/release-facts.ts';
 import { leaseSecondsOf, requireApi } from './api.ts';
 
 export interface FoundNode {

@@ -1,5 +1,5 @@
 // Lists what is unavailable on an attached cluster, and why.
-import { hostsWithRole } from '../../design/description.ts';
+import { hostsWithRole } from '../../model/description.ts';
 import type { Discovery } from './discover.ts';
 import { type HostSurvey, SYSTEMD_MIN } from './host-survey.ts';
 

@@ -1,11 +1,11 @@
 // Surveys a running cluster: how it is built, from its hosts and its API. Read-only.
-import type { ClusterDescription, HostPlan, ProcessName } from '../../design/description.ts';
-import { DISTRIBUTIONS } from '../../design/distributions.ts';
-import { endpointPort, inUrl, isLab, releaseOf, RUNTIME_UNITS } from '../../design/facts.ts';
-import { releaseFacts } from '../../design/release-facts.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { clientOn } from '../../kube/client.ts';
+import type { ClusterDescription, HostPlan, ProcessName } from '../../model/description.ts';
+import { DISTRIBUTIONS } from '../../model/distributions.ts';
+import { endpointPort, inUrl, isLab, releaseOf, RUNTIME_UNITS } from '../../model/facts.ts';
+import { releaseFacts } from '../../model/release-facts.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { readCredentials } from '../host-credentials.ts';
 import { balancerOf } from './balancer.ts';

@@ -1,7 +1,7 @@
 // The timers of an existing cluster, as its programs have them now.
-import type { ClusterTimers, ProcessName, SourcedMs } from '../../design/description.ts';
-import { DEFAULT_TIMERS_MS } from '../../design/facts.ts';
-import { releaseFacts } from '../../design/release-facts.ts';
+import type { ClusterTimers, ProcessName, SourcedMs } from '../../model/description.ts';
+import { DEFAULT_TIMERS_MS } from '../../model/facts.ts';
+import { releaseFacts } from '../../model/release-facts.ts';
 import { durationOf } from '../../util/duration.ts';
 import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';

@@ -1,9 +1,9 @@
 // Finds the address that clients of an existing cluster use for the API, and what manages it.
 import { isIP } from 'node:net';
-import type { BalancerTimes, ClusterDescription } from '../../design/description.ts';
-import { parseKeepalivedConf } from '../../design/keepalived-conf.ts';
-import type { VrrpInstance } from '../../design/vrrp.ts';
+import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../../hosts/host.ts';
+import type { BalancerTimes, ClusterDescription } from '../../model/description.ts';
+import type { VrrpInstance } from '../../model/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 import { hasProgram, rowOf } from './components.ts';

@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import { armUndo, beginInjection, UNDO_REHEARSAL, undoPath, undoScript } from '../../faults/own-undo.ts';
-import { endLoop, loopUnit, startLoop } from '../../faults/processes.ts';
-import { startHog } from '../../faults/resources.ts';
+import { startHog } from '../../faults/machine/resources.ts';
+import { endLoop, loopUnit, startLoop } from '../../faults/process/processes.ts';
+import { armUndo, beginInjection, UNDO_REHEARSAL, undoPath, undoScript } from '../../faults/undo/own-undo.ts';
 
 const UNITS = readFileSync(new URL('units.sh', import.meta.url), 'utf8');
 

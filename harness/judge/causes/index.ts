@@ -1,35 +1,35 @@
 // The causes. To add one, write its file and add its line here.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
 import { groupedBy } from '../../util/grouped.ts';
+import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
 import { overlap, type Span } from '../timelines/span.ts';
-import { blindHealthCheck } from './blind-health-check.ts';
 import { busyMachine } from './busy-machine.ts';
 import type { Cause, Proof } from './cause.ts';
-import { connectionOutlastsCheck } from './connection-outlasts-check.ts';
-import { connectionsFromTheVip } from './connections-from-the-vip.ts';
-import { etcdElectsNoLeader } from './etcd-elects-no-leader.ts';
-import { etcdWithoutQuorum } from './etcd-without-quorum.ts';
-import { hangingHealthCheck } from './hanging-health-check.ts';
-import { kubeVipAsksLostMember } from './kube-vip-asks-lost-member.ts';
-import { kubeVipKeepsLease } from './kube-vip-keeps-lease.ts';
-import { kubeVipMissesRenewal } from './kube-vip-misses-renewal.ts';
-import { kubeVipReleasesLate } from './kube-vip-releases-late.ts';
+import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
+import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
+import { lostOwnEtcdMember } from './etcd/lost-own-etcd-member.ts';
+import { ownApiserverWithoutEtcd } from './etcd/own-apiserver-without-etcd.ts';
+import { readyWithoutEtcd } from './etcd/ready-without-etcd.ts';
 import { leaderLeaseNotExpired } from './leader-lease-not-expired.ts';
-import { lostOwnEtcdMember } from './lost-own-etcd-member.ts';
 import { missedChanges } from './missed-changes.ts';
-import { missedGratuitousArp } from './missed-gratuitous-arp.ts';
 import { nodeKeepsLostServer } from './node-keeps-lost-server.ts';
-import { ownApiserverWithoutEtcd } from './own-apiserver-without-etcd.ts';
 import { podsOfADeadNode } from './pods-of-a-dead-node.ts';
-import { readyWithoutEtcd } from './ready-without-etcd.ts';
 import { rejectedCertificate } from './rejected-certificate.ts';
 import { restartBackOff } from './restart-back-off.ts';
 import type { RunCause, ScenarioCause } from './schema.ts';
-import { slowHealthCheck } from './slow-health-check.ts';
 import { unreachableWebhook } from './unreachable-webhook.ts';
-import { vipDoesNotMove } from './vip-does-not-move.ts';
-import { vipWaitsForLease } from './vip-waits-for-lease.ts';
+import { blindHealthCheck } from './vip/blind-health-check.ts';
+import { connectionOutlastsCheck } from './vip/connection-outlasts-check.ts';
+import { connectionsFromTheVip } from './vip/connections-from-the-vip.ts';
+import { hangingHealthCheck } from './vip/hanging-health-check.ts';
+import { kubeVipAsksLostMember } from './vip/kube-vip-asks-lost-member.ts';
+import { kubeVipKeepsLease } from './vip/kube-vip-keeps-lease.ts';
+import { kubeVipMissesRenewal } from './vip/kube-vip-misses-renewal.ts';
+import { kubeVipReleasesLate } from './vip/kube-vip-releases-late.ts';
+import { missedGratuitousArp } from './vip/missed-gratuitous-arp.ts';
+import { slowHealthCheck } from './vip/slow-health-check.ts';
+import { vipDoesNotMove } from './vip/vip-does-not-move.ts';
+import { vipWaitsForLease } from './vip/vip-waits-for-lease.ts';
 
 const CAUSES: readonly Cause[] = [
   kubeVipKeepsLease,

@@ -2,7 +2,7 @@
 //
 // kube-controller-manager waits for --node-monitor-grace-period before it marks the node and its pods as not ready (kubernetes.io, "Nodes", Node
 // controller). kubelet renews its lease every 10 s, so much shorter periods would lose nodes that are well.
-import { timerOf } from '../../design/facts.ts';
+import { timerOf } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { damageBy } from '../expectations/damage.ts';
@@ -10,7 +10,7 @@ import { endpointsRemoved } from '../expectations/timers.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults } from '../scenario-view.ts';
 import { type Cause, forbiddenOutages, injection } from './cause.ts';
-import { quorumLostBy } from './etcd-without-quorum.ts';
+import { quorumLostBy } from './etcd/etcd-without-quorum.ts';
 
 const BETTER_GRACE_MS = 20_000;
 const SERVICE: ReadonlySet<'service'> = new Set(['service']);

@@ -2,7 +2,7 @@
 //
 // 10 s after the first exit, then 20 s, 40 s … up to 5 min, until the container has run for 10 min (kubernetes.io, "Pod Lifecycle", Container
 // restarts). KEP-5593 makes the maximum configurable.
-import { PROCESSES, type ProcessName } from '../../design/description.ts';
+import { PROCESSES, type ProcessName } from '../../model/description.ts';
 import type { LogLine, ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { damageBy } from '../expectations/damage.ts';
@@ -11,7 +11,7 @@ import { injectedFaults, mastersOf } from '../scenario-view.ts';
 import { lengthMs, overlap, type Span } from '../timelines/span.ts';
 import { certainVipTimelineOf } from '../timelines/vip-view.ts';
 import { type Cause, hasFailedDuring, hits, logged } from './cause.ts';
-import { betterLease } from './kube-vip-settings.ts';
+import { betterLease } from './vip/kube-vip-settings.ts';
 
 export const restartBackOff: Cause = {
   name: 'restart-back-off',

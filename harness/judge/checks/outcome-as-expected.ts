@@ -1,5 +1,5 @@
 // Compares every measured capability with what the design promises, from the baseline to the end of the record.
-import { missingRequirement } from '../../design/facts.ts';
+import { missingRequirement } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, sentences } from '../../util/text.ts';
 import { type Check, inconclusive } from '../check.ts';

@@ -1,15 +1,15 @@
 // Detects a split: two hosts that hold the VIP for longer than VRRP needs to resolve it. With kube-vip, they never do.
-import { holderLease } from '../../design/facts.ts';
-import { TAKEOVER_ALLOWANCE_MS } from '../../design/vrrp.ts';
+import { holderLease } from '../../model/facts.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
 import { type Check, inconclusive, pass } from '../check.ts';
+import { faultSpans } from '../expectations/fault-spans.ts';
 import { recordEndMs, vrrpInstancesAt } from '../scenario-view.ts';
 import { lengthMs, type Span } from '../timelines/span.ts';
 import type { VipStretch } from '../timelines/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-view.ts';
 import { byVerdict, judgeAtMost, type Verdict } from '../verdict.ts';
-import { faultSpans } from '../expectations/fault-spans.ts';
 
 export const vipHeldOnce = {
   name: 'vip-held-once',

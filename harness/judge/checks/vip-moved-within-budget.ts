@@ -1,15 +1,15 @@
 // Judges which host took over the VIP after each fault, and whether the time matches the VRRP timers, or the lease of kube-vip.
-import { TAKEOVER_ALLOWANCE_MS } from '../../design/vrrp.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { FaultInjected, ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { bounds, count, ms } from '../../util/text.ts';
 import { type Check, fail, inconclusive, invalid, type Judgement } from '../check.ts';
 import { earliestTakeoverMs } from '../expectations/departure.ts';
 import { type FailoverPremise, failoversOf, type NoFailover } from '../failover/premise.ts';
+import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
 import { eventsOfType, recordEndMs } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
 import { vipTimelineOf } from '../timelines/vip-view.ts';
 import { byVerdict, judgeAtMost } from '../verdict.ts';
-import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
 
 export const vipMovedWithinBudget = {
   name: 'vip-moved-within-budget',

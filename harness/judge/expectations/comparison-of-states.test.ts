@@ -3,7 +3,7 @@ import { isBetween } from '../../../fixtures/runs/altered.ts';
 import { FOUND } from '../../../fixtures/runs/found-topology.ts';
 import { goodRun } from '../../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
-import type { ClusterTimers } from '../../design/description.ts';
+import type { ClusterTimers } from '../../model/description.ts';
 import { compareScheduling, compareVip, type Comparison } from './comparison-of-states.ts';
 import type { Prediction } from './expectations.ts';
 import type { FaultSpan } from './fault-spans.ts';

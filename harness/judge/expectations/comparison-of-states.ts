@@ -1,17 +1,17 @@
 // Compares expectations that no probe series measures: who holds the VIP, and whether leases are renewed.
-import { TAKEOVER_ALLOWANCE_MS } from '../../design/vrrp.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
 import type { Prediction } from '../expectations/expectations.ts';
 import { leaseTimes } from '../expectations/timers.ts';
+import { unlessStarved } from '../measurement/machine.ts';
+import type { Moment } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { clipped, lengthMs, totalMs } from '../timelines/span.ts';
 import type { VipStretch } from '../timelines/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-view.ts';
-import type { Moment } from '../result.ts';
 import type { Verdict } from '../verdict.ts';
 import type { FaultSpan } from './fault-spans.ts';
-import { unlessStarved } from '../measurement/machine.ts';
 
 export interface Comparison {
   /** undefined: the expectation was not tested. */

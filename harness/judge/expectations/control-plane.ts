@@ -1,7 +1,7 @@
 // Predicts the state of the control plane under a fault: which apiservers serve, and which hosts hold the VIP. Answers are
 // true, false or undefined (uncertain).
-import { noticedWithinMs } from '../../design/balancer.ts';
-import { type Description, hostsWithRole } from '../../design/description.ts';
+import { noticedWithinMs } from '../../config/haproxy/balancer.ts';
+import { type Description, hostsWithRole } from '../../model/description.ts';
 import {
   balancerOf,
   endpointPort,
@@ -10,8 +10,8 @@ import {
   isRouted,
   releaseOf,
   vipKeeper,
-} from '../../design/facts.ts';
-import type { TrackScript, VrrpInstance } from '../../design/vrrp.ts';
+} from '../../model/facts.ts';
+import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
 import type { Damage } from './damage.ts';
 import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
 import { guardedDamage } from './guard.ts';

@@ -7,7 +7,7 @@ import {
   TAKEOVER_ALLOWANCE_MS,
   type TrackScript,
   type VrrpInstance,
-} from '../../design/vrrp.ts';
+} from '../../model/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { controlPlaneOf } from './control-plane.ts';
 import { damageOf } from './damage.ts';

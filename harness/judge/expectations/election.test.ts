@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
-import type { TrackScript, VrrpInstance } from '../../design/vrrp.ts';
+import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
 import { damageOf, subsetsOf } from './damage.ts';
 import {
   type Candidate,

@@ -8,7 +8,7 @@ import {
   type TrackedCheck,
   type TrackScript,
   type VrrpInstance,
-} from '../../design/vrrp.ts';
+} from '../../model/vrrp.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import type { Damage } from './damage.ts';
 

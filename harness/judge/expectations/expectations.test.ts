@@ -7,7 +7,7 @@ import {
   TOPOLOGY,
   VRRP_INSTANCES,
 } from '../../../fixtures/runs/good-run-plan.ts';
-import type { Plan } from '../../design/topology.ts';
+import type { Plan } from '../../model/topology/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { subsetsOf } from './damage.ts';
 import { expectationsOf, type Prediction } from './expectations.ts';

@@ -1,6 +1,6 @@
 // Predicts which capabilities must, may and must not fail, from the topology, the live keepalived configuration and the faults
 // in force. The behaviour of the programs is modelled in quorum.ts, election.ts and timers.ts.
-import { type Description, type HostRole, hostsWithRole } from '../../design/description.ts';
+import { type Description, type HostRole, hostsWithRole } from '../../model/description.ts';
 import {
   asksOwnMemberOnly,
   etcdMembersOf,
@@ -8,8 +8,8 @@ import {
   hasWorkload,
   holderLease,
   vipKeeper,
-} from '../../design/facts.ts';
-import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
+} from '../../model/facts.ts';
+import { electMaster, type VrrpInstance } from '../../model/vrrp.ts';
 import type { FaultEffect, ProbeDefinition } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import type { Expectation } from '../result.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { changed } from '../../../fixtures/runs/altered.ts';
 import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
-import type { ProcessName } from '../../design/description.ts';
+import type { ProcessName } from '../../model/description.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { Prediction } from './expectations.ts';
 import { expectationsFor, type FaultSpan, faultSpans } from './fault-spans.ts';

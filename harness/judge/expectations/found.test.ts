@@ -7,8 +7,8 @@ import {
   STACKED_INSTANCES,
   STACKED_MASTERS,
 } from '../../../fixtures/runs/found-topology.ts';
-import type { BalancerTimes, ClusterTimers, SourcedMs } from '../../design/description.ts';
-import type { Plan } from '../../design/topology.ts';
+import type { BalancerTimes, ClusterTimers, SourcedMs } from '../../model/description.ts';
+import type { Plan } from '../../model/topology/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { subsetsOf } from './damage.ts';
 import { scriptSucceeds } from './election.ts';

@@ -9,8 +9,8 @@ import {
   TOPOLOGY,
   VRRP_INSTANCES,
 } from '../../../fixtures/runs/good-run-plan.ts';
-import type { Plan } from '../../design/topology.ts';
-import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../../design/vrrp.ts';
+import type { Plan } from '../../model/topology/topology.ts';
+import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { controlPlaneOf } from './control-plane.ts';
 import { damageOf } from './damage.ts';

@@ -1,6 +1,6 @@
 // Models routers that spread clients over all control-plane nodes which announce the VIP to them (kube-vip in BGP mode).
-import { type Description, hostsWithRole } from '../../design/description.ts';
-import { balancerOf } from '../../design/facts.ts';
+import { type Description, hostsWithRole } from '../../model/description.ts';
+import { balancerOf } from '../../model/facts.ts';
 import type { Damage } from './damage.ts';
 
 interface Plane {

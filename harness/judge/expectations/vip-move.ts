@@ -1,6 +1,6 @@
 // Predicts whether the VIP moves under a fault, where to, and how long that takes.
-import type { KubeVipLease } from '../../design/description.ts';
-import { hasVipHolder, holderLease } from '../../design/facts.ts';
+import type { KubeVipLease } from '../../model/description.ts';
+import { hasVipHolder, holderLease } from '../../model/facts.ts';
 import { type ControlPlane, electionWithin } from './control-plane.ts';
 import { departureOf, latestTakeoverMs, whenTakenOver } from './departure.ts';
 import { leaseTakeoverMs } from './lease-election.ts';

@@ -1,6 +1,6 @@
 // Predicts the availability of services: the workload's and the cluster DNS. Every node forwards to the pods on all nodes, by
 // kernel rules that keep working without the API.
-import { hostsWithRole } from '../../design/description.ts';
+import { hostsWithRole } from '../../model/description.ts';
 import { agreed, type Answer, anyOf, type ControlPlane, type Outcome, outcome } from './control-plane.ts';
 import { CONNECTION_GIVEN_UP_MS, endpointsRemoved, leaseTimes } from './timers.ts';
 

@@ -1,5 +1,5 @@
 // Which fault took the VIP from which host, and the time limit that the live configuration sets.
-import { holderLease } from '../../design/facts.ts';
+import { holderLease } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import {
   balancerMs,

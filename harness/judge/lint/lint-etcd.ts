@@ -1,6 +1,6 @@
 // Finds problems of a running etcd from its own status.
-import type { EtcdMemberState, EtcdState } from '../../design/inspection.ts';
-import type { LintFinding } from '../../design/lint.ts';
+import type { EtcdMemberState, EtcdState } from '../../model/inspection.ts';
+import type { LintFinding } from '../../model/lint.ts';
 
 const MIB = 1024 * 1024;
 /** Of the quota. */

@@ -1,8 +1,8 @@
 // Finds weaknesses and mistakes in an HAProxy that balances the API, also together with keepalived.
-import { servesApi } from '../../design/api-backends.ts';
-import { type Backend, parseHaproxyCfg } from '../../design/haproxy-cfg.ts';
-import { parseKeepalivedConf } from '../../design/keepalived-conf.ts';
-import type { LintFinding } from '../../design/lint.ts';
+import { servesApi } from '../../config/haproxy/api-backends.ts';
+import { type Backend, parseHaproxyCfg } from '../../config/haproxy/haproxy-cfg.ts';
+import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
+import type { LintFinding } from '../../model/lint.ts';
 import { lintHealthCheck } from './lint-health-check.ts';
 import type { ConfFile } from './lint-keepalived.ts';
 

@@ -1,7 +1,7 @@
 // Finds health checks of HAProxy that an apiserver refuses, or that prove little.
-import type { CheckRequest } from '../../design/haproxy-checks.ts';
-import type { Backend } from '../../design/haproxy-cfg.ts';
-import type { LintFinding } from '../../design/lint.ts';
+import type { Backend } from '../../config/haproxy/haproxy-cfg.ts';
+import type { CheckRequest } from '../../config/haproxy/haproxy-checks.ts';
+import type { LintFinding } from '../../model/lint.ts';
 
 type Finding = Omit<LintFinding, 'where'>;
 

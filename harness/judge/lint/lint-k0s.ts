@@ -1,8 +1,8 @@
 // Finds settings of k0s with which workers or clients depend on a single controller.
-import { DISTRIBUTIONS } from '../../design/distributions.ts';
-import type { K0sConfig } from '../../design/k0s-config.ts';
-import { bySeverity, type LintFinding } from '../../design/lint.ts';
-import type { VrrpInstance } from '../../design/vrrp.ts';
+import type { K0sConfig } from '../../config/k0s-config.ts';
+import { DISTRIBUTIONS } from '../../model/distributions.ts';
+import { bySeverity, type LintFinding } from '../../model/lint.ts';
+import type { VrrpInstance } from '../../model/vrrp.ts';
 import { lintPeers } from './lint-peers.ts';
 
 /** Of the first VRRP instance; further ones count upwards. */

@@ -1,5 +1,5 @@
 // Finds weaknesses and mistakes in the checks of keepalived instances.
-import type { LintFinding } from '../../design/lint.ts';
+import type { LintFinding } from '../../model/lint.ts';
 import {
   electMaster,
   type IgnoredCheck,
@@ -7,7 +7,7 @@ import {
   priorityWith,
   type TrackScript,
   type VrrpInstance,
-} from '../../design/vrrp.ts';
+} from '../../model/vrrp.ts';
 import { type Candidate, electHolders, failsOnStatus, requestsOf } from '../expectations/election.ts';
 
 /** Where a finding about an instance, or about a script that it tracks, is located. */

@@ -1,6 +1,6 @@
 // Configurations whose right findings follow from the behaviour of keepalived 2.2.7, most of them tried with it.
 import { describe, expect, test } from 'vitest';
-import { bySeverity } from '../../design/lint.ts';
+import { bySeverity } from '../../model/lint.ts';
 import { type ConfFile, lintConfFiles } from './lint-keepalived.ts';
 
 const CHECK = 'vrrp_script chk {\n  script "/bin/true"\n  weight -20\n}\n';

@@ -1,7 +1,7 @@
 // Finds weaknesses and mistakes in keepalived configurations.
-import { type ConfSource, readKeepalivedConf } from '../../design/keepalived-conf.ts';
-import type { LintFinding } from '../../design/lint.ts';
-import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../design/vrrp.ts';
+import { type ConfSource, readKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
+import type { LintFinding } from '../../model/lint.ts';
+import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
 import { lintIgnoredChecks, lintScript, lintWeights, type PlaceOf } from './lint-keepalived-checks.ts';
 import { lintPeers, virtualRouters } from './lint-peers.ts';
 

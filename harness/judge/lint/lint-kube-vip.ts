@@ -1,8 +1,8 @@
 // Finds settings of kube-vip with which two hosts hold the VIP after a network failure, or one whose apiserver has failed.
-import type { Description } from '../../design/description.ts';
-import { kubeVipDefaults, type KubeVipTimes, releasedWithinS, usesService } from '../../design/kube-vip.ts';
-import type { LintFinding } from '../../design/lint.ts';
-import { BETTER_SETTINGS, ownApiserverSettings } from '../causes/kube-vip-settings.ts';
+import type { Description } from '../../model/description.ts';
+import { kubeVipDefaults, type KubeVipTimes, releasedWithinS, usesService } from '../../model/kube-vip.ts';
+import type { LintFinding } from '../../model/lint.ts';
+import { BETTER_SETTINGS, ownApiserverSettings } from '../causes/vip/kube-vip-settings.ts';
 
 /** kubeadm's certificate is valid for the name "kubernetes", which kube-vip's manifest maps to the host itself. */
 const HEALTH_CHECK =

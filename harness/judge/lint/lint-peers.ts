@@ -1,7 +1,7 @@
 // Finds contradictions between the keepalived instances of different hosts.
 import ipaddr from 'ipaddr.js';
-import type { LintFinding } from '../../design/lint.ts';
-import { effectivePriority, isIpv6, type VrrpInstance } from '../../design/vrrp.ts';
+import type { LintFinding } from '../../model/lint.ts';
+import { effectivePriority, isIpv6, type VrrpInstance } from '../../model/vrrp.ts';
 import { groupedBy } from '../../util/grouped.ts';
 
 type Peers = readonly VrrpInstance[];

@@ -1,6 +1,6 @@
 // Findings about running clusters, from what holdfast reads of them.
 import { describe, expect, test } from 'vitest';
-import type { EtcdState, RequiredWebhook } from '../../design/inspection.ts';
+import type { EtcdState, RequiredWebhook } from '../../model/inspection.ts';
 import { lintCertificates } from './lint-certificates.ts';
 import { lintEtcd } from './lint-etcd.ts';
 import { lintWebhooks } from './lint-webhooks.ts';

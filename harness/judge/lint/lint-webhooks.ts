@@ -1,6 +1,6 @@
 // Finds admission webhooks that can keep a cluster from recovering.
-import type { RequiredWebhook } from '../../design/inspection.ts';
-import type { LintFinding } from '../../design/lint.ts';
+import type { RequiredWebhook } from '../../model/inspection.ts';
+import type { LintFinding } from '../../model/lint.ts';
 
 const SEEN_IN = [
   'https://github.com/cozystack/cozystack/issues/3125',

@@ -1,5 +1,5 @@
 // By when something that a fault took away has to be back, once that fault is healed.
-import { balancerOf, hasVrrp } from '../../design/facts.ts';
+import { balancerOf, hasVrrp } from '../../model/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 import { predictorAt } from '../expectations/fault-spans.ts';

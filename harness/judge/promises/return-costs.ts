@@ -1,6 +1,6 @@
 // What it may cost clients when a host comes back, and takes the VIP or joins etcd. Each is allowed only if the record shows that it happened.
-import { hostsWithRole } from '../../design/description.ts';
-import { balancerOf, hasVipHolder, hasVrrp } from '../../design/facts.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import { balancerOf, hasVipHolder, hasVrrp } from '../../model/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';

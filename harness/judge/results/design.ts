@@ -1,7 +1,7 @@
 // What the design promises for the loss of each single host, whichever scenarios ran.
-import { type Description, hostsWithRole } from '../../design/description.ts';
-import { hasVipHolder, hasVrrp } from '../../design/facts.ts';
-import { electMaster, type VrrpInstance } from '../../design/vrrp.ts';
+import { type Description, hostsWithRole } from '../../model/description.ts';
+import { hasVipHolder, hasVrrp } from '../../model/facts.ts';
+import { electMaster, type VrrpInstance } from '../../model/vrrp.ts';
 import { expectationsOf } from '../expectations/expectations.ts';
 import type { Designed } from '../result.ts';
 

@@ -1,16 +1,16 @@
 // Findings about the design: weaknesses that the fault exposed, and those visible from the configuration alone.
-import { releaseOf } from '../../design/facts.ts';
-import { bySeverity, lintTopology } from '../../design/lint.ts';
+import { releaseOf } from '../../model/facts.ts';
+import { bySeverity, lintTopology } from '../../model/lint.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { bounds, formatDuration, ms } from '../../util/text.ts';
 import { capabilityOf, type Prediction } from '../expectations/expectations.ts';
+import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
 import { lintInstances } from '../lint/lint-keepalived.ts';
 import { latestInstances, seriesOf } from '../scenario-view.ts';
 import { longestOf, type Outage } from '../timelines/series.ts';
 import { clipped, totalMs } from '../timelines/span.ts';
 import { arpTimelineOf, certainVipTimelineOf } from '../timelines/vip-view.ts';
-import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
 import { repairsIn, whyMisled } from './repairs.ts';
 
 /** One sentence each: first what this scenario measured, then weaknesses of the configuration. */

@@ -1,5 +1,5 @@
 // Computes every number and verdict of result.json from the record alone, so a run can be judged again at any time.
-import { missingRequirement } from '../../design/facts.ts';
+import { missingRequirement } from '../../model/facts.ts';
 import type { RunFrame, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { sumsOf } from '../../util/grouped.ts';

@@ -1,5 +1,5 @@
 // What holdfast repaired because the cluster did not recover from it by itself.
-import { vipKeeper } from '../../design/facts.ts';
+import { vipKeeper } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import { eventsOfType, latestInstances } from '../scenario-view.ts';

@@ -1,5 +1,5 @@
 // Names what a fault took from the cluster: "the loss of a worker", "a crash of kube-apiserver on the VIP holder".
-import type { Description, HostPlan } from '../../design/description.ts';
+import type { Description, HostPlan } from '../../model/description.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 
 /** Faults with the same event on hosts of the same kind are the same loss. */

@@ -1,8 +1,8 @@
 // What the cluster survives: for each kind of loss, how long API clients waited, and whether the API was back before the repair.
-import type { Description } from '../../design/description.ts';
 import { counts, type Designed, type ScenarioResult } from '../../judge/result.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import { isUndecided } from '../../judge/verdict.ts';
+import type { Description } from '../../model/description.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { type Loss, lossInWords, lossOf } from './loss.ts';
 import type { Outcome, Trial, Wait } from './trial.ts';

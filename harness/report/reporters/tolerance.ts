@@ -1,10 +1,10 @@
 // Rows of the tolerance matrix: the longest outage of each capability, and the expected one.
-import { hasVipHolder } from '../../design/facts.ts';
 import type { PromiseResult } from '../../judge/promises/schema.ts';
 import type { Expectation, ScenarioResult } from '../../judge/result.ts';
 import { eventsOfType, injectedFaults, seriesOf } from '../../judge/scenario-view.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
+import { hasVipHolder } from '../../model/facts.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';

@@ -1,6 +1,5 @@
 // What clients saw while something was lost: faults that were active at the same time, usually one. The outcome follows from the
 // verdicts on the promises, so that it cannot contradict the verdict of the scenario.
-import { hostsWithRole } from '../../design/description.ts';
 import { damageBy } from '../../judge/expectations/damage.ts';
 import { etcdQuorum } from '../../judge/expectations/quorum.ts';
 import { type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
@@ -10,6 +9,7 @@ import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '.
 import { longestOf, type Outage } from '../../judge/timelines/series.ts';
 import { overlap, type Span } from '../../judge/timelines/span.ts';
 import { holdersAt } from '../../judge/timelines/vip-view.ts';
+import { hostsWithRole } from '../../model/description.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';

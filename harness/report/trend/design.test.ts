@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { changed } from '../../../fixtures/runs/altered.ts';
 import { FOUND } from '../../../fixtures/runs/found-topology.ts';
 import { reportOf } from '../../../fixtures/runs/record-of.ts';
-import type { VrrpInstance } from '../../design/vrrp.ts';
+import type { VrrpInstance } from '../../model/vrrp.ts';
 import { promisesLess } from './design.ts';
 import { sinceLastTime } from './last-time.ts';
 import { type Night, nightOf } from './measures.ts';

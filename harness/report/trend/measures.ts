@@ -1,6 +1,6 @@
 // The measures of a run that are compared with other runs: milliseconds per scenario, smaller is better.
-import { currentName } from '../../design/former-names.ts';
 import { counts, type ProbeResult, type RunResultFile, type ScenarioResult } from '../../judge/result.ts';
+import { currentName } from '../../model/former-names.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import { takeoverOf } from '../reporters/digest.ts';
 

@@ -1,15 +1,15 @@
 // The options of the commands that create, break or measure a cluster. An entry gives a key of the library's request, a flag with its
 // help and its environment variable, and its part of "Reproduce this run". Lists with the same key in holdfast.yaml come first.
-import { SETTING_NAMES } from '../../design/settings.ts';
 import { parseLimit } from '../../judge/limits.ts';
-import { loadFrom, MOST_OBJECTS } from '../../load/levels.ts';
-import { type OwnProbe, parseOwnProbe } from '../../probes/own-probes.ts';
+import { PROVIDERS } from '../../lab/providers/providers.ts';
+import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import { CHOICES } from '../../lab/v1.4.5/plan/row.ts';
+import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
+import { loadFrom, MOST_OBJECTS } from '../../measure/load/levels.ts';
+import { type OwnProbe, parseOwnProbe } from '../../measure/probes/own-probes.ts';
+import { SETTING_NAMES } from '../../model/topology/settings.ts';
 import { parseAbortCondition } from '../../scenario/safety/abort-when.ts';
 import { DEFAULT_LOAD_LIMIT } from '../../scenario/safety/policy.ts';
-import { CHOICES } from '../../seed-v1.4.5/plan/row.ts';
-import { SEED_PROFILE } from '../../seed-v1.4.5/plan/index.ts';
-import { PROVIDERS } from '../../hosts/providers.ts';
-import { PROBE_IMAGE } from '../probe-pod-objects.ts';
 import { option, type RequestOf } from './request.ts';
 import {
   countUpTo,

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { shellQuote } from '../../hosts/host.ts';
-import { tarEntries } from '../../images/archive/tar-walk.ts';
+import { tarEntries } from '../../lab/images/archive/tar-walk.ts';
 import { linkLatest } from '../../record/run-folder.ts';
 import { asError, EnvironmentError, HoldfastError, InterruptedError } from '../../util/errors.ts';
 import { PodShell } from './pod-shell.ts';

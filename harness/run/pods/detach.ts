@@ -2,9 +2,9 @@
 import { ACCESS_PORT, REMOVAL } from '../../hosts/pod-access/host-access.ts';
 import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
 import { call, unless } from '../../kube/calls.ts';
+import { openAccess } from '../../kube/login/access.ts';
 import { OwnNamespace } from '../../kube/namespace.ts';
 import { EXIT_CODES, HoldfastError, UsageError } from '../../util/errors.ts';
-import { openAccess } from '../watch-access.ts';
 import { runInPod } from './command-in-pod.ts';
 import { type PodsRecord, removePodsRecord } from './records.ts';
 

@@ -5,13 +5,13 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Inventory, inventoryFrom } from '../../cluster/survey/inventory.ts';
-import type { SshSettings } from '../../design/description.ts';
 import { ACCESS_PORT } from '../../hosts/pod-access/host-access.ts';
 import { listNodes } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';
+import type { ApiAccess } from '../../kube/login/access.ts';
+import type { SshSettings } from '../../model/description.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
-import type { ApiAccess } from '../watch-access.ts';
 
 /** The file of holdfast's private key. */
 export const KEY = 'id_ed25519';

@@ -3,9 +3,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
-import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
 import type { Inventory } from '../../cluster/survey/inventory.ts';
-import { clusterName } from '../../design/schema.ts';
 import { LENT_KUBECONFIG } from '../../hosts/pod-access/host-access.ts';
 import {
   accessObjects,
@@ -16,13 +14,15 @@ import {
   STATE_IN_POD,
 } from '../../hosts/pod-access/manifest.ts';
 import type { KubeClient } from '../../kube/client.ts';
+import { type ApiAccess, openAccess } from '../../kube/login/access.ts';
+import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
 import { OwnNamespace } from '../../kube/namespace.ts';
 import { requireRights, type Right } from '../../kube/rights.ts';
+import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
+import { clusterName } from '../../model/topology/schema.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
 import { ABOUT } from '../../util/version.ts';
-import { isAttached } from '../labs.ts';
-import { PROBE_IMAGE } from '../probe-pod-objects.ts';
-import { type ApiAccess, openAccess } from '../watch-access.ts';
+import { isAttached } from '../labs/labs.ts';
 import { createNamespace, createObject } from './access-namespace.ts';
 import { type PodCommand, runInPod } from './command-in-pod.ts';
 import {

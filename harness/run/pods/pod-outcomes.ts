@@ -3,9 +3,9 @@ import type { V1Pod } from '@kubernetes/client-node';
 import { type AccessPlan, COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
 import { listPods } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';
+import { LASTING } from '../../measure/in-pods/probe-pods.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { type Attempt, waitFor } from '../../util/wait.ts';
-import { LASTING } from '../probe-pods.ts';
 
 const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
 /** The nodes may have to pull the image first. */

@@ -2,13 +2,13 @@
 import type { RequestOptions } from 'node:https';
 import { PassThrough } from 'node:stream';
 import { Exec, type V1Status } from '@kubernetes/client-node';
-import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
-import { readKubeconfig } from '../../cluster/access/kubeconfig.ts';
 import { COMMAND_POD, NAMESPACE } from '../../hosts/pod-access/manifest.ts';
+import { type ApiAccess, openAccess } from '../../kube/login/access.ts';
+import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
+import { readKubeconfig } from '../../kube/login/kubeconfig.ts';
 import { type BackOff, backOffMs } from '../../util/back-off.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
-import { type ApiAccess, openAccess } from '../watch-access.ts';
 
 /** A connection without data for this long has died in an outage. */
 const SILENT_MS = 10_000;

@@ -1,8 +1,8 @@
 // Records of clusters on which pods of holdfast stay until `holdfast down`.
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { KubeconfigChoice } from '../../cluster/access/kubeconfig-choice.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
+import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 
 export interface PodsRecord {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { FOUND } from '../../../fixtures/runs/found-topology.ts';
-import { loadTopology } from '../../design/read-topology.ts';
+import { loadTopology } from '../../config/read-topology.ts';
 import type { JournalEvent, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import { UsageError } from '../../util/errors.ts';

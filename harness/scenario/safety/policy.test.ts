@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { STACKED } from '../../../fixtures/runs/found-topology.ts';
-import { loadTopology } from '../../design/read-topology.ts';
+import { loadTopology } from '../../config/read-topology.ts';
 import { UsageError } from '../../util/errors.ts';
 import { abortConditions, hostLimit, needsConsent, requireConsent } from './policy.ts';
 

@@ -1,8 +1,8 @@
 // What the user has allowed, and whether a cluster is a lab or attached. Plain JSON, because it is passed to the scenario
 // process.
-import type { LabDescriptor } from '../../design/description.ts';
-import { isLab } from '../../design/facts.ts';
-import { currentName } from '../../design/former-names.ts';
+import type { LabDescriptor } from '../../model/description.ts';
+import { isLab } from '../../model/facts.ts';
+import { currentName } from '../../model/former-names.ts';
 import { UsageError } from '../../util/errors.ts';
 
 /** From the flags of `holdfast run` and `holdfast inject`. */

@@ -1,10 +1,10 @@
 // One refused fault for each reason, and similar faults that are allowed.
 import { describe, expect, it } from 'vitest';
-import { parseTopology } from '../../design/read-topology.ts';
-import type { Plan } from '../../design/topology.ts';
+import { parseTopology } from '../../config/read-topology.ts';
 import type { FaultParams } from '../../faults/fault.ts';
 import { faultNamed, FAULTS } from '../../faults/index.ts';
 import { completeParams } from '../../faults/parameters.ts';
+import type { Plan } from '../../model/topology/topology.ts';
 import { type Circumstances, type PlannedFault, refusalsOf } from './refusals.ts';
 
 /** Three control-plane nodes with stacked etcd, and two workers. */

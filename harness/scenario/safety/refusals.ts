@@ -1,8 +1,8 @@
 // Rules for faults that must not be injected. They need only the plan, so they also apply to --dry-run.
-import { hostsWithRole } from '../../design/description.ts';
 import type { Fault, FaultCall, FaultPlan, HostAction } from '../../faults/fault.ts';
 import { damageOf } from '../../judge/expectations/damage.ts';
 import { etcdQuorum, quorumInWords } from '../../judge/expectations/quorum.ts';
+import { hostsWithRole } from '../../model/description.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { hostLimit, needsConsent, type Owned, type SafetyPolicy } from './policy.ts';
 

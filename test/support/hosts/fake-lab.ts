@@ -1,7 +1,7 @@
 // An in-memory lab for unit tests.
-import type { Plan } from '../../../harness/design/topology.ts';
 import type { Power, PowerState } from '../../../harness/hosts/host.ts';
 import type { Lab } from '../../../harness/hosts/provider.ts';
+import type { Plan } from '../../../harness/model/topology/topology.ts';
 import { FakeHost } from './fake-host.ts';
 
 export interface FakeLab extends Lab {

@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Header, pack } from 'tar-stream';
-import { writeRpm } from './rpm-writer.ts';
 import {
   ARCHITECTURE,
   ARCHIVES,
   IMAGES,
   RPM_PACKAGES,
   rpmFileName,
-} from '../../../harness/seed-v1.4.5/plan/bundle.ts';
+} from '../../../harness/lab/v1.4.5/plan/bundle.ts';
+import { writeRpm } from './rpm-writer.ts';
 
 export interface EntryToWrite extends Partial<Omit<Header, 'name'>> {
   readonly name: string;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import Docker from 'dockerode';
 import { onTestFinished } from 'vitest';
-import { NAME_LABEL } from '../../../harness/hosts/containers/labels.ts';
+import { NAME_LABEL } from '../../../harness/lab/providers/containers/labels.ts';
 
 export interface FakeEngine {
   readonly docker: Docker;

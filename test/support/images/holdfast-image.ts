@@ -4,9 +4,9 @@ import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { imageSpecs } from '../../../harness/images/catalogue.ts';
-import { planImages, plannedImage } from '../../../harness/images/plan.ts';
-import { DEFAULT_PROFILE } from '../../../harness/images/profiles/index.ts';
+import { imageSpecs } from '../../../harness/lab/images/catalogue.ts';
+import { planImages, plannedImage } from '../../../harness/lab/images/plan.ts';
+import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 
 export const IMAGE = 'holdfast-test:image';
 const BASE = 'holdfast-test:base';

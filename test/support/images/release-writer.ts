@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { dockerSave, tarOf } from './archive-writer.ts';
 import {
   ARCHIVE_FOLDER,
   COMPONENTS,
   filePath,
   PROGRAMS,
   serverArchivePath,
-} from '../../../harness/images/release/layout.ts';
+} from '../../../harness/lab/images/release/layout.ts';
+import { dockerSave, tarOf } from './archive-writer.ts';
 
 export function checksum(algorithm: 'sha256' | 'sha512', content: Buffer): string {
   return createHash(algorithm).update(content).digest('hex');

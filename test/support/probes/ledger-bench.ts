@@ -3,11 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { programsFor } from '../../../harness/measure/prober/programs.ts';
+import type { Reading, SeriesProgram } from '../../../harness/measure/prober/series.ts';
+import { tlsMaterial } from '../../../harness/measure/prober/tls-material.ts';
+import type { ProberConfig, SeenEvent } from '../../../harness/measure/probes/protocol.ts';
 import type { ProbeDefinition } from '../../../harness/record/events.ts';
-import { programsFor } from '../../../harness/probes/prober/programs.ts';
-import type { Reading, SeriesProgram } from '../../../harness/probes/prober/series.ts';
-import { tlsMaterial } from '../../../harness/probes/prober/tls-material.ts';
-import type { ProberConfig, SeenEvent } from '../../../harness/probes/protocol.ts';
 import { type ApiObject, ScriptedApi } from './scripted-api.ts';
 import { type Certificate, makeCertificate } from './scripted-servers.ts';
 

@@ -4,12 +4,15 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import {
+  type ProbesOptions,
+  type RunningProbes,
+  startProbes,
+} from '../../../harness/measure/probes/sampler.ts';
 import type { JournalEvent, ProbeDefinition, ProberNoise, Sample } from '../../../harness/record/events.ts';
 import { clockOriginNow, runClock } from '../../../harness/util/clock.ts';
 import { Scope } from '../../../harness/util/scope.ts';
-import { type ProbesOptions, type RunningProbes, startProbes } from '../../../harness/probes/sampler.ts';
 import { localHost } from './local-host.ts';
-import { sharedClocks } from './shared-clocks.ts';
 import {
   type Certificate,
   makeCertificate,
@@ -19,6 +22,7 @@ import {
   startDnsServer,
   startServer,
 } from './scripted-servers.ts';
+import { sharedClocks } from './shared-clocks.ts';
 
 export const INTERVAL_MS = 50;
 export const TIMEOUT_MS = 300;

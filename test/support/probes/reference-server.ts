@@ -1,8 +1,8 @@
 // Starts, controls and stops the reference server on a host.
 import type { Host, HostStream } from '../../../harness/hosts/host.ts';
-import { bundleProgram } from '../../../harness/util/bundle.ts';
 import type { RunClock } from '../../../harness/util/clock.ts';
 import { asError, HoldfastError } from '../../../harness/util/errors.ts';
+import { bundleProgram } from '../../../harness/util/processes/bundle.ts';
 import { withTimeout } from '../../../harness/util/wait.ts';
 import { type KnownOutage, type ReferenceLine, referenceLine } from './reference-server-lines.ts';
 import type { ReferenceScript } from './reference-server-program.ts';

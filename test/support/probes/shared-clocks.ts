@@ -1,5 +1,5 @@
 // The clocks of hosts that all run on the kernel of the test.
-import { type HostClocks, sharedClock } from '../../../harness/probes/clock/host-clocks.ts';
+import { type HostClocks, sharedClock } from '../../../harness/measure/clock/host-clocks.ts';
 import type { RunClock } from '../../../harness/util/clock.ts';
 
 export function sharedClocks(clock: RunClock): HostClocks {

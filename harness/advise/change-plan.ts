@@ -1,0 +1,202 @@
+// What a change means for the files of an existing cluster, and what it would gain. Nothing is changed.
+import { type Description, hostsWithRole } from '../model/description.ts';
+import { keepalivedConf, supervisorOf, unitOf } from '../model/facts.ts';
+import {
+  type Change,
+  type Design,
+  parseChanges,
+  presentValues,
+  requireUsable,
+  type SettingName,
+  withChanges,
+} from '../model/topology/settings.ts';
+import { speaksWith, type TrackScript, type VrrpInstance } from '../model/vrrp.ts';
+import type { ChangeTried } from '../record/change-tried.ts';
+import { chosenScenarios } from '../run/options/complete-request.ts';
+import { designOfCluster, predictGain } from './predict.ts';
+
+export interface ChangePlan {
+  readonly cluster: string;
+  readonly changes: readonly string[];
+  readonly hosts: readonly HostChange[];
+  /** What to mind. */
+  readonly advice: readonly string[];
+  /** The longest outages that the design allows, without and with the change. */
+  readonly predicted: ChangeTried['predicted'];
+}
+
+interface HostChange {
+  readonly host: string;
+  /** Its path, or what it configures. */
+  readonly file: string;
+  readonly lines: readonly LineChange[];
+  /** What makes it take effect. */
+  readonly apply: string;
+}
+
+interface LineChange {
+  /** "vrrp_instance VI_1" */
+  readonly block?: string;
+  /** Absent if the line is new. */
+  readonly now?: string;
+  /** Absent if the line has to go. */
+  readonly then?: string;
+}
+
+export interface ChangePlanRequest {
+  readonly cluster: string;
+  readonly changes: readonly string[];
+  /** Default: the suite `quick`. */
+  readonly scenarios: readonly string[];
+}
+
+/** @throws UsageError for an unknown cluster, and for a change that it has no use for */
+export async function planChange(
+  { cluster, changes: texts, scenarios }: ChangePlanRequest,
+  note: (text: string) => void,
+): Promise<ChangePlan> {
+  const changes = parseChanges(texts);
+  const chosen = chosenScenarios(scenarios);
+  const now = await designOfCluster(cluster, note);
+  return changePlan(now, changes, chosen);
+}
+
+export async function changePlan(
+  now: Design,
+  changes: readonly Change[],
+  scenarios: readonly string[],
+): Promise<ChangePlan> {
+  const { topology } = now;
+  requireUsable(now, changes);
+  const then = withChanges(now, changes);
+  const pairs = now.instances.map(
+    (instance, index) => [instance, then.instances[index] ?? instance] as const,
+  );
+  return {
+    cluster: topology.name,
+    changes: changes.map(({ text }) => text),
+    hosts: [
+      ...pairs.flatMap(([instance, changed]) => keepalivedChange(topology, instance, changed)),
+      ...leaseChanges(now, changes),
+      ...etcdChanges(now, changes),
+      ...newMembers(topology, then.topology),
+    ],
+    advice: [
+      ...(pairs.some(([instance, changed]) => !speaksWith(instance, changed)) ? [ALL_AT_ONCE] : []),
+      ...(changes.some(({ name }) => name.startsWith('vip.')) ? [HOLDER_LAST] : []),
+      ...(changes.some(({ name }) => name.startsWith('etcd.')) ? [ONE_BY_ONE] : []),
+    ],
+    predicted: await predictGain(now, then, scenarios),
+  };
+}
+
+const ALL_AT_ONCE =
+  'Change keepalived on all hosts within seconds: until then, they ignore the adverts of each other, and several can have the VIP.';
+const HOLDER_LAST =
+  'Change the holder of the VIP last, and wait each time until kube-vip runs again: the VIP moves when it restarts there.';
+const ONE_BY_ONE =
+  'Change one etcd member after the other, and wait each time until all are healthy (etcdctl endpoint health).';
+
+function keepalivedChange(topology: Description, now: VrrpInstance, then: VrrpInstance): HostChange[] {
+  const isOtherVersion = then.version !== now.version;
+  const block = `vrrp_instance ${now.name}`;
+  const lines = [
+    ...(isOtherVersion ? [{ block: 'global_defs', then: `vrrp_version ${then.version ?? 2}` }] : []),
+    // Version 3 has none.
+    ...(isOtherVersion && now.authentication !== undefined ? [{ block, now: 'authentication { … }' }] : []),
+    ...lineOf(block, 'advert_int', now.advertIntervalS, then.advertIntervalS),
+    ...lineOf(block, 'garp_master_refresh', now.garpMasterRefreshS, then.garpMasterRefreshS),
+    ...now.trackScripts.flatMap((script, index) => scriptLines(script, then.trackScripts[index] ?? script)),
+  ];
+  if (lines.length === 0) return [];
+  const unit = unitOf('keepalived', topology);
+  const apply =
+    supervisorOf('keepalived', topology) === 'systemd'
+      ? `systemctl ${isOtherVersion ? 'restart' : 'reload'} ${unit}`
+      : // A container can still see the former file after a reload.
+        'pkill -o -x keepalived, which kubelet then starts again';
+  return [{ host: now.host, file: keepalivedConf(topology), lines, apply }];
+}
+
+function scriptLines(now: TrackScript, then: TrackScript): LineChange[] {
+  const block = `vrrp_script ${now.name}`;
+  return [
+    ...lineOf(block, 'interval', now.intervalS, then.intervalS),
+    ...lineOf(block, 'fall', now.fall, then.fall),
+    ...lineOf(block, 'rise', now.rise, then.rise),
+    ...lineOf(block, 'weight', now.weight, then.weight),
+  ];
+}
+
+function lineOf(
+  block: string,
+  keyword: string,
+  now: number | undefined,
+  then: number | undefined,
+): LineChange[] {
+  if (now === then || then === undefined) return [];
+  return [{ block, ...(now !== undefined && { now: `${keyword} ${now}` }), then: `${keyword} ${then}` }];
+}
+
+const LEASE_VARIABLES: Readonly<Partial<Record<SettingName, string>>> = {
+  'vip.leaseDuration': 'vip_leaseduration',
+  'vip.renewDeadline': 'vip_renewdeadline',
+  'vip.retryPeriod': 'vip_retryperiod',
+};
+
+/** kube-vip's variables take precedence over its flags. */
+function leaseChanges(now: Design, changes: readonly Change[]): HostChange[] {
+  const { topology } = now;
+  const lines = changes.flatMap(({ name, value }): LineChange[] => {
+    const variable = LEASE_VARIABLES[name];
+    const [present] = presentValues(now, name);
+    return variable === undefined ? [] : lineOf('env', `${variable}:`, present, value);
+  });
+  if (lines.length === 0) return [];
+  if (supervisorOf('kube-vip', topology) !== 'static-pod') {
+    const apply = 'kubectl apply, which restarts its pods';
+    return [{ host: 'every control-plane node', file: 'DaemonSet of kube-vip', lines, apply }];
+  }
+  return hostsWithRole(topology, 'master').map(({ name: host }) => ({
+    host,
+    file: 'static pod manifest of kube-vip',
+    lines,
+    apply: 'kubelet restarts kube-vip when the manifest changes',
+  }));
+}
+
+const ETCD_FLAGS: Readonly<Partial<Record<SettingName, string>>> = {
+  'etcd.electionTimeout': 'election-timeout',
+  'etcd.heartbeatInterval': 'heartbeat-interval',
+};
+
+/** All members need the same times. */
+function etcdChanges(now: Design, changes: readonly Change[]): HostChange[] {
+  const { topology } = now;
+  const isUnit = supervisorOf('etcd', topology) === 'systemd';
+  const unit = unitOf('etcd', topology);
+  const lines = changes.flatMap(({ name, value }): LineChange[] => {
+    const flag = ETCD_FLAGS[name];
+    if (flag === undefined) return [];
+    const setting = isUnit ? `ETCD_${flag.toUpperCase().replaceAll('-', '_')}` : `--${flag}`;
+    const [present] = presentValues(now, name);
+    if (present === value) return [];
+    return [{ ...(present !== undefined && { now: `${setting}=${present}` }), then: `${setting}=${value}` }];
+  });
+  if (lines.length === 0) return [];
+  return hostsWithRole(topology, 'etcd').map(({ name: host }) => ({
+    host,
+    file: isUnit ? `environment of ${unit}.service (systemctl cat ${unit})` : 'static pod manifest of etcd',
+    lines,
+    apply: isUnit ? `systemctl restart ${unit}` : 'kubelet restarts etcd when the manifest changes',
+  }));
+}
+
+function newMembers(now: Description, then: Description): HostChange[] {
+  return then.hosts.slice(now.hosts.length).map(({ etcdName = '' }) => ({
+    host: 'a new host',
+    file: 'configuration of etcd',
+    lines: [{ then: `ETCD_NAME=${etcdName}` }, { then: 'ETCD_INITIAL_CLUSTER_STATE=existing' }],
+    apply: `etcdctl member add ${etcdName} --peer-urls=<its URL>, then start etcd there`,
+  }));
+}

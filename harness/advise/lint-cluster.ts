@@ -1,0 +1,138 @@
+// Checks a running cluster for problems that have cost others their control plane. Changes nothing.
+import { certificatesOn } from '../cluster/inspection/certificates.ts';
+import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
+import { readWebhooks } from '../cluster/inspection/webhooks.ts';
+import type { Lab } from '../hosts/provider.ts';
+import { dayOf, lintCertificates } from '../judge/lint/lint-certificates.ts';
+import { databaseSize, lintEtcd } from '../judge/lint/lint-etcd.ts';
+import { lintInstances } from '../judge/lint/lint-keepalived.ts';
+import { lintLease, lintRoutes } from '../judge/lint/lint-kube-vip.ts';
+import { lintWebhooks } from '../judge/lint/lint-webhooks.ts';
+import type { Api } from '../kube/client.ts';
+import { hasVrrp, keepalivedConf, vipLease } from '../model/facts.ts';
+import type { EtcdMemberState, UsedCertificate } from '../model/inspection.ts';
+import { bySeverity, type LintFinding, lintTopology } from '../model/lint.ts';
+import { withCluster } from '../run/labs/labs.ts';
+import { EnvironmentError, explainError } from '../util/errors.ts';
+import { count } from '../util/text.ts';
+
+export interface ClusterReport {
+  readonly subject: string;
+  readonly findings: readonly LintFinding[];
+  /** What was checked, with its most important figures. */
+  readonly checked: readonly string[];
+  /** What could not be checked, and why. */
+  readonly notChecked: readonly string[];
+}
+
+export interface Part {
+  readonly checked: string;
+  readonly findings: readonly LintFinding[];
+  /** What of it could not be checked, and why. */
+  readonly missed?: readonly string[];
+}
+
+/** Each part is checked on its own, because half of a cluster may be down. */
+export async function inspect(
+  subject: string,
+  parts: Readonly<Record<string, () => Promise<Part>>>,
+): Promise<ClusterReport> {
+  const results = await Promise.all(
+    Object.entries(parts).map(async ([name, check]) => {
+      try {
+        return await check();
+      } catch (thrown) {
+        return `${name}: ${firstLine(thrown)}`;
+      }
+    }),
+  );
+  const done = results.filter((result) => typeof result !== 'string');
+  return {
+    subject,
+    findings: bySeverity(done.flatMap(({ findings }) => findings)),
+    checked: done.map(({ checked }) => checked),
+    notChecked: results.flatMap((result) => (typeof result === 'string' ? result : (result.missed ?? []))),
+  };
+}
+
+function firstLine(thrown: unknown): string {
+  return explainError(thrown).split('\n', 1)[0] ?? '';
+}
+
+/** A lab or an attached cluster, whose hosts holdfast reaches. */
+export async function lintCluster(lab: Lab): Promise<ClusterReport> {
+  const { topology } = lab.descriptor;
+  const lease = vipLease(topology);
+  return inspect(topology.name, {
+    design: () =>
+      Promise.resolve({ checked: count(topology.hosts.length, 'host'), findings: lintTopology(topology) }),
+    certificates: async () => {
+      const read = await Promise.allSettled(lab.hosts.map(certificatesOn));
+      const missed = read.flatMap((result, index) =>
+        result.status === 'rejected'
+          ? [`certificates of ${lab.hosts[index]?.name ?? ''}: ${firstLine(result.reason)}`]
+          : [],
+      );
+      return {
+        ...lintUsed(read.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))),
+        missed,
+      };
+    },
+    etcd: async () => {
+      const state = await readEtcdState(lab);
+      if (state.members.length === 0) throw new EnvironmentError('no member answers');
+      return { checked: describeEtcd(state.members), findings: lintEtcd(state) };
+    },
+    webhooks: () => withCluster(lab, lintApiWebhooks),
+    ...(lease &&
+      !lease.isGuess && {
+        'kube-vip': () =>
+          Promise.resolve({
+            checked: `lease of ${lease.durationS} s`,
+            findings: lintLease(lease, lease.from ?? 'kube-vip'),
+          }),
+      }),
+    ...(topology.cluster.vip.bgp && {
+      'kube-vip': () =>
+        Promise.resolve({ checked: 'health check of kube-vip', findings: lintRoutes(topology) }),
+    }),
+    ...(hasVrrp(topology) && {
+      keepalived: () =>
+        withCluster(lab, async (cluster) => {
+          const instances = await cluster.vrrpInstances();
+          const file = keepalivedConf(topology);
+          return {
+            checked: `${file} of ${count(new Set(instances.map(({ host }) => host)).size, 'host')}`,
+            findings: lintInstances(instances, ({ host }) => `${host}:${file}`),
+          };
+        }),
+    }),
+  });
+}
+
+export async function lintApiWebhooks(api: Api): Promise<Part> {
+  const { total, required } = await readWebhooks(api);
+  return { checked: count(total, 'admission webhook'), findings: lintWebhooks(required) };
+}
+
+export function lintUsed(certificates: readonly UsedCertificate[]): Part {
+  const [first] = certificates.toSorted((one, other) => one.untilMs - other.untilMs);
+  if (!first) throw new EnvironmentError('none found');
+  const { where, untilMs } = first;
+  return {
+    checked: `${count(certificates.length, 'certificate')}; first to expire: ${where} on ${dayOf(untilMs)}`,
+    findings: lintCertificates(certificates, Date.now()),
+  };
+}
+
+/** "etcd 3.5.16 with 3 members; largest database: 21 MiB of 2048 MiB" */
+function describeEtcd(members: readonly EtcdMemberState[]): string {
+  const [largest] = members.toSorted((one, other) => (other.sizeBytes ?? 0) - (one.sizeBytes ?? 0));
+  return `${membersInWords(members)}; largest database: ${databaseSize(largest ?? {})}`;
+}
+
+/** "etcd 3.5.16 with 3 members" */
+export function membersInWords(members: readonly EtcdMemberState[]): string {
+  const versions = [...new Set(members.map(({ version }) => version))].join(', ');
+  return `etcd ${versions} with ${count(members.length, 'member')}`;
+}

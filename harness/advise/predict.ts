@@ -1,0 +1,206 @@
+// The longest outages that a design allows in each scenario, without breaking anything.
+import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
+import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
+import { BETTER_TIMES } from '../judge/causes/vip/kube-vip-settings.ts';
+import { expectationsOf, type Prediction } from '../judge/expectations/expectations.ts';
+import { limitOf } from '../judge/expectations/worst-case.ts';
+import { COMPARED } from '../judge/results/change.ts';
+import { plannedConfs } from '../lab/build/keepalived.ts';
+import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
+import { missingRequirement } from '../model/facts.ts';
+import {
+  type Change,
+  type Design,
+  presentValues,
+  reducedTo,
+  withChanges,
+} from '../model/topology/settings.ts';
+import type { Plan } from '../model/topology/topology.ts';
+import { electMaster } from '../model/vrrp.ts';
+import type { ChangeTried } from '../record/change-tried.ts';
+import type { FaultEffect } from '../record/events.ts';
+import { findLabs, pickCluster, withCluster, withLab } from '../run/labs/labs.ts';
+import { locateFaults } from '../run/scenario-preview.ts';
+import { rolesByDesign } from '../scenario/by-design.ts';
+import type { ScenarioDefinition } from '../scenario/definition.ts';
+import { loadScenario, scenarioName } from '../scenario/files.ts';
+import { formatDuration } from '../util/text.ts';
+
+export interface ScenarioPrediction {
+  readonly scenario: string;
+  /** By capability: "none", "3.88 s", "may fail" or "until healed". */
+  readonly outages: Readonly<Record<string, string>>;
+}
+
+export interface ClusterPrediction {
+  /** Or the change of its design. */
+  readonly cluster: string;
+  readonly scenarios: readonly ScenarioPrediction[];
+}
+
+interface PredictOptions {
+  /** Default: all scenarios of holdfast. */
+  readonly scenarios?: readonly string[];
+  readonly capabilities?: readonly string[];
+}
+
+/** With the keepalived.conf files that holdfast would write. */
+export function designOf(topology: Plan): Design {
+  const instances = plannedConfs(topology, DEFAULT_PROFILE).flatMap(({ text, ...source }) =>
+    parseKeepalivedConf(text, source),
+  );
+  return { topology, instances };
+}
+
+/** Of a lab or an attached cluster, with its current keepalived.conf files. */
+export async function designOfCluster(name: string, note: (text: string) => void): Promise<Design> {
+  return withLab(pickCluster(await findLabs(note), name), async (lab) => ({
+    topology: lab.descriptor.topology,
+    instances: await withCluster(lab, (cluster) => cluster.vrrpInstances()),
+  }));
+}
+
+/** The outages that a run with a change is compared by, for scenarios that both designs support. */
+export async function predictGain(
+  now: Design,
+  then: Design,
+  scenarios: readonly string[],
+): Promise<ChangeTried['predicted']> {
+  const options = { scenarios, capabilities: COMPARED };
+  const [before, after] = await Promise.all([
+    predictScenarios(now, options),
+    predictScenarios(then, options),
+  ]);
+  return before.flatMap(({ scenario, outages }) => {
+    const changed = after.find((one) => one.scenario === scenario)?.outages ?? {};
+    return COMPARED.flatMap((capability) => {
+      const [was, is] = [outages[capability], changed[capability]];
+      return was === undefined || is === undefined ? [] : [{ scenario, capability, before: was, after: is }];
+    });
+  });
+}
+
+/** The design as it is, and with each change that may improve it. */
+export function predictChanges(design: Design): Promise<readonly ClusterPrediction[]> {
+  const changed = usefulChanges(design).map((changes) =>
+    predict(withChanges(design, changes), changes.map(({ text }) => text).join(',')),
+  );
+  return Promise.all([predict(design), ...changed]);
+}
+
+function usefulChanges(design: Design): readonly (readonly Change[])[] {
+  const [members = 0] = presentValues(design, 'etcd.members');
+  const more = { name: 'etcd.members', value: members + 1, text: `etcd.members=${members + 1}` } as const;
+  return [
+    // An odd number tolerates no more failures with one more.
+    members % 2 === 0 ? [more] : [],
+    betterLease(design),
+    reducedTo({ 'keepalived.advertInterval': 0.3 }, design),
+    reducedTo({ 'keepalived.check.interval': 1, 'keepalived.check.fall': 2 }, design),
+  ].filter((changes) => changes.length > 0);
+}
+
+/** Of kube-vip. All three times together, because each depends on the others. */
+function betterLease(design: Design): readonly Change[] {
+  const { durationS, renewDeadlineS, retryPeriodS } = BETTER_TIMES;
+  const better = [
+    ['vip.leaseDuration', durationS],
+    ['vip.renewDeadline', renewDeadlineS],
+    ['vip.retryPeriod', retryPeriodS],
+  ] as const;
+  return better.flatMap(([name, value]) => {
+    const [present = value] = presentValues(design, name);
+    return present === value ? [] : [{ name, value, text: `${name}=${value}s` }];
+  });
+}
+
+export async function predict(design: Design, cluster = design.topology.name): Promise<ClusterPrediction> {
+  return { cluster, scenarios: await predictScenarios(design) };
+}
+
+/** Without scenarios that the cluster does not support, and those without faults. */
+export async function predictScenarios(
+  design: Design,
+  { scenarios = EVERY_SCENARIO, capabilities = ['api', 'vip', 'scheduling', 'service'] }: PredictOptions = {},
+): Promise<readonly ScenarioPrediction[]> {
+  return (await predictionsOf(design, scenarios)).map(({ scenario, predictions }) => {
+    const outages = capabilities.flatMap((name) => {
+      const worst = worstOf(predictions, name);
+      return worst ? [[name, outageOf(worst)]] : [];
+    });
+    return { scenario, outages: Object.fromEntries(outages) as ScenarioPrediction['outages'] };
+  });
+}
+
+export interface WorstOutage {
+  readonly scenario: string;
+  /** "none", "3.88 s", "may fail" or "until healed" */
+  readonly outage: string;
+}
+
+/** The longest outage of the API that the design allows in any of the scenarios; undefined if none has predictable faults. */
+export async function worstOutage(
+  design: Design,
+  scenarios: readonly string[],
+): Promise<WorstOutage | undefined> {
+  const rows = (await predictionsOf(design, scenarios)).flatMap(({ scenario, predictions }) => {
+    const worst = worstOf(predictions, 'api');
+    return worst ? [{ scenario, worst }] : [];
+  });
+  const [first] = rows.sort((one, other) => byOutage(one.worst, other.worst));
+  return first && { scenario: first.scenario, outage: outageOf(first.worst) };
+}
+
+async function predictionsOf(
+  { topology, instances }: Design,
+  scenarios: readonly string[],
+): Promise<readonly { readonly scenario: string; readonly predictions: readonly Prediction[] }[]> {
+  const rows: { scenario: string; predictions: readonly Prediction[] }[] = [];
+  for (const scenario of scenarios) {
+    const definition = await loadScenario(scenario);
+    if (missingRequirement(topology, definition.needs) !== undefined) continue;
+    const effects = await effectsOf(definition, { topology, instances });
+    if (effects.length === 0) continue;
+    const predictions = effects.flatMap((effect) => expectationsOf(topology, instances, [effect]));
+    rows.push({ scenario: scenarioName(scenario), predictions });
+  }
+  return rows;
+}
+
+function worstOf(predictions: readonly Prediction[], name: string): Prediction | undefined {
+  return predictions.filter(({ capability }) => capability === name).sort(byOutage)[0];
+}
+
+/** Of each fault by itself, on every host that the scenario may choose. */
+export async function effectsOf(
+  definition: ScenarioDefinition,
+  { topology, instances }: Design,
+): Promise<FaultEffect[]> {
+  const planned = rolesByDesign(topology);
+  const holder = electMaster(instances)?.host;
+  const vipHolders = holder === undefined ? planned.vipHolders : () => Promise.resolve([holder]);
+  const cluster = { ...planned, vipHolders };
+  const draws = topology.hosts.map((_, index, { length }) => index / length);
+  const located = await Promise.all(
+    draws.map((draw) => locateFaults(definition, { cluster, random: () => draw })),
+  );
+  return located.flat().flatMap((one) => ('choices' in one ? one.choices.map(({ effect }) => effect) : []));
+}
+
+/** Infinity without a limit of the design. */
+function designLimitMs(prediction: Prediction): number {
+  return prediction.atWorst?.kind === 'unknown' ? Infinity : (limitOf(prediction) ?? Infinity);
+}
+
+/** The worst first. */
+function byOutage(one: Prediction, other: Prediction): number {
+  const costOf = (prediction: Prediction): number =>
+    Math.min(designLimitMs(prediction), Number.MAX_SAFE_INTEGER / (prediction.settled === false ? 1 : 2));
+  return costOf(other) - costOf(one);
+}
+
+function outageOf(prediction: Prediction): string {
+  const limitMs = designLimitMs(prediction);
+  if (limitMs < Infinity) return limitMs === 0 ? 'none' : formatDuration(limitMs);
+  return prediction.settled === false ? 'until healed' : 'may fail';
+}

@@ -1,0 +1,88 @@
+// Shows what a run would do on each host, without changing anything.
+import { describeLoad } from '../measure/load/levels.ts';
+import { isLab } from '../model/facts.ts';
+import type { Design } from '../model/topology/settings.ts';
+import { watched, type Watching } from '../run/caller.ts';
+import { findLabs, withCluster, withLab } from '../run/labs/labs.ts';
+import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
+import type { RunRequest } from '../run/options/options.ts';
+import { type PreviewRequest, previewScenario, type ScenarioPreview } from '../run/scenario-preview.ts';
+import { rolesByDesign } from '../scenario/by-design.ts';
+import { abortConditions, needsConsent } from '../scenario/safety/policy.ts';
+import { asError } from '../util/errors.ts';
+import { designOf, type WorstOutage, worstOutage } from './predict.ts';
+
+export interface RunPreview {
+  readonly cluster: string;
+  readonly provider: string;
+  /** Whether --yes-break is required. */
+  readonly needsConsent: boolean;
+  /** How roles such as vip-holder were resolved. */
+  readonly roles: string;
+  /** The same seed gives the same random targets. */
+  readonly seed: number;
+  readonly abortWhen: readonly string[];
+  /** Of --load, in words. */
+  readonly load?: string;
+  /** What clients may see in every scenario. */
+  readonly limits: readonly string[];
+  /** The longest outage of the API that the design allows. */
+  readonly worst?: WorstOutage;
+  readonly scenarios: readonly ScenarioPreview[];
+  /** On attached clusters: which scenarios were left out, and why. */
+  readonly selection: readonly string[];
+}
+
+/** On the running cluster, or from the topology if there is none. @throws UsageError */
+export async function preview(request: RunRequest = {}, watching: Watching = {}): Promise<RunPreview> {
+  const { note } = watched(watching);
+  const complete = await completeRequest(request, note, true);
+  return previewLive(complete, note).catch((thrown: unknown) =>
+    previewDesign(complete, `the running cluster did not respond (${asError(thrown).message})`),
+  );
+}
+
+async function previewLive(request: CompleteRequest, note: (text: string) => void): Promise<RunPreview> {
+  const found = (await findLabs(note)).find(
+    ({ descriptor: { provider, topology } }) =>
+      provider === request.providerName && topology.name === request.topology.name,
+  );
+  if (!found) return previewDesign(request, 'no cluster with this topology is running');
+  const { descriptor: owned } = found;
+  const roles = `resolved on the running cluster (${owned.runId}); they are resolved again during the run`;
+  return withLab(found, (lab) =>
+    withCluster(lab, async (cluster) => {
+      const design = { topology: owned.topology, instances: await cluster.vrrpInstances() };
+      return previewOn(request, { owned, who: cluster, lab, design }, roles);
+    }),
+  );
+}
+
+function previewDesign(request: CompleteRequest, why: string): Promise<RunPreview> {
+  const { topology, providerName: provider } = request;
+  const roles = `taken from the topology, because ${why}`;
+  const design = isLab(topology) ? designOf(topology) : undefined;
+  return previewOn(request, { owned: { provider, topology }, who: rolesByDesign(topology), design }, roles);
+}
+
+async function previewOn(
+  { scenarios, safety, seed, durationMs, selection, limits, load }: CompleteRequest,
+  { design, ...on }: Pick<PreviewRequest, 'owned' | 'who' | 'lab'> & { readonly design: Design | undefined },
+  roles: string,
+): Promise<RunPreview> {
+  const previews: ScenarioPreview[] = [];
+  for (const name of new Set(scenarios)) {
+    previews.push(await previewScenario(name, { ...on, policy: safety, seed, durationMs }));
+  }
+  const { provider, topology } = on.owned;
+  const worst = design && (await worstOutage(design, scenarios));
+  return {
+    ...{ cluster: topology.name, provider, needsConsent: needsConsent(on.owned), roles, seed },
+    abortWhen: abortConditions(on.owned, safety),
+    ...(load !== undefined && { load: describeLoad(load) }),
+    limits,
+    ...(worst && { worst }),
+    scenarios: previews,
+    selection,
+  };
+}

@@ -1,0 +1,113 @@
+// Tries a change of the design: the same run on a new lab without the change, then on one with it.
+import { loadTopology } from '../config/read-topology.ts';
+import { outageRanges } from '../judge/results/change.ts';
+import { SEED_PROFILE } from '../lab/v1.4.5/plan/index.ts';
+import { formatPath, problemsOf } from '../model/topology/rules.ts';
+import {
+  type Change,
+  parseChanges,
+  presentValues,
+  requireUsable,
+  withChanges,
+} from '../model/topology/settings.ts';
+import { describePlan, type Plan, planIn } from '../model/topology/topology.ts';
+import { watched, type Watching } from '../run/caller.ts';
+import type { RunOutcome } from '../run/experiment.ts';
+import { withEngine } from '../run/labs/prepare-images.ts';
+import { type CompleteRequest, completeRequest, requirePermitted } from '../run/options/complete-request.ts';
+import { CHANGE_OPTIONS, type ChangeRequest, type RunRequest } from '../run/options/options.ts';
+import { commandFor, requireOptions } from '../run/options/request.ts';
+import { perform } from '../run/run.ts';
+import { asError, UsageError } from '../util/errors.ts';
+import { designOf, predictGain } from './predict.ts';
+
+/** Of the run with the change. `result.change` compares it with the one before. */
+export interface ChangeOutcome extends RunOutcome {
+  /** Of the run without the change. Absent if that ended early: this is then its outcome. */
+  readonly before?: RunOutcome;
+}
+
+/**
+ * Each run has its own lab, which is removed before the next one starts. Other clusters are not touched.
+ * @throws UsageError or EnvironmentError before anything is created
+ */
+export async function tryChange(request: ChangeRequest, watching: Watching = {}): Promise<ChangeOutcome> {
+  requireOptions('tryChange', CHANGE_OPTIONS, request);
+  const { changes: texts, ...given } = request;
+  const changes = parseChanges(texts);
+  requireLabs(given);
+  const changed = changedTopology(loadTopology(given.topology, 'lab').topology, changes);
+  const watch = watched(watching);
+  const command = given.command ?? commandFor(['run', ...(given.scenarios ?? [])], CHANGE_OPTIONS, request);
+  const before = { ...(await completeRequest({ ...given, command }, watch.note)), isOnOwnLab: true };
+  const after = withTopology(before, changed);
+  await requirePermitted(before);
+  await requirePermitted(after);
+  const predicted = await predictGain(designOf(before.topology), designOf(after.topology), before.scenarios);
+  for (const text of before.warnings) watch.note(text);
+  return withEngine(async () => {
+    watch.note('first run: without the change');
+    const first = await perform(before, watch);
+    const { run, scenarios: measured } = first.result;
+    if (watch.signal.aborted) return { ...first, failure: asError(watch.signal.reason) };
+    if (run.interrupted !== undefined) {
+      watch.note('the change was not tried, because the run without it ended early');
+      return first;
+    }
+    const settings = changes.map(({ text }) => text);
+    watch.note(`second run: with ${settings.join(', ')}`);
+    const change = { settings, before: run.id, outages: outageRanges(measured), predicted };
+    return { ...(await perform({ ...after, change }, watch)), before: first };
+  });
+}
+
+/** @throws UsageError for options that mean another number of labs, or a cluster that exists */
+function requireLabs({ cluster, shard, workers = 1, keep, profile }: RunRequest): void {
+  if (cluster !== undefined) throw notWith(`--cluster ${cluster}`);
+  if (shard) throw notWith('--shard');
+  if (workers !== 1 && workers !== 'auto') throw notWith(`--workers ${workers}`);
+  if (keep) throw notWith('--keep');
+  // Its configuration files are those of the design document.
+  if (profile === SEED_PROFILE.name) throw notWith(`--profile ${profile}`);
+}
+
+function notWith(flag: string): UsageError {
+  return new UsageError(`--change cannot be combined with ${flag}`, {
+    hint: 'holdfast tries a change on two new labs, one after the other, and removes them',
+  });
+}
+
+/**
+ * Its name changes too, so that neither trends nor idle labs mix both designs.
+ * @throws UsageError if nothing changes, or if holdfast cannot build the result
+ */
+function changedTopology(topology: Plan, changes: readonly Change[]): Plan {
+  const design = designOf(topology);
+  requireUsable(design, changes);
+  const texts = changes.map(({ text }) => text).join(', ');
+  const isNew = changes.some(({ name, value }) => presentValues(design, name).some((one) => one !== value));
+  if (!isNew) throw new UsageError(`${texts} changes nothing: ${topology.name} already has this value`);
+  const changed = {
+    ...planIn(withChanges(design, changes).topology),
+    name: `${topology.name} with ${texts}`,
+  };
+  requireValid(changed);
+  return changed;
+}
+
+function withTopology(request: CompleteRequest, changed: Plan): CompleteRequest {
+  const { safety } = request;
+  return {
+    ...request,
+    // With the Kubernetes version of the request.
+    topology: describePlan({ ...request.topology, ...changed }),
+    safety: { ...safety, ...(safety.yesBreak !== undefined && { yesBreak: changed.name }) },
+  };
+}
+
+function requireValid(topology: Plan): void {
+  const problems = problemsOf(topology, 'lab');
+  if (problems.length === 0) return;
+  const lines = problems.map(({ path, text }) => `${formatPath(path)}: ${text}`);
+  throw new UsageError(`${topology.name} is not possible:\n${lines.join('\n')}`);
+}

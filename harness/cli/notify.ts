@@ -1,0 +1,90 @@
+// Sends the summary of a run to the URLs in holdfast.yaml.
+import pRetry from 'p-retry';
+import { counts, exitCodeOf } from '../judge/result.ts';
+import type { RunReport } from '../report/report.ts';
+import { badNews } from '../report/reporters/chat.ts';
+import { firstSentence } from '../report/reporters/digest.ts';
+import { sectionsOf } from '../report/reporters/sections/run.ts';
+import type { Notification } from '../run/options/settings-file.ts';
+import { fromEnvironment } from '../util/environment.ts';
+import { asError } from '../util/errors.ts';
+import { fetchThroughProxy } from '../util/proxy.ts';
+import { withReadableTimes } from '../util/text.ts';
+
+const TIMEOUT_MS = 10_000;
+const RETRIES = 2;
+
+/** @returns one sentence per notification that could not be sent; without URLs, which may be secrets */
+export async function sendNotifications(
+  notifications: readonly Notification[],
+  report: RunReport,
+): Promise<readonly string[]> {
+  const isProblem = exitCodeOf(report.result) !== 0;
+  const wanted = notifications.filter(({ when }) => when === 'always' || isProblem);
+  const message = messageFor(report);
+  const sent = wanted.map(async ({ url, format }, index) => {
+    const body = JSON.stringify(format === 'slack' ? { text: escapeSlack(message.text) } : message);
+    try {
+      await pRetry(() => post(fromEnvironment(url), body), { retries: RETRIES, minTimeout: 500 });
+      return [];
+    } catch (thrown) {
+      return [`notification ${index + 1} (${format}) was not sent: ${asError(thrown).message}`];
+    }
+  });
+  return (await Promise.all(sent)).flat();
+}
+
+async function post(url: string, body: string): Promise<void> {
+  const headers = { 'content-type': 'application/json' };
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const { ok, status } = await fetchThroughProxy(url, { method: 'POST', headers, body, signal }).catch(
+    (thrown: unknown) => {
+      const { message, cause } = asError(thrown);
+      // p-retry does not retry after a TypeError, which fetch throws for network errors.
+      throw new Error(cause === undefined ? message : asError(cause).message);
+    },
+  );
+  if (!ok) throw new Error(`HTTP ${status}`);
+}
+
+/** Otherwise, names such as <!channel> would be commands. */
+function escapeSlack(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+}
+
+function messageFor(report: RunReport): { readonly text: string } & Readonly<Record<string, unknown>> {
+  const { run, verdict, cleanliness, scenarios } = report.result;
+  const counted = scenarios.filter(counts);
+  // The causes of the others name them.
+  const lines = counted
+    .filter((scenario) => scenario.verdict !== 'pass' && scenario.causes === undefined)
+    .map(({ name, verdict: shown, checks }) => {
+      const worst = checks.find((check) => check.verdict === shown);
+      return `• ${name}: ${shown}${worst ? `. ${firstSentence(withReadableTimes(worst.explanation))}` : ''}`;
+    });
+  const job = linkToJob();
+  return {
+    text: [
+      `*${verdict.toUpperCase()}* ${sectionsOf(report).headline} on ${run.topology} (${run.profile}), ${cleanliness}`,
+      ...badNews(report).map((line) => `• ${line}`),
+      ...lines,
+      ...(job === undefined ? [] : [job]),
+    ].join('\n'),
+    verdict,
+    cleanliness,
+    cluster: run.topology,
+    kubernetes: run.profile,
+    run: run.id,
+    ...(job !== undefined && { job }),
+    scenarios: counted.map(({ name, verdict: shown }) => ({ name, verdict: shown })),
+  };
+}
+
+/** The page of the CI job, on GitHub and GitLab. */
+function linkToJob(): string | undefined {
+  const { CI_JOB_URL, GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID } = process.env;
+  if (CI_JOB_URL !== undefined) return CI_JOB_URL;
+  return GITHUB_RUN_ID === undefined
+    ? undefined
+    : `${GITHUB_SERVER_URL ?? ''}/${GITHUB_REPOSITORY ?? ''}/actions/runs/${GITHUB_RUN_ID}`;
+}

@@ -1,0 +1,98 @@
+// holdfast run --dry-run: previews scenarios on the running cluster, or from the topology if there is none.
+import type { RunPreview } from '../../advise/preview.ts';
+import { renderScenarioPreview, summaryOf, whyImpossible } from '../../run/scenario-preview.ts';
+import { secondsOf } from '../../run/shards/shards.ts';
+import { formatDuration } from '../../util/text.ts';
+import { runJson } from '../terminal/former-keys.ts';
+import { aligned, type OutputFormat, print } from '../terminal/outputs.ts';
+
+/** More names would hide the other facts, and the list follows. */
+const NAMES_MAX = 4;
+
+interface Shown {
+  readonly output?: OutputFormat | undefined;
+  /** Also the commands for each host. One scenario always has them. */
+  readonly verbose?: boolean | undefined;
+  /** The file with the limits and probes of the project. */
+  readonly settings?: string | undefined;
+}
+
+export function printPreview(preview: RunPreview, shown: Shown): void {
+  print(shown.output, runJson(preview), renderPreview(preview, shown));
+}
+
+export function renderPreview(preview: RunPreview, { verbose = false, settings }: Shown): string {
+  const { cluster, scenarios } = preview;
+  const facts = factsOf(preview, settings).filter(([, text]) => text !== '');
+  const head = [
+    `dry run on ${cluster}: no changes are made`,
+    ...aligned(facts.map(([label, text]) => [`  ${label}`, text])),
+  ].join('\n');
+  if (verbose || scenarios.length <= 1) {
+    return `${head}\n\n${scenarios.map(renderScenarioPreview).join('')}`;
+  }
+  const list = aligned(scenarios.map((one) => [one.scenario, summaryOf(one)])).join('\n');
+  return `${head}\n\n${list}\n\n→ --verbose shows the commands for each host\n`;
+}
+
+/** What a careful reader asks first, in about ten lines; facts that do not apply are empty. */
+function factsOf(
+  preview: RunPreview,
+  settings: string | undefined,
+): readonly (readonly [label: string, text: string])[] {
+  const { cluster, needsConsent: isAttached, roles, abortWhen, limits, worst, scenarios, load } = preview;
+  const faults = scenarios.flatMap((one) =>
+    one.faults.flatMap((fault) => ('preview' in fault ? [fault] : [])),
+  );
+  const changing = scenarios.filter(({ otherChanges }) => otherChanges.length > 0);
+  const lasting = scenarios.flatMap(({ lastingChanges = [] }) => lastingChanges);
+  const hosts = faults.flatMap(({ choices, preview: { targets } }) => choices ?? targets);
+  const longestMs = Math.max(0, ...faults.map(({ preview: { limitMs } }) => limitMs));
+  const seconds = scenarios.reduce((sum, { scenario }) => sum + secondsOf(scenario), 0);
+  const own = unique([...limits, ...scenarios.flatMap((one) => one.limits ?? [])]);
+  return [
+    ['scenarios', namesOf(preview)],
+    ['duration', `about ${Math.max(1, Math.round(seconds / 60))} min`],
+    ['hosts', unique(hosts).join(', ')],
+    // The cost of steps that are not faults is unknown before they run.
+    ['at worst', worst && lasting.length === 0 ? `${outageText(worst.outage)} (${worst.scenario})` : ''],
+    ['undone', longestMs === 0 ? '' : `by the scenario, or by the hosts after ${formatDuration(longestMs)}`],
+    ['other changes', changing.length > 0 ? `in ${namesIn(changing.map(({ scenario }) => scenario))}` : ''],
+    ['not undone', [...new Set(lasting)].join('; ')],
+    ['load', load === undefined ? '' : `${load}, in a namespace that is removed afterwards`],
+    ['limits', ['what the design promises', ...own].join('; ')],
+    ['settings', settings ?? ''],
+    ['stops when', abortWhen.join(', ')],
+    ['targets', roles],
+    ['needs', isAttached ? `--yes-break ${cluster}` : ''],
+  ];
+}
+
+function namesOf({ scenarios }: RunPreview): string {
+  const impossible = scenarios.filter((one) => whyImpossible(one) !== undefined).length;
+  const names = namesIn(scenarios.map(({ scenario }) => scenario));
+  return `${names}${impossible > 0 ? `; ${impossible} cannot run here` : ''}`;
+}
+
+function namesIn(names: readonly string[]): string {
+  const others = names.length - NAMES_MAX;
+  const shown = names.slice(0, NAMES_MAX).join(', ');
+  return others > 0 ? `${shown} and ${others} more` : shown;
+}
+
+function outageText(outage: string): string {
+  switch (outage) {
+    case 'none':
+      return 'clients of the API notice nothing';
+    case 'may fail':
+      return 'the API may fail until the fault is healed';
+    case 'until healed':
+      return 'the API fails until the fault is healed';
+    default:
+      return `the API fails for up to ${outage}`;
+  }
+}
+
+function unique(words: readonly string[]): readonly string[] {
+  return [...new Set(words)];
+}

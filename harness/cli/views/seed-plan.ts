@@ -1,0 +1,97 @@
+// The installation plan for v1.4.5: its flags, and its preview grouped by host.
+import { loadTopology } from '../../config/read-topology.ts';
+import { shellQuote } from '../../hosts/host.ts';
+import { openBundle } from '../../lab/v1.4.5/install/bundle-folder.ts';
+import { planFor } from '../../lab/v1.4.5/install/plan.ts';
+import { planByHost, type ShownAction, type ShownPlan } from '../../lab/v1.4.5/plan/by-host.ts';
+import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
+import type { Choices } from '../../lab/v1.4.5/plan/row.ts';
+import { refuseReleaseFlags } from '../../run/labs/choose-profile.ts';
+import { choicesOf } from '../../run/labs/construction.ts';
+import type { ProfileChoice } from '../../run/options/options.ts';
+import { UsageError } from '../../util/errors.ts';
+import { planJson } from '../terminal/former-keys.ts';
+import { type OutputFormat, print } from '../terminal/outputs.ts';
+
+export interface SeedPlanFlags {
+  readonly topology: string;
+  readonly dryRun?: true;
+  readonly bundle?: string;
+  readonly packages?: Choices['packages'];
+  readonly bindVip?: Choices['vip'];
+  readonly output?: OutputFormat;
+}
+
+/** @throws UsageError for another profile, which has no plan that could be shown */
+export async function showSeedPlan(flags: SeedPlanFlags & ProfileChoice): Promise<void> {
+  if (flags.profile !== SEED_PROFILE.name)
+    throw new UsageError(`--dry-run requires --profile ${SEED_PROFILE.name}`);
+  refuseReleaseFlags(flags);
+  const { topology } = loadTopology(flags.topology, 'lab');
+  const bundle = flags.bundle === undefined ? undefined : await openBundle(flags.bundle);
+  const plan = planByHost(await planFor(topology, choicesOf(flags), bundle), topology);
+  const head = { profile: SEED_PROFILE.name, topology: topology.name, bundle: bundle?.path };
+  print(flags.output, { ...head, ...planJson(plan) }, renderPlan(head, plan));
+}
+
+interface PlanHead {
+  readonly profile: string;
+  readonly topology: string;
+  readonly bundle: string | undefined;
+}
+
+function renderPlan(
+  { profile, topology, bundle }: PlanHead,
+  { hosts, notDone, findings }: ShownPlan,
+): string {
+  const from = bundle === undefined ? 'without a bundle' : `with the bundle ${bundle}`;
+  return [
+    `installation plan for ${profile} on ${topology}, ${from}: no changes are made
+columns: chapter of the design document, name of the step, action
+Each step is done on all its hosts before the next one.\n`,
+    ...hosts.flatMap(({ name, address, actions, repairs }) => [
+      `\n${name} (${address})\n`,
+      ...actions.map(renderStep),
+      ...(repairs.length === 0 ? [] : ['  only if the error described in the design document occurs:\n']),
+      ...repairs.map(renderStep),
+    ]),
+    '\nnot applied\n',
+    ...notDone.map(({ chapter, id, seed, note, finding }) => {
+      const reason = [seed.map(oneLine).join('; '), note ?? finding].filter(Boolean).join(': ');
+      return `  ${chapter} ${id}: ${reason}\n`;
+    }),
+    '\nerrors in the design document\n',
+    ...findings.map(
+      ({ chapter, row, finding, note }) =>
+        `  ${chapter} ${row}: ${[finding, note].filter(Boolean).join(' ')}\n`,
+    ),
+  ].join('');
+}
+
+function renderStep(step: ShownAction): string {
+  const place = `${step.chapter} ${step.row}`;
+  return describe(step)
+    .split('\n')
+    .map((text, index) => `  ${index === 0 ? place.padEnd(34) : ' '.repeat(34)} ${text}\n`)
+    .join('');
+}
+
+function describe(step: ShownAction): string {
+  switch (step.kind) {
+    case 'command':
+      return `${step.unless === undefined ? '' : `unless ${step.unless}:\n`}${step.command}`;
+    case 'write':
+      return `write ${step.path}:\n${step.content.trimEnd()}`;
+    case 'edit':
+      return `edit ${step.path} (${step.edit})`;
+    case 'bring':
+      return `copy ${step.files} to ${step.to}${step.optional ? ', if present' : ''}`;
+    case 'hand-over':
+      return `copy ${shellQuote([step.path])} from ${step.from}`;
+  }
+}
+
+function oneLine(text: string): string {
+  const [first = '', ...rest] = text.split('\n');
+  return rest.length === 0 ? first : `${first} …`;
+}

@@ -1,0 +1,46 @@
+// Ends connections that are dead, but that their client or the kernel would keep for minutes after a fault.
+import type { Host } from '../../hosts/host.ts';
+import type { Lab } from '../../hosts/provider.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import { filterAsync } from '../../util/filter-async.ts';
+import { vipHolders } from './vip.ts';
+
+const TIMEOUT_MS = 10_000;
+
+/**
+ * Half-open connections stay in the kernel's connection tracking for 120 s (nf_conntrack, SYN_SENT), with their address translation.
+ * A new connection from the same source port would be sent to the same dead pod, even after the service has recovered.
+ * @param source only connections from this address; default: all
+ */
+export async function forgetHalfOpenConnections(hosts: readonly Host[], source?: string): Promise<void> {
+  const argv = ['conntrack', '-D', '-p', 'tcp', '--state', 'SYN_SENT', ...(source ? ['-s', source] : [])];
+  // conntrack also fails when it finds none.
+  const script = `! command -v conntrack || ${argv.join(' ')} || true`;
+  await Promise.all(hosts.map((host) => host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })));
+}
+
+/** Ends connections that a former holder of the VIP opened from that address, as old kubelets do. No answer reaches them any more. */
+export async function endConnectionsFromVip(hosts: readonly Host[], vip: string): Promise<void> {
+  const script = `ip -4 -oneline address | grep -qF " $1/" || ss --kill --tcp --numeric src "$1" > /dev/null`;
+  await Promise.all(
+    hosts.map((host) => host.run(['sh', '-c', script, 'sh', vip], { timeoutMs: TIMEOUT_MS })),
+  );
+}
+
+/** Masters with connections from the VIP, although another one holds it. Leaves out hosts that do not answer. */
+export async function withDeadConnections(lab: Lab): Promise<readonly string[]> {
+  const { topology } = lab.descriptor;
+  const vip = topology.vip.address;
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
+  const holders = await vipHolders(masters, vip);
+  const argv = ['ss', '--no-header', '--tcp', '--numeric', 'src', vip];
+  const found = await filterAsync(
+    masters.filter(({ name }) => !holders.includes(name)),
+    (host) =>
+      host.run(argv, { timeoutMs: 5_000 }).then(
+        ({ stdout }) => stdout !== '',
+        () => false,
+      ),
+  );
+  return found.map(({ name }) => name);
+}

@@ -1,0 +1,47 @@
+// Compares what etcd's members store. Each host queries its own member.
+import type { Lab } from '../../hosts/provider.ts';
+import { askEtcd } from '../../kube/etcd.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import type { EtcdHashes } from '../../record/observations.ts';
+import { letTimePass } from '../../util/wait.ts';
+
+type Compared = Pick<EtcdHashes, 'revision' | 'members'>;
+
+/** Hashes also differ while only some members have been compacted, which takes a moment. */
+const ATTEMPTS = 5;
+const PAUSE_MS = 1_000;
+
+interface Hash {
+  readonly hash?: number;
+  readonly compact_revision?: string;
+}
+
+/** @returns undefined if there is nothing to compare, as with a single member */
+export async function compareEtcdMembers(lab: Lab, pauseMs = PAUSE_MS): Promise<Compared | undefined> {
+  const hosts = hostsWithRole(lab.descriptor.topology, 'etcd').map(({ name }) => name);
+  if (hosts.length < 2) return undefined;
+  for (let attempt = 1; ; attempt += 1) {
+    const compared = await hashesOf(lab, hosts);
+    const hashes = compared?.members.flatMap(({ hash }) => hash ?? []) ?? [];
+    if (new Set(hashes).size <= 1 || attempt === ATTEMPTS) return compared;
+    await letTimePass(pauseMs);
+  }
+}
+
+async function hashesOf(lab: Lab, hosts: readonly string[]): Promise<Compared | undefined> {
+  const states = await Promise.all(hosts.map((host) => askEtcd(lab, host, 'maintenance/status')));
+  const revisions = states.flatMap(({ header }) => (header?.revision ? [Number(header.revision)] : []));
+  // The newest one that all members have. Kubernetes before v1.6 stores nothing there.
+  const revision = Math.min(...revisions);
+  if (revisions.length === 0 || revision <= 1) return undefined;
+  const members = await Promise.all(
+    hosts.map(async (host, index): Promise<EtcdHashes['members'][number]> => {
+      const state = states[index];
+      if (!state?.header) return { host, unknown: state?.message ?? 'no answer' };
+      const answer = await askEtcd<Hash>(lab, host, 'maintenance/hashkv', `{"revision": "${revision}"}`);
+      const { hash, compact_revision: compacted, message = 'no answer' } = answer;
+      return hash === undefined ? { host, unknown: message } : { host, hash, compacted: Number(compacted) };
+    }),
+  );
+  return { revision, members };
+}

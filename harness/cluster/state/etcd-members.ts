@@ -1,0 +1,101 @@
+// Queries the health and leader of etcd members. With plain HTTP the observer sends the requests. Otherwise each host
+// queries its own member, so that certificate and key do not leave the host.
+import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
+import type { Lab } from '../../hosts/provider.ts';
+import type { KubeCredentials } from '../../kube/client.ts';
+import { answerIn, type EtcdAnswer } from '../../kube/etcd.ts';
+import { type Description, hostsWithRole } from '../../model/description.ts';
+import { etcdCurl, etcdEndpoint, NEEDS_CURL } from '../../model/etcd-shell.ts';
+import { etcdTls } from '../../model/facts.ts';
+import { CommandError } from '../../util/errors.ts';
+import { filterAsync } from '../../util/filter-async.ts';
+
+const TIMEOUT_MS = 10_000;
+const ANSWER_S = 3;
+/** Exit code of a shell when the program does not exist. */
+const NOT_FOUND = 127;
+
+/** For hosts that lack the client's certificate. Older records do not have it; the default is kubeadm's. */
+function metricsUrl({ cluster }: Description): string {
+  return cluster?.etcd.metricsUrl ?? 'http://127.0.0.1:2381';
+}
+
+function isAskedOnHosts(topology: Description): boolean {
+  return etcdTls(topology) !== undefined || topology.cluster.etcd.httpUrl !== undefined;
+}
+
+/** Endpoints of healthy members. etcd's health check includes committing a proposal. */
+export async function healthyEtcdEndpoints(lab: Lab): Promise<readonly string[]> {
+  const { topology } = lab.descriptor;
+  const healthy = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
+    const { name } = plan;
+    const health = `${etcdCurl(topology, name, 'health', ANSWER_S)} -f`;
+    const answer = await (isAskedOnHosts(topology)
+      ? onHost(lab.host(name), `${health} || curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/health || true`)
+      : fromObserver(lab, ['-fsS', '-m', '3', `${etcdEndpoint(topology, plan)}/health`]));
+    return /"health"\s*:\s*"?true/.test(answer);
+  });
+  return healthy.map((plan) => etcdEndpoint(topology, plan));
+}
+
+/** The host whose member reports itself as the leader, if any. */
+export async function etcdLeaderOf(lab: Lab): Promise<string | undefined> {
+  const { topology } = lab.descriptor;
+  const [leader] = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
+    const path = 'v3/maintenance/status';
+    const status = `${etcdCurl(topology, plan.name, path, ANSWER_S)} -f -d '{}'`;
+    const metric = `curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/metrics | grep '^etcd_server_is_leader ' || true`;
+    const answer = await (isAskedOnHosts(topology)
+      ? onHost(lab.host(plan.name), `${status} || ${metric}`)
+      : fromObserver(lab, ['-s', '-m', '2', '-d', '{}', `${etcdEndpoint(topology, plan)}/${path}`]));
+    const { header, leader: id }: EtcdAnswer & { readonly leader?: string } = answerIn(answer);
+    const isLeader = id !== undefined && id === header?.member_id;
+    return isLeader || /^etcd_server_is_leader 1$/m.test(answer);
+  });
+  return leader?.name;
+}
+
+/** Credentials for a client on the lab network; undefined without TLS, or when no host provides them. */
+export async function readEtcdCredentials(lab: Lab): Promise<KubeCredentials | undefined> {
+  const { topology } = lab.descriptor;
+  const tls = etcdTls(topology);
+  if (!tls) return undefined;
+  const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => lab.host(name));
+  return Promise.any(
+    hosts.map(async (host) => {
+      const files = await Promise.all([tls.ca, tls.cert, tls.key].map((path) => host.download(path)));
+      const [caPem = '', certPem = '', keyPem = ''] = files.map(String);
+      return { caPem, certPem, keyPem };
+    }),
+  ).catch(() => undefined);
+}
+
+/** Members whose client port the observer cannot connect to, for example because of a firewall. */
+export async function unreachableMembers(lab: Lab): Promise<readonly string[]> {
+  const { topology } = lab.descriptor;
+  const unreachable = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
+    // Only the connection matters; a TLS error means that the member is reachable.
+    const argv = ['curl', '-sk', '-o', '/dev/null', '-m', '2', `${etcdEndpoint(topology, plan)}/version`];
+    const options = { acceptExitCodes: ANY_EXIT_CODE, timeoutMs: TIMEOUT_MS };
+    return [7, 28].includes((await lab.observer.run(argv, options)).exitCode);
+  });
+  return unreachable.map(({ name }) => name);
+}
+
+/** Returns '' when the member does not answer. */
+async function fromObserver({ observer }: Lab, words: readonly string[]): Promise<string> {
+  const options = { acceptExitCodes: [0, 7, 22, 28, 52, 56], timeoutMs: 6_000 };
+  return (await observer.run(['curl', ...words], options)).stdout;
+}
+
+/** Returns '' when the host or its member does not answer. */
+async function onHost(host: Host, script: string): Promise<string> {
+  try {
+    const { stdout } = await host.run(['sh', '-c', `${NEEDS_CURL}\n${script}`], { timeoutMs: TIMEOUT_MS });
+    return stdout;
+  } catch (thrown) {
+    // A missing curl must not look like a member that does not answer.
+    if (thrown instanceof CommandError && thrown.failure.exitCode === NOT_FOUND) throw thrown;
+    return '';
+  }
+}

@@ -1,0 +1,71 @@
+// The state of a cluster before and after a scenario: what it must leave unchanged, as normalized text, and what has restarted.
+import type { V1ClusterRoleBinding, V1Node } from '@kubernetes/client-node';
+import pRetry from 'p-retry';
+import { listAt, listNodes } from '../../kube/calls.ts';
+import { CONTROL_PLANE_PODS } from '../../model/control-plane-pods.ts';
+import { hasWorkload } from '../../model/facts.ts';
+import { FAULT_LABEL, FAULT_OBJECTS } from '../../model/fault-objects.ts';
+import type { FingerprintTaken, VitalsTaken } from '../../record/events.ts';
+import type { Cluster } from '../cluster.ts';
+import { type HostStates, inspectHosts } from './host-state.ts';
+import { isReady } from './readiness.ts';
+
+/** @param hosts that have just been inspected; otherwise they are inspected now */
+export async function takeFingerprint(
+  cluster: Cluster,
+  hosts?: HostStates,
+): Promise<Pick<FingerprintTaken, 'parts'> & Pick<VitalsTaken, 'lives'>> {
+  const [ofCluster, states] = await Promise.all([
+    // A cluster that has just recovered may answer too late once. Without a fingerprint, the whole scenario would be invalid.
+    pRetry(() => fingerprintCluster(cluster), { retries: 2, minTimeout: 500 }),
+    hosts ?? inspectHosts(cluster.lab),
+  ]);
+  const ofHosts = [...states].flatMap(([name, { parts }]) =>
+    Object.entries(parts).map(([aspect, text]) => [`${name} ${aspect}`, text] as const),
+  );
+  const lives = [...states].map(([name, state]) => [name, state.lives] as const);
+  return { parts: { ...Object.fromEntries(ofHosts), ...ofCluster }, lives: Object.fromEntries(lives) };
+}
+
+async function fingerprintCluster(cluster: Cluster): Promise<Record<string, string>> {
+  const [nodes, pods, etcd, logapi, dns, ofFaults] = await Promise.all([
+    listNodes(cluster),
+    cluster.controlPlanePods(),
+    cluster.etcdHealthy(),
+    hasWorkload(cluster.topology) ? cluster.logapiReplicas() : undefined,
+    cluster.dnsReplicas(),
+    objectsOfFaults(cluster),
+  ]);
+  const ready = nodes.filter(({ status }) => isReady(status)).map(({ metadata }) => metadata?.name ?? '');
+  return {
+    'cluster nodes Ready': ready.sort().join('\n'),
+    'cluster nodes cordoned or tainted': nodes.flatMap(restrictionsOf).sort().join('\n'),
+    [CONTROL_PLANE_PODS]: pods.ready.join('\n'),
+    'cluster etcd members healthy': [...etcd].sort().join('\n'),
+    'cluster objects of faults': ofFaults.join('\n'),
+    ...(logapi && { 'cluster logapi replicas': `${logapi.available} of ${logapi.wanted}` }),
+    ...(dns && { 'cluster kube-dns replicas': `${dns.available} of ${dns.wanted}` }),
+  };
+}
+
+/** Only those that the user may list. */
+async function objectsOfFaults(cluster: Cluster): Promise<readonly string[]> {
+  const selector = `labelSelector=${FAULT_LABEL.name}%3D${FAULT_LABEL.value}`;
+  const found = await Promise.all(
+    Object.values(FAULT_OBJECTS).map(async ({ apiVersion, resource }) => {
+      const path = `/apis/${apiVersion}/${resource}?${selector}`;
+      const objects = await listAt<V1ClusterRoleBinding>(cluster, path).catch(() => []);
+      return objects.map(({ metadata }) => `${resource}/${metadata?.name ?? ''}`);
+    }),
+  );
+  return found.flat().sort();
+}
+
+/** What keeps pods off a node, except the taints that Kubernetes sets itself (node.kubernetes.io/not-ready and others). */
+function restrictionsOf({ metadata, spec }: V1Node): readonly string[] {
+  const taints = (spec?.taints ?? []).filter(({ key }) => !key.startsWith('node.kubernetes.io/'));
+  return [
+    ...(spec?.unschedulable ? ['cordoned'] : []),
+    ...taints.map(({ key, value = '', effect }) => `${key}=${value}:${effect}`),
+  ].map((restriction) => `${metadata?.name ?? ''} ${restriction}`);
+}

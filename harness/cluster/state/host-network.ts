@@ -1,0 +1,83 @@
+// The network of a host: what a scenario must leave unchanged.
+import type { Description } from '../../model/description.ts';
+
+/** For POSIX sh; `vipViewScript` prints the links and the IPv4 addresses. */
+export const HOST_NETWORK_SCRIPT = `echo '@@ queues'; tc qdisc show
+echo '@@ IPv6 addresses'; ip -6 -oneline address show
+echo '@@ routes'; ip -4 -oneline route show table all; ip -6 -oneline route show table all
+echo '@@ static neighbours'; ip neigh show nud permanent; ip -4 neigh show proxy; ip -6 neigh show proxy
+echo '@@ rules'; { iptables-save; arptables-save; } | grep -i holdfast`;
+
+type Lines = (title: string) => readonly string[];
+
+/** Of the interface with the host's own address and of the VLANs on it, without what changes by itself. */
+export function networkParts(
+  linesOf: Lines,
+  address: string,
+  { vip, cluster }: Description,
+): Readonly<Record<string, string>> {
+  const devices = devicesOf(linesOf, address);
+  const isOnDevice = (line: string): boolean =>
+    [...line.matchAll(/ dev (\S+)/g)].some(([, name = '']) => devices.has(name));
+  // Virtual addresses may end up on another master.
+  const floating = new Set([vip.address, ...linesOf('keepalived.conf').flatMap(addressesIn)]);
+  const isFloating = (own: string): boolean => own !== address && floating.has(own);
+  const hasKubeVip = cluster?.components.some(({ program }) => program === 'kube-vip') === true;
+  const addresses = addressLines(linesOf).flatMap(([, name = '', , own = '', ...flags]) => {
+    const changes = flags.includes('temporary') || (own.includes(':') && flags.includes('dynamic'));
+    // keepalived and kube-vip add IPv6 addresses like this, and kube-vip those of Services.
+    const isVirtual = own.includes(':')
+      ? flags.includes('nodad') || own.endsWith('/128')
+      : hasKubeVip && !own.startsWith(`${address}/`) && (own.endsWith('/32') || flags.includes('deprecated'));
+    return !devices.has(name) || changes || isVirtual || isFloating(own.split('/')[0] ?? '') ? [] : [own];
+  });
+  // Those of network plugins come and go with pods. Routers announce others again and again.
+  const isLasting = (line: string): boolean =>
+    !/ table local | proto ra | expires /.test(line) &&
+    !line.split(/\s+/).some((word) => word === vip.address || isFloating(word)) &&
+    isOnDevice(line);
+  return {
+    'firewall rules of holdfast': sorted(linesOf('rules')),
+    'queueing disciplines': sorted(
+      linesOf('queues')
+        .filter(isOnDevice)
+        .map((line) => line.replaceAll(/ (refcnt|direct_packets_stat) \d+/g, '').trimEnd()),
+    ),
+    addresses: sorted(addresses),
+    routes: sorted(linesOf('routes').filter(isLasting).map(withoutState)),
+    'static neighbours': sorted(linesOf('static neighbours').filter(isOnDevice)),
+  };
+}
+
+/** "38: eth0    inet 10.10.102.91/23 brd …", as words. */
+function addressLines(linesOf: Lines): readonly (readonly string[])[] {
+  return [...linesOf('addresses'), ...linesOf('IPv6 addresses')].map((line) => line.trim().split(/\s+/));
+}
+
+function devicesOf(linesOf: Lines, address: string): ReadonlySet<string> {
+  const own = addressLines(linesOf).find(([, , , one]) => one?.startsWith(`${address}/`))?.[1];
+  const devices = new Set(own === undefined ? [] : [own]);
+  // "40: eth0.5@eth0: <BROADCAST,…>"; interfaces come after those that they use.
+  for (const line of linesOf('links')) {
+    const [, name = '', lower = ''] = /^\d+: ([^@:]+)@([^:]+):/.exec(line) ?? [];
+    if (devices.has(lower)) devices.add(name);
+  }
+  return devices;
+}
+
+function addressesIn(line: string): readonly string[] {
+  return line.match(/(\d+\.){3}\d+/g) ?? [];
+}
+
+/** One route, without the state of its link. */
+function withoutState(line: string): string {
+  return line
+    .replaceAll('\\', ' ')
+    .split(/\s+/)
+    .filter((word) => !/^(|linkdown|dead|(rt_)?(offload|trap)|offload_failed)$/.test(word))
+    .join(' ');
+}
+
+export function sorted(lines: readonly string[]): string {
+  return [...lines].sort().join('\n');
+}

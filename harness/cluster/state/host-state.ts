@@ -1,0 +1,231 @@
+// The state of one host: what a scenario must leave unchanged, when processes started, and what steady state needs. One command
+// reads it all, and hosts only print, because each command and process costs CPU time on the cluster under test.
+import { YIELD } from '../../hosts/host.ts';
+import type { Lab } from '../../hosts/provider.ts';
+import { type Description, PROCESSES, type ProcessName } from '../../model/description.ts';
+import { MANIFEST_FOLDERS, PARENT_UNITS } from '../../model/distributions.ts';
+import { hasVrrp, keepalivedConf, supervisorOf } from '../../model/facts.ts';
+import { BOOT, OOM_KILLS, SINCE } from '../../record/lives.ts';
+import { TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
+import { sectionsOf } from '../sections.ts';
+import { KEEPALIVED_CONF } from '../survey/keepalived-reader.ts';
+import { HOST_NETWORK_SCRIPT, networkParts, sorted } from './host-network.ts';
+import { readVipView, type VipView, vipViewScript } from './vip-neighbours.ts';
+
+const SERVICES = [
+  'containerd.service',
+  'docker.service',
+  'crio.service',
+  'kubelet.service',
+  'etcd.service',
+  'keepalived.service',
+  'rsyslog.service',
+  'holdfast-guard.service',
+];
+/** Restarts of these are not recorded. */
+const WITHOUT_LIFE: readonly string[] = ['rsyslog.service'];
+const UNIT_PROPERTIES = [
+  'Id',
+  'LoadState',
+  'ActiveState',
+  'UnitFileState',
+  'ExecMainStartTimestampMonotonic',
+];
+
+/** Mounts that come and go with pods, processes, login sessions and snaps. Distributions have these folders elsewhere, as /run/k3s/containerd. */
+const PASSING =
+  /^\/(proc|sys|snap\/|run\/(user|credentials|snapd|(ipc|uts|pid)ns)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns))/;
+
+/** The kernel truncates process names. */
+const NAME_LENGTH = 15;
+
+/** For POSIX sh. */
+export function hostStateScript(topology: Description): string {
+  const names = withoutUnit(topology).map((name) => name.slice(0, NAME_LENGTH));
+  return `exec 2> /dev/null
+${YIELD}
+${vipViewScript(topology.vip.address)}
+${hasVrrp(topology) ? `${KEEPALIVED_CONF}\necho '@@ keepalived.conf'; keepalived_conf ${keepalivedConf(topology)}; echo` : ''}
+${HOST_NETWORK_SCRIPT}
+echo '@@ limits'; grep -H . /sys/fs/cgroup/cpu/cpu.cfs_*_us /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/cpu.max /sys/fs/cgroup/memory.max
+echo '@@ services'; systemctl show ${servicesOf(topology).join(' ')} -p ${UNIT_PROPERTIES.join(' -p ')}
+echo '@@ failed units'; systemctl list-units --failed --no-legend --plain
+echo '@@ mounts'; cat /proc/1/mounts
+echo '@@ files'; printf '%s\\n' /etc/systemd/system/*holdfast*
+echo '@@ boot'; cat /proc/1/stat /proc/sys/kernel/random/boot_id /proc/uptime
+echo '@@ clock'; cat /proc/stat
+echo '@@ processes'; grep -hE '^[0-9]+ .(${names.join('|')}). ' /proc/[0-9]*/stat
+echo '@@ containers'; grep -hoE '[0-9a-f]{64}' /proc/[0-9]*/cgroup | sort -u
+echo '@@ OOM kills'
+group=/sys/fs/cgroup
+if [ ! -e /run/systemd/container ]; then grep '^oom_kill ' /proc/vmstat
+elif [ -e $group/memory.events ]; then grep '^oom_kill ' $group/memory.events
+else find $group/memory -name memory.oom_control -exec grep -h '^oom_kill ' {} +; fi
+echo '@@ manifests'; cksum ${MANIFEST_FOLDERS.map((folder) => `${folder}/*`).join(' ')}
+true`;
+}
+
+export interface HostState {
+  /** Aspect → its text in normalized form. */
+  readonly parts: Readonly<Record<string, string>>;
+  /**
+   * - boot: the kernel's boot id and the start time of process 1. Both are needed: containers share the boot id of their machine,
+   *   and on a machine process 1 always starts at the same time.
+   * - <unit>: start time of an active unit's main process, in microseconds on CLOCK_MONOTONIC; otherwise the unit's state.
+   * - processes without a unit of their own, such as those of static pods: start times in clock ticks since boot.
+   * - OOM kills: the kernel's count on a machine, the cgroup's count in a container.
+   */
+  readonly lives: Readonly<Record<string, string>>;
+  /** IDs of the containers with running processes. */
+  readonly containers: readonly string[];
+  readonly vip: VipView;
+  readonly kubelet: KubeletAge;
+  /** Empty without keepalived. */
+  readonly keepalivedConf: string;
+}
+
+/** Of the host where kubelet is part of another program. */
+interface KubeletAge {
+  readonly ageS: number;
+  /** The time on the host's clock, in seconds since 1970. */
+  readonly nowS: number;
+}
+
+/** Host → its state. */
+export type HostStates = ReadonlyMap<string, HostState>;
+
+/**
+ * @param only names of hosts; default: all
+ * @throws CommandError when a host does not answer
+ */
+export async function inspectHosts(
+  { hosts, descriptor: { topology } }: Lab,
+  only?: readonly string[],
+): Promise<HostStates> {
+  const stdin = hostStateScript(topology);
+  const states = new Map<string, HostState>();
+  const waiting = hosts.filter(({ name }) => only?.includes(name) ?? true);
+  const inspectNext = async (): Promise<void> => {
+    for (let host = waiting.shift(); host; host = waiting.shift()) {
+      const { stdout } = await host.run(['sh', '-s'], { stdin, timeoutMs: 20_000 });
+      states.set(host.name, readHostState(stdout, host.address, topology));
+    }
+  };
+  // Two at a time: on a machine that runs the whole cluster, all at once would interrupt the API.
+  await Promise.all([inspectNext(), inspectNext()]);
+  return states;
+}
+
+/** @param output of the script */
+export function readHostState(output: string, address: string, topology: Description): HostState {
+  const sections = sectionsOf(output);
+  const linesOf = (title: string): readonly string[] =>
+    (sections.get(title) ?? '').split('\n').filter((line) => line !== '');
+  const services = (sections.get('services') ?? '').split('\n\n').map(propertiesOf);
+  return {
+    parts: { ...networkParts(linesOf, address, topology), ...otherParts(linesOf, services) },
+    lives: livesOf(linesOf, services, topology),
+    containers: linesOf('containers'),
+    vip: readVipView(sections, address, topology.vip.address),
+    kubelet: kubeletAge(linesOf, services),
+    keepalivedConf: sections.get('keepalived.conf') ?? '',
+  };
+}
+
+type Lines = (title: string) => readonly string[];
+type Properties = Readonly<Record<string, string>>;
+
+function otherParts(linesOf: Lines, services: readonly Properties[]): Properties {
+  const mounts = linesOf('mounts').map((line) => line.split(' '));
+  return {
+    units: sorted(
+      services.map(
+        ({ Id = '', ActiveState = '', UnitFileState = '' }) => `${Id} ${ActiveState} ${UnitFileState}`,
+      ),
+    ),
+    'failed units': sorted(linesOf('failed units')),
+    mounts: sorted(
+      mounts.flatMap(([, path = '', type]) => (PASSING.test(path) ? [] : [`${path} ${type ?? ''}`])),
+    ),
+    // Without a match, the shell prints the pattern.
+    'files of holdfast': sorted(linesOf('files').filter((path) => !path.includes('*'))),
+    manifests: sorted(linesOf('manifests')),
+    limits: sorted(linesOf('limits')),
+  };
+}
+
+function livesOf(linesOf: Lines, services: readonly Properties[], topology: Description): Properties {
+  const [init = '', bootId = ''] = linesOf('boot');
+  const lives: Record<string, string> = { [BOOT]: `${statOf(init).since} ${bootId}` };
+  for (const {
+    Id = '',
+    LoadState,
+    ActiveState = '',
+    ExecMainStartTimestampMonotonic: since = '',
+  } of services) {
+    if (LoadState !== 'loaded' || WITHOUT_LIFE.includes(Id)) continue;
+    lives[Id] = ActiveState === 'active' ? `active ${SINCE} ${since}` : ActiveState;
+  }
+  const processes = linesOf('processes').map(statOf);
+  for (const process of withoutUnit(topology)) {
+    const own = processes.filter(({ name }) => name === process.slice(0, NAME_LENGTH));
+    // Of processes that fork under their own name, such as keepalived, only the parent counts.
+    const parents = own.filter(({ parent }) => !own.some(({ pid }) => pid === parent));
+    const times = parents.map(({ since }) => Number(since)).sort((one, other) => one - other);
+    if (times.length > 0) lives[process] = times.map((since) => `${SINCE} ${since}`).join(', ');
+  }
+  const kills = linesOf('OOM kills').map((line) => Number(line.split(' ')[1]));
+  if (kills.length > 0) lives[OOM_KILLS] = String(kills.reduce((sum, one) => sum + one, 0));
+  return lives;
+}
+
+function kubeletAge(linesOf: Lines, services: readonly Properties[]): KubeletAge {
+  const [init = '', , uptime = ''] = linesOf('boot');
+  const uptimeS = Number(uptime.split(' ')[0]);
+  // proc(5): the time of the boot, in seconds since 1970
+  const btime = linesOf('clock').find((line) => line.startsWith('btime '));
+  const unit = services.find(({ Id }) => Id === 'kubelet.service');
+  const child = linesOf('processes')
+    .map(statOf)
+    .find(({ name }) => name === 'kubelet');
+  const startedS =
+    unit?.['ActiveState'] === 'active'
+      ? Number(unit['ExecMainStartTimestampMonotonic']) / 1e6
+      : Number((child ?? statOf(init)).since) / TICKS_PER_SECOND;
+  return { ageS: uptimeS - startedS, nowS: Number(btime?.split(' ')[1]) + uptimeS };
+}
+
+function withoutUnit(topology: Description): readonly ProcessName[] {
+  return PROCESSES.filter((process) => supervisorOf(process, topology) !== 'systemd');
+}
+
+/** With the units of distributions that run several programs in one, such as k3s. */
+function servicesOf({ cluster }: Description): readonly string[] {
+  const used = PARENT_UNITS.filter((parent) => cluster?.components.some(({ unit }) => unit === parent));
+  return [...SERVICES, ...used.map((unit) => `${unit}.service`)];
+}
+
+interface Stat {
+  readonly pid: string;
+  readonly name: string;
+  readonly parent: string;
+  /** Clock ticks since boot. */
+  readonly since: string;
+}
+
+/** A line of /proc/<pid>/stat (proc(5)): "<pid> (<name>) <state> <parent> …", the start time is field 22. */
+function statOf(line: string): Stat {
+  const [, pid = '', name = '', rest = ''] = /^(\d+) \((.*)\) (.*)$/.exec(line) ?? [];
+  const fields = rest.split(' ');
+  return { pid, name, parent: fields[1] ?? '', since: fields[19] ?? '' };
+}
+
+/** The properties of a unit, as `systemctl show` prints them. */
+function propertiesOf(text: string): Properties {
+  return Object.fromEntries(
+    text.split('\n').flatMap((line) => {
+      const at = line.indexOf('=');
+      return at < 0 ? [] : [[line.slice(0, at), line.slice(at + 1)]];
+    }),
+  );
+}

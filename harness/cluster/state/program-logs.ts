@@ -1,0 +1,183 @@
+// Reads what the programs of a cluster logged on one host in a certain period, whatever supervises them. Read-only.
+import type { Host } from '../../hosts/host.ts';
+import type { Description } from '../../model/description.ts';
+import { rowOf } from '../../model/facts.ts';
+import type { LoggingProgram } from '../../record/events.ts';
+import { printable } from '../../util/escape.ts';
+import { sectionsOf } from '../sections.ts';
+
+/** Where a program logs: a systemd unit, a file in the format of klog, or pods with the API's names, which may contain "*". */
+interface LogSource {
+  readonly program: LoggingProgram;
+  readonly place: `unit=${string}` | `file=${string}` | `pod=${string}`;
+  /** The host may not run it. */
+  readonly isOptional?: true;
+  /** The place is the log of its parent, which names the program in each of its lines. */
+  readonly isChild?: boolean;
+}
+
+const OPTIONAL: readonly LogSource[] = [
+  { program: 'kube-proxy', place: 'pod=kube-proxy-*', isOptional: true },
+  { program: 'haproxy', place: 'pod=haproxy-*', isOptional: true },
+  { program: 'haproxy', place: 'unit=haproxy', isOptional: true },
+];
+
+export interface ProgramLine {
+  readonly program: LoggingProgram;
+  /** By the clock of the host. */
+  readonly epochMs: number;
+  /** May contain secrets. */
+  readonly text: string;
+}
+
+export interface ProgramLogs {
+  /** Includes the first line of each container, which can be older than the period. */
+  readonly lines: readonly ProgramLine[];
+  /** Time of the oldest line that the host still has, by log. */
+  readonly begins: ReadonlyMap<LoggingProgram | 'system journal', number>;
+  /** Programs whose log could not be found or read completely, with the reason. */
+  readonly missing: readonly string[];
+}
+
+const TIMEOUT_MS = 10_000;
+/** Of the lines of one program. */
+const LOG_BYTES = 1024 * 1024;
+/** Of a container's file, from its end. kubelet starts a new file after 10 MiB; Docker, by default, never. */
+const FILE_BYTES = 20 * LOG_BYTES;
+
+/**
+ * awk: lines of a container's log in the period, and the first one. Files of the CRI have the host's local time or UTC; Docker's
+ * json-file has UTC at the end of each line. The first line may be incomplete.
+ */
+const IN_PERIOD = `{ stamp = $1 }
+/^[{]/ { stamp = match($0, /"time":"[^"]*"/) ? substr($0, RSTART + 8, RLENGTH - 9) : "" }
+{ second = substr(stamp, 1, 19); isUtc = stamp ~ /Z$/ }
+NR <= 2 || (second >= (isUtc ? from_utc : from) && second <= (isUtc ? to_utc : to))`;
+
+/** awk: lines of klog, which have the local time without a year, in the format of the CRI. */
+const AS_OF_CONTAINER = `/^[IWEF][0-9][0-9][0-9][0-9] / { print year "-" substr($1, 2, 2) "-" substr($1, 4, 2) "T" $2 zone " stderr F " $0 }`;
+
+/**
+ * Arguments: the ends of the period, in seconds before now, so that the host's clock may be wrong; then the places.
+ *
+ * kubelet links the logs of all containers in /var/log/containers, in every version, but only after they have started: if it is restarted
+ * just then, they are only in /var/log/pods. It keeps those of the last dead container, and compresses files only after it has started two
+ * more.
+ */
+const SCRIPT = `now=$(date +%s); since=$((now - $1)); until=$((now - $2 + 1)); shift 2
+second() { date "$@" +%Y-%m-%dT%H:%M:%S; }
+from=$(second -d "@$since"); to=$(second -d "@$until")
+from_utc=$(second -u -d "@$since"); to_utc=$(second -u -d "@$until")
+journal() { journalctl --quiet --no-pager --output=short-unix "$@" 2> /dev/null; }
+files() { for log in $(readlink -f /var/log/containers/\${1}_*.log /var/log/pods/*_\${1}_*/*/*.log); do ls "$log" "$log".*; done 2> /dev/null |
+  grep -v '\\.gz$' | sort -u; }
+period() { awk -v from="$from" -v to="$to" -v from_utc="$from_utc" -v to_utc="$to_utc" '${IN_PERIOD}'; }
+containers() { for file in $(files "$1"); do echo "$file"; tail -c ${FILE_BYTES} "$file" | period; done; }
+klog() { tail -c ${FILE_BYTES} "$1" | awk -v year="$(date +%Y)" -v zone="$(date +%:z)" '${AS_OF_CONTAINER}' | period; }
+echo '@@ system journal'; journal | head -n 1
+for place in "$@"; do
+  echo "@@ $place"
+  case $place in
+    unit=*) journal --unit="\${place#unit=}" --since="@$since" --until="@$until" ;;
+    file=*) klog "\${place#file=}" ;;
+    pod=*) containers "\${place#pod=}" ;;
+  esac | head -c ${LOG_BYTES}
+  echo
+done`;
+
+/** @param agoS the period, in seconds before now. @throws CommandError when the host does not answer in time */
+export async function readProgramLogs(
+  host: Host,
+  topology: Description,
+  agoS: { readonly from: number; readonly to: number },
+): Promise<ProgramLogs> {
+  const sources = sourcesOn(host.name, topology);
+  const places = sources.map(({ place }) => place);
+  // The cluster may be busy recovering.
+  const argv = ['nice', 'sh', '-c', SCRIPT, 'sh', String(Math.ceil(agoS.from)), String(Math.floor(agoS.to))];
+  const { stdout } = await host.run([...argv, ...new Set(places)], { timeoutMs: TIMEOUT_MS });
+  const sections = sectionsOf(stdout);
+  const begins = new Map<LoggingProgram | 'system journal', number>();
+  const journalBegins = parseLogLine(sections.get('system journal') ?? '')?.epochMs;
+  if (journalBegins !== undefined) begins.set('system journal', journalBegins);
+  const missing = journalBegins === undefined ? ['system journal: it could not be read'] : [];
+  const lines = sources.flatMap(({ program, place, isOptional, isChild = false }) => {
+    const text = sections.get(place) ?? '';
+    const all = text.split('\n').flatMap((line) => parseLogLine(line) ?? []);
+    const found = isChild ? all.flatMap((line) => lineOfChild(line, program) ?? []) : all;
+    if (text.length >= LOG_BYTES) missing.push(`${program}: it logged more than 1 MiB`);
+    if (place.startsWith('pod=')) {
+      const firstMs = found.reduce((least, { epochMs }) => Math.min(least, epochMs), Infinity);
+      if (found.length > 0) begins.set(program, firstMs);
+      // The names of its files are listed even if they are empty, as after a rotation.
+      else if (!isOptional && text.trim() === '')
+        missing.push(`${program}: its containers have no log files`);
+    }
+    return found.map((line) => ({ program, ...line }));
+  });
+  return { lines, begins, missing };
+}
+
+function sourcesOn(host: string, topology: Description): readonly LogSource[] {
+  const components = topology.cluster.components.filter((one) => one.host === host);
+  const { kubeletLog, podsWithoutManifests = [] } = rowOf(topology);
+  return [
+    ...components.flatMap(({ program, supervisor, unit, pod = `${program}-${host}` }): LogSource[] => {
+      if (supervisor === 'static-pod' || podsWithoutManifests.includes(program))
+        return [{ program, place: `pod=${pod}` }];
+      if (program === 'kubelet' && kubeletLog) return [{ program, place: `file=${kubeletLog}` }];
+      if (program === 'kube-vip') return [{ program, place: 'pod=kube-vip-*' }];
+      // Part of another program's process, such as that of k3s.
+      return unit === undefined ? [] : [{ program, place: `unit=${unit}`, isChild: supervisor === 'parent' }];
+    }),
+    ...OPTIONAL,
+  ];
+}
+
+/**
+ * Parses a line of `journalctl --output=short-unix`, of a CRI log, or of Docker's json-file. Times that the program itself printed are
+ * left out.
+ * @returns undefined for anything else, such as further lines of a message
+ */
+export function parseLogLine(line: string): Omit<ProgramLine, 'program'> | undefined {
+  const journal = /^(\d+\.\d+) \S+ (.+?)(?:\[\d+\])?: (.*)/.exec(line);
+  if (journal) {
+    const [, seconds, identifier, message = ''] = journal;
+    return timed(Number(seconds) * 1000, identifier === 'systemd' ? `systemd: ${message}` : message);
+  }
+  if (line.startsWith('{')) return parseJsonLine(line);
+  const [, stamp = '', message = ''] = /^(\S+) std(?:out|err) [FP]\S* (.*)/.exec(line) ?? [];
+  return timed(Date.parse(stamp), message);
+}
+
+/** k0s logs what its children print: level=info msg="E1224 …" component=etcd stream=stderr */
+function lineOfChild(
+  { epochMs, text }: Omit<ProgramLine, 'program'>,
+  program: LoggingProgram,
+): Omit<ProgramLine, 'program'> | undefined {
+  const [, quoted, word = '', component] =
+    /^level=\w+ msg=(?:"((?:[^"\\]|\\.)*)"|(\S+)) component=(\S+)/.exec(text) ?? [];
+  return component === program ? timed(epochMs, quoted?.replace(/\\(.)/g, '$1') ?? word) : undefined;
+}
+
+function parseJsonLine(line: string): Omit<ProgramLine, 'program'> | undefined {
+  try {
+    const { log, time } = JSON.parse(line) as { readonly log?: unknown; readonly time?: unknown };
+    return timed(Date.parse(String(time)), String(log).trimEnd());
+  } catch {
+    // Cut off.
+    return undefined;
+  }
+}
+
+function timed(epochMs: number, message: string): Omit<ProgramLine, 'program'> | undefined {
+  if (Number.isNaN(epochMs) || message === '') return undefined;
+  return { epochMs, text: withoutTime(printable(message)) };
+}
+
+/** Of klog ("E1224 04:09:54.835429       1 controller.go:145] …"), logrus (time="…"), zap ("ts":"…") and others. */
+function withoutTime(message: string): string {
+  return message
+    .replace(/^([IWEF])\d{4} [\d:.]+ +\d+ /, '$1 ')
+    .replace(/(?:"ts":|time=|^)"?\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+(?:Z|[+-]\d\d:?\d\d)?"?,? ?/, '');
+}

@@ -1,0 +1,168 @@
+// Steady state of attached clusters, from what their hosts and API say.
+import { describe, expect, test } from 'vitest';
+import { BALANCED, STACKED, STACKED_INSTANCES } from '../../../fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
+import { controlPlanePods } from '../../model/control-plane-pods.ts';
+import type { HostPlan } from '../../model/description.ts';
+import { etcdEndpoints } from '../../model/etcd-shell.ts';
+import type { Plan } from '../../model/topology/topology.ts';
+import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { Cluster, PodContainers } from '../cluster.ts';
+import { steadyStateAttempts } from './steady.ts';
+
+describe('steady state', () => {
+  const RUNNING_CONTAINER = 'a'.repeat(64);
+  const RUNNING = ['kube-apiserver', 'kube-controller', 'kube-scheduler', 'keepalived'];
+
+  /** The output of the script that inspects a host, whose kubelet has been running for 99 s. */
+  const outputOf = ({ address }: HostPlan, vip: string | undefined, processes: readonly string[]): string =>
+    `@@ neighbour
+@@ links
+2: eth0: <UP> mtu 1500 link/ether 02:42:0a:0a:66:5b brd ff:ff:ff:ff:ff:ff
+@@ addresses
+2: eth0    inet ${address}/23 brd 10.10.103.255 scope global eth0
+${vip === undefined ? '' : `2: eth0    inet ${vip}/24 scope global eth0`}
+@@ services
+Id=kubelet.service
+LoadState=loaded
+ActiveState=active
+UnitFileState=enabled
+ExecMainStartTimestampMonotonic=1000000
+@@ boot
+1 (systemd) S 0
+c77d1044
+100.00 180.00
+@@ clock
+btime 1000
+@@ processes
+${processes.map((name, index) => `${index + 7} (${name}) S 1`).join('\n')}
+@@ containers
+${RUNNING_CONTAINER}
+`;
+
+  interface Seen {
+    /** Default: the preferred one. */
+    readonly holder?: string;
+    readonly instances?: readonly VrrpInstance[];
+    /** Host → the processes that still run there; default: all. */
+    readonly running?: Readonly<Record<string, readonly string[]>>;
+    /** Pod → whether it is Ready; default: all are. */
+    readonly pods?: Readonly<Record<string, boolean>>;
+    readonly containers?: readonly PodContainers[];
+    /** Host → when its kubelet last reported; default: a second ago. */
+    readonly leaseRenewedS?: Readonly<Record<string, number>>;
+    /** Masters whose apiserver says so. */
+    readonly notReady?: readonly string[];
+  }
+
+  const clusterWith = (topology: Plan, seen: Seen) => {
+    const { holder = 'cp-1', instances = STACKED_INSTANCES, running = {}, pods = {} } = seen;
+    const allPods = Object.fromEntries(
+      controlPlanePods(topology, new Map()).notReady.map((pod) => [pod, true]),
+    );
+    const lab = fakeLab(topology);
+    for (const plan of topology.hosts) {
+      const vip = plan.name === holder ? topology.vip.address : undefined;
+      lab.host(plan.name).when('sh -s', { stdout: outputOf(plan, vip, running[plan.name] ?? RUNNING) });
+    }
+    lab.observer.when('sh -c', { stdout: '' });
+    const names = topology.hosts.map(({ name }) => name);
+    const cluster = {
+      topology,
+      lab,
+      nodeStates: () => Promise.resolve({ ready: names, notReady: [] }),
+      heartbeatsMs: () =>
+        Promise.resolve(new Map(names.map((name) => [name, (seen.leaseRenewedS?.[name] ?? 1_099) * 1000]))),
+      controlPlanePods: () =>
+        Promise.resolve({
+          ...controlPlanePods(topology, new Map(Object.entries({ ...allPods, ...pods }))),
+          containers: seen.containers ?? [],
+        }),
+      dnsReplicas: () => Promise.resolve(undefined),
+      etcdHealthy: () => Promise.resolve(etcdEndpoints(topology)),
+      vrrpInstances: () => Promise.resolve(instances),
+      mastersNotReady: () => Promise.resolve(seen.notReady ?? []),
+      vipError: () => Promise.resolve(undefined),
+    } as unknown as Cluster;
+    return { cluster, lab };
+  };
+
+  /** Each call returns the first condition that does not hold, and the hosts that got a command. */
+  const attemptsOn = (topology: Plan, seen: Seen) => {
+    const { cluster, lab } = clusterWith(topology, seen);
+    const next = steadyStateAttempts(cluster);
+    return async (): Promise<{ readonly missing: string; readonly asked: readonly string[] }> => {
+      const attempt = await next();
+      const asked = [...lab.hosts, lab.observer].filter(({ commands }) => commands.splice(0).length > 0);
+      return {
+        missing: 'missing' in attempt ? attempt.missing : 'steady',
+        asked: asked.map(({ name }) => name),
+      };
+    };
+  };
+
+  const firstMissing = async (topology: Plan, seen: Seen): Promise<string> =>
+    (await attemptsOn(topology, seen)()).missing;
+
+  test('requires the VIP on the master that the live configuration prefers', async () => {
+    expect(await firstMissing(STACKED, {})).toBe('steady');
+    expect(await firstMissing(STACKED, { holder: 'cp-2' })).toContain('held by cp-2, expected cp-1');
+  });
+
+  test.each<[string, Partial<VrrpInstance>]>([
+    ['no instance preempts', { preempt: false }],
+    ['all priorities are equal', { priority: 100 }],
+  ])('accepts the VIP on any master if %s', async (_, change) => {
+    const instances = STACKED_INSTANCES.map((instance) => ({ ...instance, ...change }));
+    expect(await firstMissing(STACKED, { instances, holder: 'cp-2' })).toBe('steady');
+  });
+
+  test('waits for an apiserver that is not ready, whatever its pod says', async () => {
+    expect(await firstMissing(STACKED, { notReady: ['cp-2'] })).toBe(
+      'every apiserver is ready: no, not on cp-2',
+    );
+  });
+
+  test('lists masters without keepalived', async () => {
+    const running = { 'cp-3': RUNNING.slice(0, 3) };
+    expect(await firstMissing(STACKED, { running })).toBe('keepalived runs on every master: no, not on cp-3');
+  });
+
+  test('waits for kubelets that have not reached the API recently, and meanwhile inspects only one host', async () => {
+    const leaseRenewedS = { 'cp-2': 1_079, 'cp-3': 1_079 };
+    const attempt = attemptsOn(STACKED, { leaseRenewedS });
+    const waiting = 'every kubelet reports to the API: no, waiting for';
+    const everyone = [...STACKED.hosts, STACKED.observer].map(({ name }) => name);
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-2, cp-3`, asked: everyone });
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-2`, asked: ['cp-2'] });
+    leaseRenewedS['cp-2'] = 1_099;
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-3`, asked: everyone });
+    expect(await attempt()).toEqual({ missing: `${waiting} cp-3`, asked: ['cp-3'] });
+    leaseRenewedS['cp-3'] = 1_099;
+    expect(await attempt()).toEqual({ missing: 'steady', asked: everyone });
+  });
+
+  test('lists control-plane pods that are missing or not Ready', async () => {
+    const pods = { 'kube-system/kube-apiserver-cp-2': false, 'kube-system/kube-scheduler-cp-3': false };
+    expect(await firstMissing(BALANCED, { pods })).toBe(
+      'control-plane pods of every master Ready: no, not Ready: ' +
+        'kube-system/kube-apiserver-cp-2, kube-system/kube-scheduler-cp-3',
+    );
+    expect(controlPlanePods(TOPOLOGY, new Map()).notReady).toHaveLength(9);
+  });
+
+  test('lists control-plane pods that the API still shows as Ready after their containers have ended', async () => {
+    const schedulers = (second: string): readonly PodContainers[] =>
+      Object.entries({ 'cp-1': RUNNING_CONTAINER, 'cp-2': second, 'cp-3': RUNNING_CONTAINER }).map(
+        ([host, id]) => ({ pod: `kube-system/kube-scheduler-${host}`, host, ids: [id] }),
+      );
+    const containers = schedulers(RUNNING_CONTAINER);
+    const pods = Object.fromEntries(containers.map(({ pod }) => [pod, true]));
+    expect(await firstMissing(STACKED, { pods, containers })).toBe('steady');
+    const attempt = attemptsOn(STACKED, { pods, containers: schedulers('b'.repeat(64)) });
+    const missing = 'control-plane processes run: no, ended: kube-system/kube-scheduler-cp-2';
+    expect(await attempt()).toMatchObject({ missing });
+    expect(await attempt()).toEqual({ missing, asked: ['cp-2'] });
+  });
+});

@@ -1,0 +1,272 @@
+// Steady state: the conditions that must hold before a fault is injected, and again afterwards.
+import { clusterMembers, type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { etcdEndpoints } from '../../model/etcd-shell.ts';
+import { isLab, missingRequirement, type Need, releaseOf, supervisorOf } from '../../model/facts.ts';
+import { effectivePriority, electMaster } from '../../model/vrrp.ts';
+import { asError } from '../../util/errors.ts';
+import type { Attempt } from '../../util/wait.ts';
+import type { Cluster } from '../cluster.ts';
+import { type HostStates, inspectHosts } from './host-state.ts';
+import { askForVip, misledBy } from './vip-neighbours.ts';
+
+/** What was found instead of the condition; undefined when it holds. `because`: why it does not apply to this cluster. */
+type Finding = string | OnHost | { readonly because: string } | undefined;
+
+/** Of a condition that each host meets by itself. Its check skips the hosts that were not inspected. */
+interface OnHost {
+  readonly instead: string;
+  /** One of the hosts that do not meet it. */
+  readonly host: string;
+}
+
+interface Condition {
+  readonly needs?: readonly Need[];
+  /** In labs, another condition covers it. */
+  readonly isForAttached?: true;
+  /** Needs only requests to the API, no commands on hosts. */
+  readonly asksApi?: true;
+  readonly check: (cluster: Cluster, inspected: Promise<HostStates>) => Promise<Finding>;
+}
+
+/** Twice the interval at which kubelet reports. */
+const REPORT_IS_FRESH_S = 20;
+
+const CONDITIONS: Readonly<Record<string, Condition>> = {
+  /**
+   * Not when a kubelet has just started, or has not reached the API recently: the API then still shows its old state, because a node
+   * becomes NotReady only after 40 s or more. After a network failure, kubelet can need that long to notice that its connection is dead.
+   */
+  'every kubelet reports to the API': {
+    check: async (cluster, inspected) => {
+      const { kubeletSettlesS } = releaseOf(cluster.topology);
+      const [hosts, reportedMs] = await Promise.all([inspected, cluster.heartbeatsMs()]);
+      const silent = clusterMembers(cluster.topology).filter(({ name }) => {
+        const kubelet = hosts.get(name)?.kubelet;
+        if (!kubelet) return false;
+        if (kubelet.ageS < kubeletSettlesS) return true;
+        const sinceS = kubelet.nowS - Math.min(kubelet.ageS, REPORT_IS_FRESH_S);
+        return (reportedMs.get(name) ?? 0) <= sinceS * 1000;
+      });
+      const [first] = silent;
+      return first && { instead: `waiting for ${namesOf(silent).join(', ')}`, host: first.name };
+    },
+  },
+  // After a reboot or a network failure, the API can show the old state of a pod for another 10 s.
+  'control-plane processes run': {
+    check: async (cluster, inspected) => {
+      const [hosts, { ready, containers }] = await Promise.all([inspected, cluster.controlPlanePods()]);
+      const ended = containers.filter(({ pod, host, ids }) => {
+        const running = hosts.get(host)?.containers;
+        return running && ready.includes(pod) && ids.some((id) => !running.includes(id));
+      });
+      const [first] = ended;
+      return first && { instead: `ended: ${ended.map(({ pod }) => pod).join(', ')}`, host: first.host };
+    },
+  },
+  'all nodes Ready': {
+    asksApi: true,
+    check: async (cluster) => {
+      const { ready } = await cluster.nodeStates();
+      const names = namesOf(clusterMembers(cluster.topology));
+      return without(
+        'not Ready:',
+        names.filter((name) => !ready.includes(name)),
+      );
+    },
+  },
+  'all logapi replicas available': {
+    asksApi: true,
+    needs: ['workload'],
+    check: async (cluster) => {
+      const { wanted, available } = await cluster.logapiReplicas();
+      return wanted > 0 && available === wanted ? undefined : `${available} of ${wanted} available`;
+    },
+  },
+  'logapi answers on every node': {
+    needs: ['workload'],
+    check: async (cluster) => without('not on', await cluster.nodesWithoutLogapi()),
+  },
+  'VIP on the preferred master alone': {
+    needs: ['vip'],
+    check: async (cluster, inspected) => {
+      const hosts = await inspected;
+      const holders = [...hosts].flatMap(([name, { vip }]) => (vip.holds ? [name] : []));
+      const preferred = await preferredNow(cluster, hosts);
+      const isRight = preferred === undefined || holders[0] === preferred;
+      return holders.length === 1 && isRight
+        ? undefined
+        : `held by ${holders.join(', ') || 'no master'}, expected ${preferred ?? 'exactly one master'}`;
+    },
+  },
+  // Even when the VIP is on the right master, clients may still send to the previous one.
+  'API answers through the VIP': { check: (cluster) => cluster.vipError() },
+  'every host sends to the holder of the VIP': {
+    needs: ['vip'],
+    check: async ({ lab }, inspected) => {
+      const observer = await askForVip(lab.observer, lab.descriptor.topology.vip.address);
+      const views = [...(await inspected)].map(([name, { vip }]) => [name, vip] as const);
+      const misled = misledBy(new Map([...views, observer]));
+      return misled ? without('outdated ARP entry on', misled.hosts) : 'not exactly one master holds it';
+    },
+  },
+  'keepalived runs on every master': { needs: ['vrrp'], check: runsOnMasters('keepalived') },
+  // It exits when it loses its lease, and kubelet waits longer before each restart.
+  'kube-vip runs on every master': { needs: ['kube-vip'], check: runsOnMasters('kube-vip') },
+  // A scenario may have deployed another variant than the topology's.
+  'no pod of kube-dns missing': {
+    check: async (cluster) => {
+      const { dns = 'none' } = cluster.topology;
+      const replicas = await cluster.dnsReplicas();
+      if (!replicas) return dns === 'none' ? undefined : 'kube-dns is not deployed';
+      const { wanted, available } = replicas;
+      // On a cluster with another DNS, it may be scaled to zero on purpose.
+      const isWanted = wanted > 0 || dns === 'none';
+      return isWanted && available === wanted ? undefined : `${available} of ${wanted} available`;
+    },
+  },
+  'all etcd members healthy': {
+    check: async (cluster) => {
+      const healthy = await cluster.etcdHealthy();
+      const missing = etcdEndpoints(cluster.topology).filter((endpoint) => !healthy.includes(endpoint));
+      return without('not healthy:', missing);
+    },
+  },
+  // Not all distributions run them as pods with a readiness probe.
+  'every apiserver is ready': {
+    asksApi: true,
+    isForAttached: true,
+    check: async (cluster) => without('not on', await cluster.mastersNotReady()),
+  },
+  'control-plane pods of every master Ready': {
+    asksApi: true,
+    check: async (cluster) => {
+      const { ready, notReady } = await cluster.controlPlanePods();
+      if (ready.length + notReady.length > 0) return without('not Ready:', notReady);
+      return { because: 'no master runs its control plane as static pods' };
+    },
+  },
+};
+
+function runsOnMasters(process: 'keepalived' | 'kube-vip'): Condition['check'] {
+  return async ({ topology }, inspected) => {
+    const hosts = await inspected;
+    const isUnit = supervisorOf(process, topology) === 'systemd';
+    const silent = hostsWithRole(topology, 'master').filter(({ name }) => {
+      const lives = hosts.get(name)?.lives ?? {};
+      return isUnit ? !lives[`${process}.service`]?.startsWith('active') : lives[process] === undefined;
+    });
+    return without('not on', namesOf(silent));
+  };
+}
+
+function namesOf(hosts: readonly HostPlan[]): readonly string[] {
+  return hosts.map(({ name }) => name);
+}
+
+function without(what: string, names: readonly string[]): string | undefined {
+  return names.length === 0 ? undefined : `${what} ${names.join(', ')}`;
+}
+
+/**
+ * The master that should hold the VIP while all masters are healthy. undefined: any master, because
+ * keepalived does not preempt, or several masters have the highest priority.
+ */
+async function preferredNow(cluster: Cluster, hosts: HostStates): Promise<string | undefined> {
+  const instances = await cluster.vrrpInstances(hosts);
+  const best = electMaster(instances);
+  if (!best?.preempt) return undefined;
+  const equals = instances.filter((one) => effectivePriority(one) === effectivePriority(best));
+  return equals.length === 1 ? best.host : undefined;
+}
+
+function conditionsFor({ topology }: Cluster): readonly (readonly [name: string, Condition])[] {
+  return Object.entries(CONDITIONS).filter(
+    ([, { needs, isForAttached }]) =>
+      !missingRequirement(topology, needs) && !(isForAttached && isLab(topology)),
+  );
+}
+
+export interface SteadyFindings {
+  readonly ok: boolean;
+  /** One line per condition. */
+  readonly findings: readonly string[];
+  /** Conditions that do not hold. */
+  readonly broken: readonly Inspected[];
+  /** undefined when a host did not answer. */
+  readonly hosts: HostStates | undefined;
+}
+
+/** Checks every condition once. A condition that cannot be checked does not hold. */
+export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindings> {
+  const inspected = inspectHosts(cluster.lab);
+  const conditions = conditionsFor(cluster);
+  const inspectWhere = (asksApi: boolean): Promise<readonly Inspected[]> =>
+    Promise.all(
+      conditions
+        .filter(([, condition]) => (condition.asksApi ?? false) === asksApi)
+        .map((condition) => inspect(cluster, condition, inspected)),
+    );
+  const ofHosts = await inspectWhere(false);
+  // Until every kubelet has reported, the API may show an old state. It may also report a pod that has just started meanwhile.
+  const answers = [...ofHosts, ...(await inspectWhere(true))];
+  const broken = answers.filter(({ ok }) => !ok);
+  const hosts = await inspected.catch(() => undefined);
+  return { ok: broken.length === 0, findings: answers.map(({ line }) => line), broken, hosts };
+}
+
+/**
+ * Attempts for waitFor: the findings once all conditions hold, or the first that does not. Commands on hosts slow down a cluster that
+ * is recovering on the same machine. So they run only when the API reports no problem, and while one host is behind, only there.
+ */
+export function steadyStateAttempts(cluster: Cluster): () => Promise<SteadyAttempt> {
+  const conditions = conditionsFor(cluster);
+  let awaited: Inspected | undefined;
+  return async () => {
+    for (const condition of conditions.filter(([, { asksApi }]) => asksApi)) {
+      const found = await inspect(cluster, condition, Promise.resolve(new Map()));
+      if (!found.ok) return missing(found);
+    }
+    const condition = conditions.find(([name]) => name === awaited?.condition);
+    if (condition && awaited?.host !== undefined) {
+      const found = await inspect(cluster, condition, inspectHosts(cluster.lab, [awaited.host]));
+      if (!found.ok) return missing(found);
+    }
+    const findings = await inspectSteadyState(cluster);
+    [awaited] = findings.broken;
+    return awaited ? missing(awaited) : { done: findings };
+  };
+}
+
+export type SteadyAttempt = Attempt<SteadyFindings> & {
+  /** The name of the condition that is missing. */
+  readonly condition?: string;
+};
+
+function missing({ condition, line }: Inspected): SteadyAttempt {
+  return { missing: line, condition };
+}
+
+interface Inspected {
+  readonly condition: string;
+  readonly ok: boolean;
+  readonly line: string;
+  /** Inspecting this host is enough to see that the condition still does not hold. */
+  readonly host?: string;
+}
+
+async function inspect(
+  cluster: Cluster,
+  [name, { check }]: readonly [name: string, Condition],
+  inspected: Promise<HostStates>,
+): Promise<Inspected> {
+  const found = await check(cluster, inspected).catch((thrown: unknown) => asError(thrown).message);
+  if (typeof found === 'string') return { condition: name, ok: false, line: `${name}: no, ${found}` };
+  if (found && 'host' in found) {
+    return { condition: name, ok: false, line: `${name}: no, ${found.instead}`, host: found.host };
+  }
+  return {
+    condition: name,
+    ok: true,
+    line: found ? `${name}: not checked, ${found.because}` : `${name}: yes`,
+  };
+}

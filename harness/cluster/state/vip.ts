@@ -1,0 +1,20 @@
+// Finds the masters that hold the VIP, by their interface addresses.
+import type { Host } from '../../hosts/host.ts';
+import { filterAsync } from '../../util/filter-async.ts';
+
+/** Names of the hosts that currently have the address. Leaves out hosts that do not answer. */
+export async function vipHolders(
+  masters: readonly Host[],
+  vip: string,
+  signal?: AbortSignal,
+): Promise<readonly string[]> {
+  const argv = ['ip', '-4', '-oneline', 'address', 'show', 'to', `${vip}/32`];
+  const options = { timeoutMs: 5_000, ...(signal && { signal }) };
+  const holders = await filterAsync(masters, (host) =>
+    host.run(argv, options).then(
+      ({ stdout }) => stdout.includes(vip),
+      () => false,
+    ),
+  );
+  return holders.map(({ name }) => name);
+}

@@ -1,0 +1,37 @@
+// Reads a host's keepalived.conf together with what only the host knows: the files it includes, and which "@ID" lines apply there.
+
+import type { Host } from '../../hosts/host.ts';
+
+/**
+ * `keepalived_conf <file>` for POSIX sh prints the file with the included ones in place. "@ID" lines are compared with keepalived's
+ * option --config-id, by default the short host name (keepalived(8)). Most files have neither, and are printed as they are.
+ */
+export const KEEPALIVED_CONF = `
+keepalived_id() {
+  { for pid in $(pgrep -x keepalived); do tr '\\0' '\\n' < "/proc/$pid/cmdline"; done |
+    sed -n -e 's/^--config-id=//p' -e 's/^-i\\(.\\)/\\1/p' -e '/^-i$/{n;p;}' -e '/^--config-id$/{n;p;}'
+    uname -n | cut -d . -f 1; } | head -n 1
+}
+keepalived_conf() (
+  if ! grep -qE '^[[:space:]]*(include|@)' "$1"; then cat "$1"; exit; fi
+  id=\${id:-$(keepalived_id)}; depth="$depth."
+  cd "$(dirname "$1")" && [ "\${#depth}" -lt 10 ] || exit
+  sed -e "s/^[[:space:]]*@\${id}[[:space:]]//" -e "s/^[[:space:]]*@^\${id}[[:space:]].*//" \\
+    -e 's/^[[:space:]]*@^[^[:space:]]*[[:space:]]//' -e 's/^[[:space:]]*@.*//' "$(basename "$1")" |
+    while IFS= read -r line || [ -n "$line" ]; do
+      case $line in *include*)
+        # The shell expands the pattern.
+        set -- $line
+        case $1 in include | include[rmwba])
+          shift; for file; do if [ -f "$file" ]; then keepalived_conf "$file"; echo; fi; done; continue ;;
+        esac ;;
+      esac
+      printf '%s\\n' "$line"
+    done
+)`;
+
+export async function downloadKeepalivedConf(host: Host, file: string): Promise<string> {
+  const stdin = `${KEEPALIVED_CONF}\nkeepalived_conf "$1"`;
+  const { stdout } = await host.run(['sh', '-s', file], { stdin, timeoutMs: 10_000 });
+  return stdout;
+}

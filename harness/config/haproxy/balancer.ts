@@ -1,0 +1,32 @@
+// The HAProxy through which clients reach the apiservers.
+import type { BalancerTimes } from '../../model/description.ts';
+import { servesApi } from './api-backends.ts';
+import { type Backend, parseHaproxyCfg } from './haproxy-cfg.ts';
+
+/** @returns undefined if no backend of this haproxy.cfg serves the Kubernetes API */
+export function apiBalancerIn(cfg: string): (BalancerTimes & { readonly port: number }) | undefined {
+  const [backend] = parseHaproxyCfg(cfg).backends.filter(servesApi);
+  const [port] = backend?.frontends.flatMap(({ ports }) => ports) ?? [];
+  if (!backend || port === undefined) return undefined;
+  return { port, ...balancerTimes([backend]) };
+}
+
+/** How long clients are sent to a silent host. */
+export function noticedWithinMs({ noticeMs }: BalancerTimes): number {
+  return noticeMs === 'never' ? Infinity : noticeMs;
+}
+
+/** The slowest of all servers. */
+export function balancerTimes(backends: readonly Backend[]): BalancerTimes {
+  const servers = backends.flatMap((backend) => backend.servers);
+  if (!servers.every(({ isChecked }) => isChecked)) return { noticeMs: 'never', hungMs: 'never' };
+  return {
+    noticeMs: Math.max(...servers.map(({ silentMs }) => silentMs)),
+    hungMs: backends.every(expectsAnswer) ? Math.max(...servers.map(({ hungMs }) => hungMs)) : 'never',
+  };
+}
+
+/** Whether the checks need more than a connection: a TLS handshake or a response. */
+function expectsAnswer({ check, servers }: Backend): boolean {
+  return check.kind !== 'connection' || (check.connect?.tls ?? servers.every(({ checksTls }) => checksTls));
+}

@@ -1,0 +1,209 @@
+// Reads the VRRP part of a keepalived.conf as keepalived 2.2 does: instances with their checks and the defaults
+// (keepalived.conf(5); vrrp_complete_instance in keepalived's vrrp.c).
+import type { LintFinding } from '../../model/lint.ts';
+import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
+import { readChecks } from './keepalived-checks.ts';
+import type { ReadInclude } from './keepalived-lines.ts';
+import { fail, type Remark, Settings, valueOf } from './keepalived-settings.ts';
+import { withSyncGroups } from './keepalived-sync-groups.ts';
+import { type ConfBlocks, type ConfNode, parseBlocks } from './keepalived-syntax.ts';
+import { readAddresses, readAuthentication, readState } from './keepalived-values.ts';
+
+export interface ConfSource {
+  /** The host it was read from. */
+  readonly host: string;
+  /** That host's address, which VRRP uses to break ties. */
+  readonly address: string;
+  /** File name for error messages. */
+  readonly file: string;
+  /** What "@ID" lines are compared with; by default the short host name. */
+  readonly configId?: string;
+  /** Without it, included files are not read. */
+  readonly readInclude?: ReadInclude;
+}
+
+export interface KeepalivedConf {
+  readonly instances: readonly VrrpInstance[];
+  /** What keepalived ignores and what holdfast could not read, with file and line. */
+  readonly findings: readonly LintFinding[];
+  /** "vrrp_instance VI_1" and "vrrp_script chk" → file:line */
+  readonly places: ReadonlyMap<string, string>;
+}
+
+/**
+ * Every vrrp_instance of a keepalived.conf, with the checks it tracks.
+ * @throws UsageError "<file>:<line>: expected …, found …" for a file with which keepalived does not start
+ */
+export function parseKeepalivedConf(text: string, source: ConfSource): VrrpInstance[] {
+  return [...readKeepalivedConf(text, source).instances];
+}
+
+/** @throws UsageError as parseKeepalivedConf does */
+export function readKeepalivedConf(text: string, source: ConfSource): KeepalivedConf {
+  const [shortName = ''] = source.host.split('.');
+  const blocks = parseBlocks(text, source.file, { configId: shortName, ...source });
+  const { nodes } = blocks;
+  for (const node of nodes) if (node.keyword === 'vrrp_script') valueOf(node);
+  const [first] = nodes;
+  if (first && !nodes.some(({ keyword }) => BLOCKS.test(keyword))) {
+    fail(first, `expected a setting of keepalived, such as vrrp_instance, found ${first.keyword}`);
+  }
+  const findings: LintFinding[] = [];
+  const remark: Remark = ({ file: at, line }, finding) => {
+    findings.push({ ...finding, where: `${at}:${line}` });
+  };
+  remarkOnBlocks(blocks, remark);
+  remarkOnScriptUser(nodes, remark);
+  const isIncomplete = blocks.unread.length > 0;
+  const instances = unique(nodes, 'vrrp_instance', remark).map((node) =>
+    readInstance(node, nodes, { ...source, isIncomplete }, remark),
+  );
+  const places = nodes.map(
+    ({ keyword, words: [name = ''], file: at, line }) => [`${keyword} ${name}`, `${at}:${line}`] as const,
+  );
+  return {
+    instances: withSyncGroups(instances, unique(nodes, 'vrrp_sync_group', remark), nodes, remark),
+    findings,
+    places: new Map(places.toReversed()),
+  };
+}
+
+/** Everything that keepalived knows outside of blocks. */
+const BLOCKS =
+  /^(global_defs|vrrp_(instance|script|sync_group|track_\w+)|virtual_server(_group)?|static_(ipaddress|routes|rules)|track_(file|group)|bfd_instance|garp_group|net_namespace(_ipvs)?|instance|SSL|linkbeat_\w+|interface_up_down_delays|use_pid_dir|child_wait_time|namespace_with_ipsets)$/;
+
+/** The blocks of this kind. Of several with the same name, keepalived uses the first. */
+function unique(nodes: readonly ConfNode[], kind: string, remark: Remark): readonly ConfNode[] {
+  const names = new Set<string>();
+  return nodes.filter((node) => {
+    if (node.keyword !== kind) return false;
+    const name = valueOf(node);
+    if (names.has(name)) new Settings([], remark).ignored(node, 'an earlier block has the same name');
+    const isNew = !names.has(name);
+    names.add(name);
+    return isNew;
+  });
+}
+
+function remarkOnBlocks({ strayBraces, unread }: ConfBlocks, remark: Remark): void {
+  for (const place of strayBraces) {
+    remark(place, {
+      id: 'stray-brace',
+      severity: 'mistake',
+      what: 'a brace has no counterpart',
+      consequence: 'keepalived may take the lines that follow for settings of another block',
+      remedy: 'add or remove a brace',
+    });
+  }
+  for (const { text, ...place } of unread) {
+    remark(place, {
+      id: 'not-read',
+      severity: 'note',
+      what: `the files that "include ${text}" names were not found`,
+      consequence: 'their settings are missing from this report',
+      remedy: 'copy the included files too, or run holdfast lint on the host',
+    });
+  }
+}
+
+/** The user that runs checks must exist (keepalived.conf(5), "script_user"). Few distributions create the default one. */
+function remarkOnScriptUser(nodes: readonly ConfNode[], remark: Remark): void {
+  const globals = nodes
+    .filter(({ keyword }) => keyword === 'global_defs')
+    .flatMap(({ children }) => children);
+  const security = globals.find(({ keyword }) => keyword === 'enable_script_security');
+  const scripts = nodes.filter(({ keyword }) => keyword === 'vrrp_script');
+  const needsUser = scripts.some(({ children }) => !children.some(({ keyword }) => keyword === 'user'));
+  if (!security || !needsUser || globals.some(({ keyword }) => keyword === 'script_user')) return;
+  remark(security, {
+    id: 'no-script-user',
+    severity: 'weakness',
+    what: 'enable_script_security is set without a script_user',
+    consequence: 'keepalived ignores all check scripts, unless the host has a user keepalived_script',
+    remedy: 'add script_user root to global_defs, or the name of another user',
+  });
+}
+
+function readInstance(
+  node: ConfNode,
+  nodes: readonly ConfNode[],
+  { host, address, isIncomplete }: ConfSource & { readonly isIncomplete: boolean },
+  remark: Remark,
+): VrrpInstance {
+  const own = new Settings(node.children, remark);
+  const globals = new Settings(nodes, remark).in('global_defs');
+  const at = nodes.indexOf(node);
+  const { otherChecks, ignoredChecks, trackScripts } = readChecks(own, nodes, at, remark);
+  const virtualAddresses = readAddresses(own.in('virtual_ipaddress'));
+  const isIpv6 = virtualAddresses[0]?.includes(':') ?? false;
+  const globalVersion = globals.integer('vrrp_version', 2, 3) ?? 2;
+  const version = own.integer('version', 2, 3) ?? (isIpv6 ? 3 : globalVersion);
+  const advertS = own.seconds('advert_int') ?? 1;
+  const state = readState(own);
+  const priority =
+    own.integer('priority', 1, 255) ?? (state === 'MASTER' && !own.has('priority') ? 255 : 100);
+  const instance: VrrpInstance = {
+    host,
+    address,
+    name: valueOf(node),
+    state: state ?? (priority === PRIORITY_OF_OWNER ? 'MASTER' : 'BACKUP'),
+    virtualRouterId:
+      own.integer('virtual_router_id', 1, 255) ??
+      (isIncomplete ? 0 : fail(node, 'expected a virtual_router_id, found none')),
+    priority,
+    // Version 2 has no fractions of seconds.
+    advertIntervalS: version === 2 ? Math.max(1, Math.round(advertS)) : advertS,
+    preempt: own.prefers('preempt', 'nopreempt') ?? true,
+    garpMasterRefreshS:
+      own.integer('garp_master_refresh', 0) ?? globals.integer('vrrp_garp_master_refresh', 0) ?? 0,
+    trackScripts,
+    virtualAddresses,
+    version: version === 2 ? 2 : 3,
+    ...(otherChecks.length > 0 && { otherChecks }),
+    ...(ignoredChecks.length > 0 && { ignoredChecks }),
+    ...(balances(virtualAddresses, nodes) && { balances: true }),
+    ...(isIncomplete && { incomplete: true }),
+  };
+  return { ...instance, ...readOptions(instance, own, globals) };
+}
+
+/** The fields that not every instance has. */
+function readOptions(instance: VrrpInstance, own: Settings, globals: Settings): Partial<VrrpInstance> {
+  const { priority, version, preempt, state } = instance;
+  const isStrict = own.flag('strict_mode') ?? globals.flag('vrrp_strict') ?? false;
+  const accepts = own.prefers('accept', 'no_accept') ?? !isStrict;
+  const strictness = own.has('strict_mode') ? 'strict_mode' : 'vrrp_strict';
+  // Version 2 does not allow strict routers to accept packets.
+  const dropsPackets =
+    isStrict && (version === 2 || !accepts) ? strictness : accepts ? undefined : 'no_accept';
+  const delayS = own.seconds('preempt_delay') ?? 0;
+  const hasDelay = delayS > 0 && preempt && !isStrict && state === 'BACKUP';
+  const authentication =
+    version === 2 && !isStrict ? readAuthentication(own.in('authentication')) : undefined;
+  const unicastPeers = own.in('unicast_peer').nodes.map(({ keyword }) => keyword);
+  const device = own.word('interface');
+  const source = own.word('unicast_src_ip') ?? own.word('mcast_src_ip');
+  return {
+    ...(device !== undefined && { interface: device }),
+    ...(source !== undefined && { sourceAddress: source }),
+    ...(dropsPackets && priority !== PRIORITY_OF_OWNER && { dropsPackets }),
+    ...(hasDelay && { preemptDelayS: delayS }),
+    ...(authentication !== undefined && { authentication }),
+    ...(unicastPeers.length > 0 && { unicastPeers }),
+  };
+}
+
+/** Whether a virtual_server with health checks uses one of the addresses, or firewall marks or a group. */
+function balances(virtualAddresses: readonly string[], nodes: readonly ConfNode[]): boolean {
+  const addresses = virtualAddresses.map((address) => address.split('/')[0]);
+  return nodes.some(
+    ({ keyword, words: [target = ''], children }) =>
+      keyword === 'virtual_server' &&
+      (target === 'fwmark' || target === 'group' || addresses.includes(target)) &&
+      children.some((server) => server.keyword === 'real_server' && server.children.some(isHealthCheck)),
+  );
+}
+
+function isHealthCheck({ keyword }: ConfNode): boolean {
+  return /_(CHECK|GET)$/.test(keyword);
+}

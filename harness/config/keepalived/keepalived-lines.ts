@@ -1,0 +1,182 @@
+// Expands a keepalived.conf to the lines that keepalived reads: without comments, with the lines of included files, with the
+// "@ID" lines of one host, and with its variables and repetitions (keepalived.conf(5), "Conditional configuration" ff.).
+import { UsageError } from '../../util/errors.ts';
+
+export interface ConfPlace {
+  readonly file: string;
+  /** From 1. */
+  readonly line: number;
+}
+
+export interface ConfLine extends ConfPlace {
+  readonly text: string;
+}
+
+/** The files that an include names, in order; empty if none can be read. */
+export type ReadInclude = (
+  pattern: string,
+  from: string,
+) => readonly { readonly file: string; readonly text: string }[];
+
+export interface ExpandOptions {
+  /** What "@ID" lines are compared with: keepalived's option --config-id, by default the short host name. */
+  readonly configId: string;
+  readonly readInclude?: ReadInclude;
+}
+
+export interface ExpandedConf {
+  readonly lines: readonly ConfLine[];
+  /** The includes that matched no file. */
+  readonly unread: readonly ConfLine[];
+}
+
+/** @throws UsageError for an open quote, and for variables and includes that never end */
+export function expandConf(text: string, file: string, options: ExpandOptions): ExpandedConf {
+  const expansion = new Expansion(options);
+  expansion.read(text, file, 0);
+  return expansion;
+}
+
+const MOST_LINES = 20_000;
+const MOST_CHARACTERS = 10_000;
+const DEEPEST = 200;
+
+/** "$NAME" before a space, comma, parenthesis or the end of the line, or "${NAME}", which may have parameters. */
+const REFERENCE = /\$(?:([A-Za-z_]\w*)(?=[ \t,)]|$)|\{([A-Za-z_]\w*)[ \d]*\})/g;
+
+class Expansion implements ExpandedConf {
+  readonly lines: ConfLine[] = [];
+  readonly unread: ConfLine[] = [];
+  readonly #options: ExpandOptions;
+  readonly #variables: Map<string, readonly string[]>;
+  /** The lines of the variable whose definition continues. */
+  #definition: string[] | undefined;
+  #count = 0;
+
+  constructor(options: ExpandOptions) {
+    this.#options = options;
+    this.#variables = new Map([
+      ['_INSTANCE', [options.configId]],
+      ['_RANDOM', ['0']],
+      ['_HASH', ['#']],
+      ['_BANG', ['!']],
+    ]);
+  }
+
+  read(text: string, file: string, depth: number): void {
+    const folder = file.slice(0, Math.max(0, file.lastIndexOf('/')));
+    for (const [index, raw] of text.split(/\r?\n/).entries()) {
+      this.#variables.set('_PWD', [folder]);
+      const place = { file, line: index + 1 };
+      const line = withoutComment(raw, place);
+      if (raw === '') this.#definition = undefined;
+      if (line === '') continue;
+      if (this.#definition) this.#continueDefinition(this.#definition, line);
+      else this.#expand(line, place, depth);
+    }
+  }
+
+  #expand(line: string, place: ConfPlace, depth: number): void {
+    this.#count += 1;
+    if (depth > DEEPEST || this.#count > MOST_LINES || line.length > MOST_CHARACTERS) {
+      throw new UsageError(`${place.file}:${place.line}: includes or variables that end, found a loop`);
+    }
+    if (line.startsWith('@')) {
+      const [, not = '', id, rest] = /^@(\^?)(\S*)\s+(.+)$/.exec(line) ?? [];
+      const applies = (id === this.#options.configId) === (not === '');
+      if (rest !== undefined && applies) this.#expand(rest, place, depth + 1);
+      return;
+    }
+    const [, name, value = ''] = /^\$([A-Za-z_]\w*)=\s*(.*)$/.exec(line) ?? [];
+    if (name !== undefined) {
+      const lines: string[] = [];
+      this.#variables.set(name, lines);
+      this.#continueDefinition(lines, value);
+    } else if (/^~(SEQ|LST)/.test(line)) this.#repeat(line, place, depth);
+    else if (!this.#substitute(line, place, depth)) this.#add(line, place, depth);
+  }
+
+  /** A definition goes on while its lines end with a backslash. */
+  #continueDefinition(lines: string[], text: string): void {
+    const goesOn = text.endsWith('\\');
+    const own = goesOn ? text.slice(0, -1).trim() : text;
+    if (own !== '' || !goesOn) lines.push(own);
+    this.#definition = goesOn ? lines : undefined;
+  }
+
+  /** @returns false without a known variable in the line */
+  #substitute(line: string, place: ConfPlace, depth: number): boolean {
+    for (const match of line.matchAll(REFERENCE)) {
+      const [reference, plain, braced = ''] = match;
+      const [before, after] = [line.slice(0, match.index), line.slice(match.index + reference.length)];
+      const lines = this.#variables.get(plain ?? braced);
+      // A variable of several lines must be the last thing on its line.
+      if (!lines || (lines.length > 1 && after !== '')) continue;
+      const [first = '', ...others] = lines;
+      for (const text of [before + first + after, ...others]) {
+        const expanded = withoutComment(text, place);
+        if (expanded !== '') this.#expand(expanded, place, depth + 1);
+      }
+      return true;
+    }
+    return false;
+  }
+
+  /** "~SEQ(name, first, step, last) text" and "~LST({names}, {values}, {values}) text" */
+  #repeat(line: string, place: ConfPlace, depth: number): void {
+    const [, kind = '', hex, list = '', text = ''] = /^~(SEQ|LST)(x?)\s*\(([^)]*)\)\s*(.*)$/.exec(line) ?? [];
+    const sets = kind === 'SEQ' ? this.#sequence(list, hex === 'x') : valuesOf(list);
+    const [names = [], ...values] = sets;
+    for (const set of values) {
+      for (const [index, name] of names.entries()) this.#variables.set(name, [set[index] ?? '']);
+      if (text !== '') this.#expand(text, place, depth + 1);
+    }
+  }
+
+  #sequence(list: string, isHex: boolean): readonly (readonly string[])[] {
+    const [name = '', ...parts] = list.split(',').map((part) => part.trim());
+    const numbers = parts.map((part) => Number(this.#variables.get(part.replace(/[${}]/g, ''))?.[0] ?? part));
+    const last = numbers.at(-1) ?? 0;
+    const first = numbers.length > 1 ? (numbers[0] ?? 0) : Math.sign(last) || 1;
+    const step = numbers.length > 2 ? (numbers[1] ?? 0) : last < first ? -1 : 1;
+    const count = Math.floor((last - first) / step) + 1;
+    if (!(count > 0)) return [];
+    return [
+      [name],
+      ...Array.from({ length: Math.min(count, MOST_LINES) }, (_, index) => [
+        (first + index * step).toString(isHex ? 16 : 10),
+      ]),
+    ];
+  }
+
+  #add(text: string, place: ConfPlace, depth: number): void {
+    const [, pattern] = /^include[rmwba]?\s+(.+)$/.exec(text) ?? [];
+    if (pattern === undefined) {
+      this.lines.push({ text, ...place });
+      return;
+    }
+    const files = this.#options.readInclude?.(pattern, place.file) ?? [];
+    if (files.length === 0) this.unread.push({ text: pattern, ...place });
+    for (const { file, text: content } of files) this.read(content, file, depth + 1);
+  }
+}
+
+/** "{a, b}, {1, 2}" or "a, 1, 2" → [[a, b], [1, 2]] */
+function valuesOf(list: string): readonly (readonly string[])[] {
+  return [...list.matchAll(/\{([^}]*)\}|[^\s,{}]+/g)].map(([whole, several]) =>
+    (several ?? whole).split(',').map((value) => value.trim()),
+  );
+}
+
+/** Comments start with ! or # outside quotes, unless a backslash precedes them. */
+function withoutComment(raw: string, { file, line }: ConfPlace): string {
+  let text = '';
+  let isQuoted = false;
+  for (const [part] of raw.matchAll(/\\.|[^\\]|\\/gs)) {
+    if (part === '"') isQuoted = !isQuoted;
+    else if (!isQuoted && (part === '!' || part === '#')) break;
+    text += !isQuoted && /^\\[!#]$/.test(part) ? part.slice(1) : part;
+  }
+  if (isQuoted) throw new UsageError(`${file}:${line}: expected a closing quote`);
+  return text.trim();
+}

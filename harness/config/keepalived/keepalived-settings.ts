@@ -1,0 +1,107 @@
+// Reads single settings of keepalived.conf. Where keepalived logs an error and goes on, so does this, and makes a finding of it.
+import type { LintFinding, Severity } from '../../model/lint.ts';
+import { UsageError } from '../../util/errors.ts';
+import type { ConfPlace } from './keepalived-lines.ts';
+import type { ConfNode } from './keepalived-syntax.ts';
+
+/** Collects findings about single lines. */
+export type Remark = (place: ConfPlace, finding: Omit<LintFinding, 'where'>) => void;
+
+/** The settings of one block, or of all blocks with the same name. */
+export class Settings {
+  readonly nodes: readonly ConfNode[];
+  readonly remark: Remark;
+
+  constructor(nodes: readonly ConfNode[], remark: Remark) {
+    this.nodes = nodes;
+    this.remark = remark;
+  }
+
+  in(block: string): Settings {
+    const children = this.#all(block).flatMap((node) => node.children);
+    return new Settings(children, this.remark);
+  }
+
+  has(keyword: string): boolean {
+    return this.#last(keyword) !== undefined;
+  }
+
+  /** Of two opposite settings, whether the last one is the first. */
+  prefers(keyword: string, opposite: string): boolean | undefined {
+    const setting = this.nodes.findLast((node) => node.keyword === keyword || node.keyword === opposite);
+    return setting && setting.keyword === keyword;
+  }
+
+  /** A setting without a value is on. */
+  flag(keyword: string): boolean | undefined {
+    const setting = this.#last(keyword);
+    return setting && !['false', 'off', 'no'].includes(setting.words[0] ?? '');
+  }
+
+  /** @throws UsageError without a value, as keepalived then ends */
+  word(keyword: string): string | undefined {
+    const setting = this.#last(keyword);
+    return setting && valueOf(setting);
+  }
+
+  /** All words after the keyword. */
+  text(keyword: string): string | undefined {
+    return this.#last(keyword)?.words.join(' ');
+  }
+
+  integer(keyword: string, least: number, most = Infinity): number | undefined {
+    const range = most === Infinity ? `of ${least} or more` : `from ${least} to ${most}`;
+    return this.#number(keyword, `a whole number ${range}`, (value, text) => {
+      return /^[-+]?\d+$/.test(text) && value >= least && value <= most;
+    });
+  }
+
+  /** A positive number of seconds, fractions allowed. */
+  seconds(keyword: string): number | undefined {
+    return this.#number(keyword, 'seconds above 0', (value) => value > 0 && Number.isFinite(value));
+  }
+
+  #number(
+    keyword: string,
+    expected: string,
+    isValid: (value: number, text: string) => boolean,
+  ): number | undefined {
+    const valid = this.#all(keyword).filter((setting) => {
+      const text = valueOf(setting);
+      if (isValid(Number(text), text)) return true;
+      this.ignored(setting, `${keyword} takes ${expected}`);
+      return false;
+    });
+    const setting = valid.at(-1);
+    return setting && Number(valueOf(setting));
+  }
+
+  /** @param because what keepalived expects instead */
+  ignored(setting: ConfNode, because: string, severity: Severity = 'mistake'): void {
+    this.remark(setting, {
+      id: 'setting-ignored',
+      severity,
+      what: `keepalived ignores "${[setting.keyword, ...setting.words].join(' ')}"`,
+      consequence: because,
+      remedy: 'correct or remove the line',
+    });
+  }
+
+  #all(keyword: string): readonly ConfNode[] {
+    return this.nodes.filter((node) => node.keyword === keyword);
+  }
+
+  /** In keepalived the last setting wins. */
+  #last(keyword: string): ConfNode | undefined {
+    return this.#all(keyword).at(-1);
+  }
+}
+
+/** The word after the keyword. */
+export function valueOf(node: ConfNode): string {
+  return node.words[0] ?? fail(node, `expected a value after ${node.keyword}, found the end of the line`);
+}
+
+export function fail({ file, line }: ConfPlace, problem: string): never {
+  throw new UsageError(`${file}:${line}: ${problem}`);
+}

@@ -1,0 +1,53 @@
+// The vrrp_sync_group blocks of keepalived.conf: all instances of a group change their state together.
+import type { TrackedCheck, VrrpInstance } from '../../model/vrrp.ts';
+import { readChecks } from './keepalived-checks.ts';
+import { type Remark, Settings, valueOf } from './keepalived-settings.ts';
+import type { ConfNode } from './keepalived-syntax.ts';
+
+/** Adds the name and the checks of its group to each member. */
+export function withSyncGroups(
+  instances: readonly VrrpInstance[],
+  groups: readonly ConfNode[],
+  nodes: readonly ConfNode[],
+  remark: Remark,
+): readonly VrrpInstance[] {
+  return groups.reduce((all, group) => {
+    const settings = new Settings(group.children, remark);
+    const members = settings.in('group').nodes.flatMap(({ keyword, words }) => [keyword, ...words]);
+    const checks = readChecks(settings, nodes, nodes.indexOf(group), remark);
+    const keepsWeights = settings.has('sync_group_tracking_weight') || settings.has('global_tracking');
+    return all.map((instance): VrrpInstance => {
+      if (!members.includes(instance.name) || instance.syncGroup !== undefined) return instance;
+      const own = keepsWeights ? instance : withoutWeights(instance);
+      const otherChecks = [...(own.otherChecks ?? []), ...checks.otherChecks];
+      const ignoredChecks = [...(own.ignoredChecks ?? []), ...checks.ignoredChecks];
+      return {
+        ...own,
+        syncGroup: valueOf(group),
+        trackScripts: [...own.trackScripts, ...checks.trackScripts],
+        ...(otherChecks.length > 0 && { otherChecks }),
+        ...(ignoredChecks.length > 0 && { ignoredChecks }),
+      };
+    });
+  }, instances);
+}
+
+/** In a group, keepalived ignores an instance's own checks with a weight. It tracks interfaces without their weight. */
+function withoutWeights(instance: VrrpInstance): VrrpInstance {
+  const { trackScripts, otherChecks = [], ignoredChecks = [] } = instance;
+  const others = otherChecks.map((check) => (check.kind === 'interface' ? { ...check, weight: 0 } : check));
+  const ignored = [...trackScripts, ...others].filter(hasWeight);
+  return {
+    ...instance,
+    trackScripts: trackScripts.filter((check) => !hasWeight(check)),
+    otherChecks: others.filter((check) => !hasWeight(check)),
+    ignoredChecks: [
+      ...ignoredChecks,
+      ...ignored.map(({ name }) => ({ name, reason: 'sync group' as const })),
+    ],
+  };
+}
+
+function hasWeight({ weight }: TrackedCheck): boolean {
+  return weight !== 0;
+}

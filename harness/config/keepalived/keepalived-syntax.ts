@@ -1,0 +1,60 @@
+// The syntax of keepalived.conf: a keyword with words on one line, and blocks in braces, nested to any depth.
+import { UsageError } from '../../util/errors.ts';
+import { type ConfLine, type ConfPlace, type ExpandOptions, expandConf } from './keepalived-lines.ts';
+
+export interface ConfNode extends ConfPlace {
+  readonly keyword: string;
+  /** What follows the keyword on its line, unquoted. */
+  readonly words: readonly string[];
+  /** The settings inside its braces, if any. */
+  readonly children: readonly ConfNode[];
+}
+
+interface OpenNode extends ConfNode {
+  readonly words: string[];
+  readonly children: OpenNode[];
+}
+
+export interface ConfBlocks {
+  readonly nodes: readonly ConfNode[];
+  /** Braces without a counterpart, which keepalived ignores. */
+  readonly strayBraces: readonly ConfPlace[];
+  /** The includes that matched no file. */
+  readonly unread: readonly ConfLine[];
+}
+
+/** A quoted string, an open quote, something to be replaced before keepalived reads the file, a brace or a word. */
+const TOKEN = /"([^"]*)"|(")|(\$\{\w*\}|\{\{.*?\}\}|\{%.*?%\})|[{}]|(?:[^\s"{}$]|\$(?!\{))+|\$/g;
+
+/** @throws UsageError "<file>:<line>: …" for an open quote, and for placeholders of templates */
+export function parseBlocks(text: string, file: string, options: ExpandOptions): ConfBlocks {
+  const { lines, unread } = expandConf(text, file, options);
+  const roots: OpenNode[] = [];
+  const open: OpenNode[] = [];
+  const strayBraces: ConfPlace[] = [];
+  for (const line of lines) {
+    const place = { file: line.file, line: line.line };
+    const fail = (problem: string): UsageError => new UsageError(`${line.file}:${line.line}: ${problem}`);
+    let node: OpenNode | undefined;
+    for (const [token, string, openQuote, placeholder] of line.text.matchAll(TOKEN)) {
+      if (openQuote !== undefined) throw fail('expected a closing quote');
+      if (placeholder !== undefined) throw fail(`expected a value, found the placeholder ${placeholder}`);
+      const siblings = open.at(-1)?.children ?? roots;
+      if (token === '{') {
+        // The brace may be on the line after its keyword.
+        const owner = node ?? siblings.at(-1);
+        if (owner) open.push(owner);
+        else strayBraces.push(place);
+        node = undefined;
+      } else if (token === '}') {
+        if (!open.pop()) strayBraces.push(place);
+        node = undefined;
+      } else if (node) node.words.push(string ?? token);
+      else {
+        node = { keyword: string ?? token, words: [], children: [], ...place };
+        siblings.push(node);
+      }
+    }
+  }
+  return { nodes: roots, strayBraces: [...strayBraces, ...open], unread };
+}

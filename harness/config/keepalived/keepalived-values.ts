@@ -1,0 +1,56 @@
+// Values in a vrrp_instance of keepalived.conf that are more than a word or a number.
+import ipaddr from 'ipaddr.js';
+import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { Settings } from './keepalived-settings.ts';
+
+/** undefined without a setting. BACKUP after MASTER has no effect. */
+export function readState(settings: Settings): VrrpInstance['state'] | undefined {
+  const states = settings.nodes.filter(({ keyword }) => keyword === 'state');
+  for (const state of states) {
+    // Other words, such as SLAVE, mean BACKUP.
+    if (!['MASTER', 'BACKUP'].includes(state.words[0] ?? ''))
+      settings.ignored(state, 'the state is MASTER or BACKUP, which is the default', 'note');
+  }
+  if (states.length === 0) return undefined;
+  return states.some(({ words }) => words[0] === 'MASTER') ? 'MASTER' : 'BACKUP';
+}
+
+/** The addresses of a virtual_ipaddress block, with their prefix length if the file has one. */
+export function readAddresses(block: Settings): readonly string[] {
+  const valid = block.nodes.filter((node) => {
+    const isValid = ipaddr.isValid(node.keyword.split('/')[0] ?? '');
+    if (!isValid) block.ignored(node, 'virtual_ipaddress takes IP addresses');
+    return isValid;
+  });
+  const isIpv6 = valid[0]?.keyword.includes(':');
+  return valid.flatMap((node) => {
+    if (node.keyword.includes(':') === isIpv6) return [node.keyword];
+    block.ignored(node, 'all addresses of a vrrp_instance are IPv4, or all are IPv6');
+    return [];
+  });
+}
+
+/** RFC 2338 section 5.3.6.2 */
+const AUTH_PASS_BYTES = 8;
+
+/** Type and password; undefined without one of them. */
+export function readAuthentication(block: Settings): string | undefined {
+  const setting = block.nodes.findLast(({ keyword }) => keyword === 'auth_pass');
+  const type = block.nodes.findLast(({ keyword }) => keyword === 'auth_type');
+  const password = setting?.words[0] ?? '';
+  if (!type || password === '') return undefined;
+  if (!['PASS', 'AH'].includes(type.words[0] ?? '')) {
+    block.ignored(type, 'auth_type is PASS or AH');
+    return undefined;
+  }
+  if (setting && password.length > AUTH_PASS_BYTES) {
+    block.remark(setting, {
+      id: 'auth-pass-cut',
+      severity: 'note',
+      what: `auth_pass has ${password.length} characters`,
+      consequence: `only the first ${AUTH_PASS_BYTES} are used, so passwords that differ only after that are equal`,
+      remedy: `use at most ${AUTH_PASS_BYTES} characters`,
+    });
+  }
+  return `${type.words[0] ?? ''} ${password.slice(0, AUTH_PASS_BYTES)}`;
+}

@@ -1,0 +1,197 @@
+// Reads and validates a topology file. Keys that it does not set come from the reference design (reference.yaml).
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { basename, dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parse } from 'yaml';
+import type { z } from 'zod';
+import { type SshSettings, vipHosts } from '../model/description.ts';
+import { currentName } from '../model/former-names.ts';
+import { KUBE_VIP_IMAGE, KUBE_VIP_OF_PROGRAM, KUBE_VIP_TIMES } from '../model/kube-vip.ts';
+import { etcdFindings } from '../model/lint.ts';
+import { LocatedYaml } from '../model/located-yaml.ts';
+import { API_PORT } from '../model/ports.ts';
+import { type Problem, problemsOf, type Purpose } from '../model/topology/rules.ts';
+import { type kubeVip, kubeVipTopologySchema, topologySchema } from '../model/topology/schema.ts';
+import { describePlan, type Plan, type Topology } from '../model/topology/topology.ts';
+import { asError, UsageError } from '../util/errors.ts';
+import { isStaticProgram } from '../util/processes/static-program.ts';
+import { nearestName } from '../util/suggest.ts';
+import { apiBalancerIn } from './haproxy/balancer.ts';
+
+const TOPOLOGIES = fileURLToPath(new URL('../../fixtures/topologies/', import.meta.url));
+const REFERENCE = join(TOPOLOGIES, 'reference.yaml');
+
+export interface LoadedTopology {
+  readonly topology: Plan;
+  /** Valid settings that reduce availability, one sentence each. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * @param nameOrPath a path, or the name of a topology in fixtures/topologies; default `reference`
+ * @param purpose `lab` also applies the rules that only matter when holdfast builds the cluster
+ * @throws UsageError with every problem at its file:line:column
+ */
+export function loadTopology(nameOrPath = 'reference', purpose: Purpose = 'analysis'): LoadedTopology {
+  const isPath = /[\\/]|\.ya?ml$/.test(nameOrPath);
+  const name = currentName(nameOrPath);
+  if (!isPath && !listTopologies().includes(name)) throw unknownTopology(nameOrPath);
+  const path = isPath ? nameOrPath : join(TOPOLOGIES, `${name}.yaml`);
+  return parseTopology(readText(path), path, purpose);
+}
+
+/** Names of the built-in topologies. */
+export function listTopologies(): readonly string[] {
+  return readdirSync(TOPOLOGIES)
+    .filter((file) => file.endsWith('.yaml'))
+    .map((file) => basename(file, '.yaml'))
+    .sort();
+}
+
+/**
+ * @param fileName used in errors, and as the topology's name if the file sets none
+ * @throws UsageError with every problem at its file:line:column
+ */
+export function parseTopology(text: string, fileName: string, purpose: Purpose = 'analysis'): LoadedTopology {
+  const file = new LocatedYaml(text, fileName, {
+    what: 'topology',
+    hint: 'see docs/topology.md for all keys and fixtures/topologies/reference.yaml for a complete example',
+    leftOut: ' (default value: this file does not set it)',
+  });
+  const defaults = { ...(parse(readText(REFERENCE)) as { readonly vip: string }), name: nameOf(fileName) };
+  const hasKubeVip = isPlainObject(file.value) && isPlainObject(file.value['vip']);
+  const data = hasKubeVip
+    ? file.parse(
+        kubeVipTopologySchema,
+        overlay({ ...defaults, vip: defaultKubeVip(defaults.vip) }, file.value),
+      )
+    : file.parse(topologySchema, overlay(defaults, file.value));
+  const topology = describePlan(completed(data, dirname(resolve(fileName))));
+  const problems = [
+    ...problemsOf(topology, purpose),
+    ...(purpose === 'lab' ? programProblems(topology) : []),
+  ];
+  if (problems.length > 0) throw file.unusable(problems);
+  return { topology, warnings: etcdFindings(topology).map(({ what }) => what) };
+}
+
+/** The default name of a topology or inventory: its file name without the extension. */
+export function nameOf(fileName: string): string {
+  return basename(fileName).replace(/\.ya?ml$/, '');
+}
+
+/** Merges mappings key by key; any other value replaces the one below. */
+function overlay(below: unknown, above: unknown): unknown {
+  if (!isPlainObject(below) || !isPlainObject(above)) return above;
+  const merged: Record<string, unknown> = { ...below };
+  for (const [key, value] of Object.entries(above)) {
+    merged[key] = key in below ? overlay(below[key], value) : value;
+  }
+  return merged;
+}
+
+function isPlainObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+type TopologyFile = z.infer<typeof topologySchema> | z.infer<typeof kubeVipTopologySchema>;
+
+/** `by` is missing, because it is what makes a mapping of `vip` mean kube-vip. */
+function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVip>> {
+  const { durationS: leaseDurationS, ...times } = KUBE_VIP_TIMES;
+  return { address: vip.split('/')[0] ?? '', leaseDurationS, ...times, image: KUBE_VIP_IMAGE };
+}
+
+/**
+ * Fills in the defaults that depend on the hosts (priorities 100, 95, 90 …; members etcd01, etcd02 …) and applies the common SSH
+ * settings to every host.
+ * @param folder base of relative paths in the file
+ */
+function completed({ ssh: common, balancer, vip, ...file }: TopologyFile, folder: string): Topology {
+  const holders = vipHosts(file);
+  const members = file.hosts.filter(({ roles }) => roles.includes('etcd'));
+  const isStacked = file.hosts.every(({ roles }) => roles.includes('master') === roles.includes('etcd'));
+  const { etcdServers = isStacked ? 'local' : undefined } = file;
+  const sshOf = (own: SshSettings | undefined): { readonly ssh?: SshSettings } =>
+    common || own ? { ssh: completedSsh({ ...common, ...own }, folder) } : {};
+  const { name, address: observedFrom, local, ssh } = file.observer;
+  return {
+    ...file,
+    ...balancerIn(file.hosts, balancer),
+    ...(etcdServers && { etcdServers }),
+    ...vipOf(vip, folder),
+    hosts: file.hosts.map((host) => {
+      const { etcdName = `etcd${String(members.indexOf(host) + 1).padStart(2, '0')}` } = host;
+      return {
+        ...(holders.includes(host) && { priority: 100 - 5 * holders.indexOf(host) }),
+        ...(members.includes(host) && { etcdName, etcdDataDir: `/var/lib/etcd/${etcdName}` }),
+        ...host,
+        ...sshOf(host.ssh),
+      };
+    }),
+    observer: { name, address: observedFrom, ...(local ? { local } : sshOf(ssh)) },
+  };
+}
+
+function vipOf(vip: TopologyFile['vip'], folder: string): Pick<Topology, 'vip' | 'kubeVip'> {
+  // Like keepalived and kube-vip, which take an address without a prefix length for a /32.
+  const [address = '', prefixLength = '32'] = (typeof vip === 'string' ? vip : vip.address).split('/');
+  const own = { vip: { address, prefixLength: Number(prefixLength) } };
+  if (typeof vip === 'string') return own;
+  const { leaseDurationS: durationS, renewDeadlineS, retryPeriodS, image, program } = vip;
+  const path = program === undefined ? undefined : resolve(folder, program.replace(/^~(?=\/)/, homedir()));
+  const source = path === undefined ? { image } : { image: KUBE_VIP_OF_PROGRAM, program: path };
+  return { ...own, kubeVip: { durationS, renewDeadlineS, retryPeriodS, ...source } };
+}
+
+/** Its image contains nothing else, such as libraries. */
+function programProblems({ kubeVip }: Topology): readonly Problem[] {
+  const program = kubeVip?.program;
+  if (program === undefined || isStaticProgram(program)) return [];
+  const found = existsSync(program) ? 'which is no static Linux program' : 'which does not exist';
+  return [{ path: ['vip', 'program'], text: `found ${program}, ${found}; expected the program kube-vip` }];
+}
+
+const ON_MASTERS_PORT = 8443;
+
+/** Timed like the same settings in an haproxy.cfg, with HAProxy's defaults. */
+function balancerIn(
+  hosts: TopologyFile['hosts'],
+  balancer: TopologyFile['balancer'],
+): Pick<Topology, 'balancer'> {
+  if (balancer === undefined && !hosts.some(({ roles }) => roles.includes('balancer'))) return {};
+  const sharesHost = vipHosts({ hosts }).some(({ roles }) => roles.includes('master'));
+  const { port = sharesHost ? ON_MASTERS_PORT : API_PORT, intervalS = 2, fall = 3 } = balancer ?? {};
+  const server = `server one 127.0.0.1:${API_PORT} check check-ssl verify none inter ${intervalS}s fall ${fall}`;
+  const read = apiBalancerIn(`listen api\n  bind :${port}\n  option httpchk GET /readyz\n  ${server}\n`);
+  return read ? { balancer: read } : {};
+}
+
+/** Makes paths absolute, because later commands may run in another folder. */
+export function completedSsh(ssh: SshSettings, folder: string): SshSettings {
+  const absolute = (path: string): string => (/^(~\/|\/|%)/.test(path) ? path : join(folder, path));
+  const { config, identityFile, knownHosts } = ssh;
+  return {
+    ...ssh,
+    ...(config !== undefined && { config: absolute(config) }),
+    ...(identityFile !== undefined && { identityFile: absolute(identityFile) }),
+    ...(knownHosts !== undefined && { knownHosts: absolute(knownHosts) }),
+  };
+}
+
+function unknownTopology(name: string): UsageError {
+  const names = listTopologies();
+  const meant = nearestName(name, names);
+  return new UsageError(`unknown topology ${name}`, {
+    hint: `${meant ? `did you mean ${meant}? ` : ''}built-in topologies: ${names.join(', ')}; for your own, give the path of a YAML file`,
+  });
+}
+
+export function readText(path: string, what = 'topology'): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (thrown) {
+    throw new UsageError(`cannot read the ${what} ${path}`, { cause: asError(thrown) });
+  }
+}

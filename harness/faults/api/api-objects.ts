@@ -1,0 +1,90 @@
+// Objects that a fault creates in the API with the credentials of a control-plane node, and deletes when it is undone.
+import { type Description, hostsWithRole } from '../../model/description.ts';
+import { apiPort, inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../../model/facts.ts';
+import { FAULT_LABEL, FAULT_OBJECTS } from '../../model/fault-objects.ts';
+import type { FaultCall } from '../fault.ts';
+
+/** kubectl itself takes seconds to start on a busy machine. */
+const TIMEOUT_S = 10;
+
+type Kind = keyof typeof FAULT_OBJECTS;
+
+/** Shell: the start of a command line. */
+export function kubectl(facts: Description, timeoutS = TIMEOUT_S): string {
+  return `timeout ${timeoutS} ${kubectlOf(facts)}`;
+}
+
+/** Names are unique in the cluster. @param id of the fault */
+function nameOf(id: string, host: string): string {
+  return `holdfast-${id}-${host}`;
+}
+
+/** For kubectl, which then uses no other version. */
+function typeOf(kind: Kind): string {
+  const { apiVersion, resource } = FAULT_OBJECTS[kind];
+  const [group = '', version = ''] = apiVersion.split('/');
+  return `${resource}.${version}.${group}`;
+}
+
+/** Shell. @param content without its name */
+export function createObject(
+  { topology, id }: Pick<FaultCall, 'topology' | 'id'>,
+  host: string,
+  { kind: of, ...content }: { readonly kind: Kind } & Readonly<Record<string, unknown>>,
+): string {
+  const { apiVersion, kind } = FAULT_OBJECTS[of];
+  const metadata = { name: nameOf(id, host), labels: { [FAULT_LABEL.name]: FAULT_LABEL.value } };
+  const object = { apiVersion, kind, metadata, ...content };
+  return `${kubectl(topology)} create -f - <<'OBJECT'\n${JSON.stringify(object)}\nOBJECT`;
+}
+
+/** Shell, idempotent. Fails until the object is gone, and is then retried. */
+export function deleteObject(
+  { topology, id }: { readonly topology: Description; readonly id: string },
+  host: string,
+  kind: Kind,
+): string {
+  return throughAnyApiserver(
+    topology,
+    `${kubectl(topology)} delete ${typeOf(kind)} ${nameOf(id, host)} --ignore-not-found`,
+  );
+}
+
+/**
+ * Shell: runs an idempotent command of kubectl. Any apiserver will do, because the one that the kubeconfig names may be cut off by another
+ * fault, or be that of a host which has just booted.
+ */
+export function throughAnyApiserver(topology: Description, command: string): string {
+  const name = serverNameOf(topology);
+  const servers = hostsWithRole(topology, 'master').map(
+    ({ address }) => `https://${inUrl(address)}:${apiPort(topology)}`,
+  );
+  return `ask_api() { ${command} "$@"; }
+ask_api || {
+  tried='' answered=''
+  for server in ${servers.join(' ')}; do ask_api --server=$server${name ? ` --tls-server-name=${name}` : ''} & tried="$tried $!"; done
+  for one in $tried; do ! wait $one || answered=yes; done
+  [ -n "$answered" ]
+}`;
+}
+
+/** Why a host cannot create and delete such objects, or lacks a program. */
+export async function whyNoObjects(
+  { lab, topology }: FaultCall,
+  target: string,
+  kind: Kind,
+  ...programs: readonly string[]
+): Promise<string | undefined> {
+  const isMaster = hostsWithRole(topology, 'master').some(({ name }) => name === target);
+  if (!isMaster) return `${target} is not a control-plane node, and only these have the credentials`;
+  const type = typeOf(kind);
+  const script = `for program in ${[kubectlProgram(topology), ...programs].join(' ')}; do
+  command -v $program > /dev/null || { echo "it has no $program"; exit; }
+done
+${kubectl(topology)} get ${type} -o name > /dev/null 2>&1 || { echo "its kubeconfig cannot read ${type}"; exit; }
+for verb in create delete; do
+  [ "$(${kubectl(topology)} auth can-i $verb ${type} 2> /dev/null)" != no ] || { echo "its kubeconfig may not $verb ${type}"; exit; }
+done`;
+  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 3_500 * TIMEOUT_S });
+  return stdout.trim() === '' ? undefined : `${target}: ${stdout.trim()}`;
+}

@@ -1,0 +1,112 @@
+// Replaces the certificates of control-plane nodes by copies that have expired, as a year after an installation with kubeadm. The clock
+// stays as it is, because the hosts of a lab share it.
+//
+// The apiserver serves a changed certificate without a restart, and connections that are open stay open. The others read theirs
+// when they start.
+import { restartStaticPods } from '../../config/static-pods.ts';
+import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
+import { apiPort } from '../../model/facts.ts';
+import type { Evidence } from '../../record/events.ts';
+import { waitFor } from '../../util/wait.ts';
+import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
+import { onHosts } from '../undo/on-host.ts';
+import { UNDO_FOLDER } from '../undo/own-undo.ts';
+
+const PKI = '/etc/kubernetes/pki';
+/** Certificate → its authority. */
+const CERTIFICATES = {
+  apiserver: 'ca',
+  'apiserver-kubelet-client': 'ca',
+  'front-proxy-client': 'front-proxy-ca',
+} as const;
+const KUBECONFIGS = ['controller-manager', 'scheduler'] as const;
+const NEEDED = [
+  ...Object.entries(CERTIFICATES).flatMap(([name, ca]) => [`${name}.crt`, `${name}.key`, `${ca}.key`]),
+  ...KUBECONFIGS.map((name) => `../${name}.conf`),
+].map((file) => `${PKI}/${file}`);
+/** The apiserver looks for changes of its certificate every minute, if the kernel does not report them. */
+const SERVED_WITHIN_MS = 75_000;
+/** OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED. */
+const HAS_EXPIRED = 'Verify return code: 10 ';
+
+/** Shell: expire <certificate> <key> <authority> prints the same certificate, expired a day ago. */
+const EXPIRE = `expire() {
+  openssl x509 -in "$1" -x509toreq -signkey "$2" -copy_extensions copyall 2> /dev/null |
+    openssl x509 -req -CA ${PKI}/$3.crt -CAkey ${PKI}/$3.key -copy_extensions copyall -set_serial $(date +%s) -days -1 2> /dev/null
+}`;
+
+/** Shell: sets $place to where the cluster has a file like $file. */
+const PLACE = `case $file in *.crt) place=${PKI}/\${file##*/} ;; *) place=/etc/kubernetes/\${file##*/} ;; esac`;
+
+export const expiredCerts = onHosts({
+  name: 'expired-certs',
+  summary: 'Replaces the certificates of a control-plane node, as kubeadm makes them, by expired ones.',
+  effect: ({ targets }) => impaired(targets, 'its certificates have expired'),
+  unavailable: firstReason(async ({ lab }, target) => {
+    const script = `for file in ${NEEDED.join(' ')}; do [ -e $file ] || echo "has no $file"; done
+openssl version | grep -q '^OpenSSL [3-9]' || echo 'needs OpenSSL 3'`;
+    const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    return stdout === '' ? undefined : `${target} ${stdout.trim().replaceAll('\n', ', ')}`;
+  }),
+  scripts: ({ targets, id }) => {
+    const kept = `${UNDO_FOLDER}/${id}.certificates`;
+    // A second name in the same folder, because a copy back would need space.
+    const original = `$place.holdfast-${id}`;
+    return targets.map((host) => ({
+      host,
+      inject: `${EXPIRE}
+umask 077
+mkdir -p ${kept}/was ${kept}/is
+cd ${kept}
+cp -p ${Object.keys(CERTIFICATES)
+        .map((name) => `${PKI}/${name}.crt`)
+        .join(' ')} ${KUBECONFIGS.map((name) => `/etc/kubernetes/${name}.conf`).join(' ')} was/
+${Object.entries(CERTIFICATES)
+  .map(([name, ca]) => `expire was/${name}.crt ${PKI}/${name}.key ${ca} > is/${name}.crt`)
+  .join('\n')}
+for name in ${KUBECONFIGS.join(' ')}; do
+  for part in certificate key; do sed -n "s/^ *client-$part-data: //p" was/$name.conf | base64 -d > $part; done
+  expire certificate key ca | base64 -w 0 > expired
+  sed "s|^\\( *client-certificate-data: \\).*|\\1$(cat expired)|" was/$name.conf > is/$name.conf
+done
+rm certificate key expired
+for file in is/*; do [ -s $file ]; done
+for file in is/*; do
+  ${PLACE}
+  cp -p $place $place.holdfast-new
+  dd if=$file of=$place.holdfast-new conv=fsync status=none
+  ln -f $place ${original}
+  mv $place.holdfast-new $place
+done
+${restartStaticPods(['kube-controller-manager', 'kube-scheduler'])}`,
+      // Certificates that were renewed meanwhile stay.
+      undo: `changed='' restored=true
+for file in ${kept}/is/*; do
+  ${PLACE}
+  if cmp -s $file $place; then mv ${original} $place && changed=yes || restored=false; else rm -f ${original} $place.holdfast-new; fi
+done
+if [ -n "$changed" ]; then
+${restartStaticPods(CONTROL_PLANE)}
+fi
+$restored
+rm -rf ${kept}`,
+    }));
+  },
+  evidence: onEachTarget(checkServed),
+});
+
+async function checkServed({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
+  const host = lab.host(target);
+  const address = `${host.address}:${apiPort(topology)}`;
+  const script = `openssl s_client -connect ${address} -CAfile ${PKI}/ca.crt < /dev/null 2> /dev/null | grep -m 1 'Verify return code'`;
+  const limit = { timeoutMs: SERVED_WITHIN_MS, intervalMs: 1_000 };
+  const found = await waitFor(`the expired certificate of ${target}`, limit, async () => {
+    const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
+    return stdout.includes(HAS_EXPIRED) ? { done: stdout.trim() } : { missing: stdout.trim() };
+  }).catch(() => undefined);
+  return {
+    witness: `TLS handshake with ${address}`,
+    holds: found !== undefined,
+    detail: found ?? 'its certificate is valid',
+  };
+}

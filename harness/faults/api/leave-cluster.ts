@@ -1,0 +1,52 @@
+// Makes a host leave the Kubernetes cluster: kubelet is stopped and its credentials are moved away. The undo puts them back,
+// unless the host has joined again.
+import { hostsWithRole } from '../../model/description.ts';
+import { firstReason, onEachTarget } from '../fault.ts';
+import { startUnit } from '../process/processes.ts';
+import { onHosts } from '../undo/on-host.ts';
+import { independently } from '../undo/own-undo.ts';
+
+const IDENTITY = ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/pki/ca.crt', '/var/lib/kubelet/pki'];
+const KUBELET_CONF = '/etc/kubernetes/kubelet.conf';
+
+export const leaveCluster = onHosts({
+  name: 'leave-cluster',
+  summary: 'Stops kubelet and removes its credentials, so that the host has to join the cluster again.',
+  effect: ({ targets }) => ({
+    // kubelet runs again as soon as the host has joined.
+    processesDown: targets.map((host) => ({ host, process: 'kubelet', how: 'stopped', comesBack: true })),
+  }),
+  unavailable: firstReason(async ({ topology, lab }, target) => {
+    if (hostsWithRole(topology, 'master').some(({ name }) => name === target))
+      return `${target} is a control-plane node; only workers can leave the cluster and join again`;
+    // A kubelet may keep its credentials elsewhere.
+    const script = `for path in ${IDENTITY.join(' ')}; do [ -e $path ] || echo $path; done`;
+    const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    return stdout === '' ? undefined : `${target} has no ${stdout.trim().replaceAll('\n', ', ')}`;
+  }),
+  scripts: ({ targets, id }) => {
+    // In the same folder, because a copy needs space.
+    const kept = `$path.holdfast-${id}`;
+    // kubelet.conf is the last to return: it shows that the host is a member.
+    const restore = `if [ ! -e ${KUBELET_CONF} ]; then
+  systemctl stop --no-block kubelet || true
+  for path in ${IDENTITY.toReversed().join(' ')}; do [ ! -e ${kept} ] || { rm -rf $path; mv ${kept} $path; }; done
+fi
+for path in ${IDENTITY.join(' ')}; do rm -rf ${kept}; done`;
+    return targets.map((host) => ({
+      host,
+      inject: `systemctl stop kubelet\nfor path in ${IDENTITY.join(' ')}; do mv $path ${kept}; done`,
+      undo: independently(restore, startUnit('kubelet')),
+    }));
+  },
+  evidence: onEachTarget(async ({ lab }, target) => {
+    const script = `systemctl is-active kubelet; [ -e ${KUBELET_CONF} ] && echo kept || echo gone`;
+    const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    const [state = '', identity = ''] = stdout.trim().split('\n');
+    return {
+      witness: `systemd and disk of ${target}`,
+      holds: state !== 'active' && identity === 'gone',
+      detail: `kubelet is ${state}, its credentials are ${identity}`,
+    };
+  }),
+});

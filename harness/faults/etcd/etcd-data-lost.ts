@@ -1,0 +1,146 @@
+// Deletes the data of an etcd member. The member must not simply be restarted, because it has forgotten what it promised to the
+// other members.
+//
+// With three or more members, the others still have quorum. The member is removed first and added again afterwards: in the
+// other order the cluster would have one member more, two of them missing (etcd.io, "Runtime reconfiguration", "Replace a
+// failed machine").
+//
+// With two members, the remaining one has no quorum, and members can be neither removed nor added. But a quorum of two is both
+// members: the remaining one has everything that was ever committed, and no leader was elected without its vote. So the member
+// can safely rejoin empty under its old identity. The remaining one has the longer log, becomes the leader and sends it
+// everything.
+//
+// The data and units of the other members are never touched.
+import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { missingRequirement } from '../../model/facts.ts';
+import type { Evidence } from '../../record/events.ts';
+import { type FaultCall, type FaultPlan, type HostAction, onEachTarget } from '../fault.ts';
+import { pidsOf, startUnit } from '../process/processes.ts';
+import { onHosts } from '../undo/on-host.ts';
+import { UNDO_FOLDER, writeDurably } from '../undo/own-undo.ts';
+
+const CLIENT_PORT = 2379;
+const PEER_PORT = 2380;
+const DROP_INS = '/etc/systemd/system/etcd.service.d';
+/** Limit for one attempt; a timer retries. */
+const QUORUM_WITHIN_S = 15;
+
+export const etcdDataLost = onHosts({
+  name: 'etcd-data-lost',
+  summary:
+    'Kills an etcd member and deletes its data. Healing replaces it without touching the other members.',
+  effect: ({ targets }) => ({
+    processesDown: targets.map((host) => ({ host, process: 'etcd', how: 'killed' })),
+  }),
+  unavailable: ({ topology, targets }) => Promise.resolve(whyIrreplaceable(topology, targets)),
+  scripts: (plan) => plan.targets.map((target) => scriptsFor(plan, target)),
+  evidence: onEachTarget(checkNothingLeft, checkNoAnswer),
+});
+
+function whyIrreplaceable(topology: Description, targets: readonly string[]): string | undefined {
+  // Replacing a member relies on the etcd unit that holdfast writes: configured by environment variables, without TLS.
+  const foreign = missingRequirement(topology, ['own build']);
+  if (foreign !== undefined) return `${foreign}; an etcd member without its data could not be replaced`;
+  const members = hostsWithRole(topology, 'etcd');
+  const stranger = targets.find((target) => !members.some(({ name }) => name === target));
+  if (stranger !== undefined) return `${stranger} does not run etcd`;
+  if (members.length < 2) return 'etcd has only one member; without its data the cluster would be lost';
+  return targets.length > 1
+    ? `only one etcd member can lose its data at a time; losing ${targets.length} could destroy committed entries for good`
+    : undefined;
+}
+
+function scriptsFor({ topology, id }: FaultPlan & { readonly id: string }, target: string): HostAction {
+  const plan = memberPlan(topology, target);
+  const { member, lost, dropIn, environment } = pathsOf(plan, id);
+  return {
+    host: target,
+    // The condition also holds across a reboot: started without its data, etcd would begin a new cluster. The files with which
+    // it rejoins are written now, because the disk may be full by then.
+    inject: `[ -d ${member} ] || { echo "no data of etcd in ${member}" >&2; exit 1; }
+mkdir -p ${DROP_INS}
+printf 'ETCD_INITIAL_CLUSTER_STATE="existing"\\n' | ${writeDurably(environment)}
+printf '[Service]\\nEnvironmentFile=-${environment}\\nExecStartPost=-+/bin/sh -c "rm -f ${dropIn} ${environment}; systemctl daemon-reload"\\n' | ${writeDurably(`${dropIn}.next`)}
+printf '[Unit]\\nConditionPathExists=!${lost}\\n' | ${writeDurably(dropIn)}
+systemctl daemon-reload
+${writeDurably(lost)} < /dev/null
+systemctl kill --kill-who=all --signal=KILL etcd
+for tenth in $(seq 100); do { ${pidsOf('etcd', topology)}; } 2> /dev/null | grep -q . || break; sleep 0.1; done
+mv ${member} ${member}.${id}
+rm -rf ${member}.${id}`,
+    undo: `rm -rf ${member}.${id} || true
+if [ -e ${lost} ] && [ ! -e ${member} ]; then
+${rejoin(topology, plan, id)}
+else
+  if [ -e ${dropIn}.next ] || [ -e ${member} ]; then rm -f ${lost} ${dropIn} ${dropIn}.next ${environment}; fi
+  systemctl daemon-reload || true
+  ${startUnit('etcd').replaceAll('\n', '\n  ')}
+fi`,
+  };
+}
+
+/** Shell, idempotent: makes an empty host a member again. */
+function rejoin(topology: Description, plan: HostPlan, id: string): string {
+  const { lost, dropIn } = pathsOf(plan, id);
+  const hasOthers = hostsWithRole(topology, 'etcd').length > 2;
+  return `${hasOthers ? replaceMember(topology, plan) : ''}
+[ ! -e ${dropIn}.next ] || mv ${dropIn}.next ${dropIn}
+systemctl daemon-reload
+rm -f ${lost}
+${startUnit('etcd')}`;
+}
+
+/** Shell: removes the member only if it is listed as started; a member that was just added again is not. */
+function replaceMember(topology: Description, { name, address, etcdName }: HostPlan): string {
+  const others = hostsWithRole(topology, 'etcd').filter((other) => other.name !== name);
+  const endpoints = others.map((other) => `http://${other.address}:${CLIENT_PORT}`).join(',');
+  const etcdctl = `env ETCDCTL_API=3 etcdctl --endpoints=${endpoints} --dial-timeout=2s --command-timeout=3s`;
+  const peer = `http://${address}:${PEER_PORT}`;
+  return `for second in $(seq ${QUORUM_WITHIN_S}); do ${etcdctl} get holdfast > /dev/null 2>&1 && break || sleep 1; done
+old=$(${etcdctl} member list | awk -F', ' '$2 == "started" && $4 == "${peer}" { print $1 }')
+[ -z "$old" ] || ${etcdctl} member remove $old
+${etcdctl} member list | grep -q ' ${peer},' || ${etcdctl} member add ${etcdName ?? name} --peer-urls=${peer}`;
+}
+
+function memberPlan(topology: Description, target: string): HostPlan {
+  const plan = topology.hosts.find(({ name }) => name === target);
+  if (plan?.etcdDataDir === undefined) throw new Error(`${target} does not run etcd`);
+  return plan;
+}
+
+function pathsOf(
+  { etcdDataDir = '' }: HostPlan,
+  id: string,
+): Readonly<Record<'member' | 'lost' | 'dropIn' | 'environment', string>> {
+  return {
+    member: `${etcdDataDir}/member`,
+    lost: `${UNDO_FOLDER}/${id}.lost`,
+    dropIn: `${DROP_INS}/holdfast-${id}.conf`,
+    environment: `${UNDO_FOLDER}/${id}.environment`,
+  };
+}
+
+async function checkNothingLeft({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
+  const { etcdDataDir = '' } = memberPlan(topology, target);
+  const script = `{ ${pidsOf('etcd', topology)}; } 2> /dev/null | wc -l; ls -A ${etcdDataDir} | wc -l`;
+  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+  const [processes = NaN, files = NaN] = stdout.trim().split('\n').map(Number);
+  return {
+    witness: `kernel of ${target}`,
+    holds: processes === 0 && files === 0,
+    detail: `${processes} etcd processes, ${files} files in ${etcdDataDir}`,
+  };
+}
+
+async function checkNoAnswer({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
+  const url = `http://${memberPlan(topology, target).address}:${CLIENT_PORT}/health`;
+  const { exitCode } = await lab.observer.run(['curl', '-s', '-m', '2', url], {
+    acceptExitCodes: [0, 7, 28, 52, 56],
+    timeoutMs: 5_000,
+  });
+  return {
+    witness: 'request from the observer',
+    holds: exitCode !== 0,
+    detail: `${url} ${exitCode === 0 ? 'answers' : `does not answer (curl ${exitCode})`}`,
+  };
+}

@@ -1,0 +1,68 @@
+// Defragments etcd members, as scheduled jobs do. A member does not answer meanwhile, which takes about ten seconds for each gigabyte.
+import { askEtcd } from '../../kube/etcd.ts';
+import { etcdCurl } from '../../model/etcd-shell.ts';
+import type { Evidence } from '../../record/events.ts';
+import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
+import { startHog, stopHog } from '../machine/resources.ts';
+import { onHosts } from '../undo/on-host.ts';
+
+/** For a database of the largest size that etcd recommends. */
+const LONGEST_S = 300;
+/** How long the evidence waits for the end of one. */
+const FINISHED_WITHIN_S = 60;
+
+export const etcdDefragment = onHosts({
+  name: 'etcd-defragment',
+  summary: 'Defragments an etcd member again and again, which does not answer meanwhile.',
+  parameters: {
+    everyS: { summary: 'seconds between the end of one and the next', default: 1, min: 0, max: 3600 },
+  },
+  effect: ({ targets }) => impaired(targets, 'its etcd member does not answer while it is defragmented'),
+  unavailable: firstReason(whyNot),
+  scripts: ({ topology, targets, params, id }) =>
+    targets.map((host) => ({
+      host,
+      inject: `${defragmentations(topology, host)} > ${countBefore(id)}
+${startHog(id, `while :; do ${etcdCurl(topology, host, 'v3/maintenance/defragment', LONGEST_S)} -d "{}"; sleep ${String(params['everyS'])}; done`)}`,
+      undo: `${stopHog(id)}\nrm -f ${countBefore(id)}`,
+    })),
+  evidence: onEachTarget(checkDuration),
+});
+
+function countBefore(id: string): string {
+  return `/run/holdfast-${id}.defragmentations`;
+}
+
+/** Shell: prints how many the member has finished, and how many seconds they took. */
+function defragmentations(topology: FaultCall['topology'], host: string): string {
+  return `${etcdCurl(topology, host, 'metrics')} | awk '/^etcd_disk_backend_defrag_duration_seconds_count/ { count = $2 } /^etcd_disk_backend_defrag_duration_seconds_sum/ { sum = $2 } END { print count + 0, sum + 0 }'`;
+}
+
+async function whyNot({ lab, topology }: FaultCall, target: string): Promise<string | undefined> {
+  if (topology.hosts.find(({ name }) => name === target)?.etcdDataDir === undefined)
+    return `${target} does not run etcd`;
+  const { header } = await askEtcd(lab, target, 'maintenance/status');
+  return header ? undefined : `${target}: etcd does not answer requests in JSON (/v3)`;
+}
+
+async function checkDuration({ lab, topology, id }: FaultCall, target: string): Promise<Evidence> {
+  const script = `cat ${countBefore(id)}
+for second in $(seq ${FINISHED_WITHIN_S}); do
+  now=$(${defragmentations(topology, target)})
+  [ "\${now% *}" = "$(cut -d ' ' -f 1 ${countBefore(id)})" ] || break
+  sleep 1
+done
+echo "$now"`;
+  const timeoutMs = 2_000 * FINISHED_WITHIN_S;
+  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs });
+  const [count0 = NaN, sum0 = NaN, count1 = NaN, sum1 = NaN] = stdout.trim().split(/\s+/).map(Number);
+  const finished = count1 - count0;
+  return {
+    witness: `etcd on ${target}`,
+    holds: finished > 0,
+    detail:
+      finished > 0
+        ? `a defragmentation takes ${Math.round((1000 * (sum1 - sum0)) / finished)} ms`
+        : `no defragmentation ended within ${FINISHED_WITHIN_S} s`,
+  };
+}

@@ -1,0 +1,75 @@
+// Busy loops compete with everything else on a host for its CPU.
+import type { Evidence } from '../../record/events.ts';
+import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
+import { onHosts } from '../undo/on-host.ts';
+import { independently } from '../undo/own-undo.ts';
+import {
+  cannotLimit,
+  CPU_QUOTA,
+  hogPids,
+  IN_CONTAINER,
+  liftLimit,
+  limitItself,
+  reviveUnits,
+  startHog,
+  stopHog,
+} from './resources.ts';
+
+const PERIOD_US = 100_000;
+const MEASURED_S = 2;
+/** Minimum share of the available CPU time; the loops get less than all of it because other processes run too. */
+const LEAST_SHARE = 0.2;
+
+export const cpuHog = onHosts({
+  name: 'cpu-hog',
+  summary:
+    'Loads the CPU of a host with busy loops. Hosts that are containers are also limited to a few cores.',
+  parameters: {
+    loops: { summary: 'number of busy loops', default: 8, min: 1, max: 256 },
+    cores: {
+      summary: 'CPU limit of a container host in cores, busy loops included',
+      default: 0.5,
+      min: 0.05,
+      max: 256,
+    },
+  },
+  effect: ({ targets, params }) =>
+    impaired(targets, `${String(params['loops'])} busy loops compete for its CPU`),
+  unavailable: firstReason(({ lab }, target) => cannotLimit(lab.host(target), CPU_QUOTA)),
+  scripts: ({ targets, params, id }) => {
+    const quotaUs = Math.round(Number(params['cores']) * PERIOD_US);
+    const loops = `for loop in $(seq ${String(params['loops'])}); do while :; do :; done & done; wait`;
+    return targets.map((host) => ({
+      host,
+      inject: `if ${IN_CONTAINER}; then
+  ${limitItself(CPU_QUOTA, String(quotaUs), id).replaceAll('\n', '\n  ')}
+fi
+${startHog(id, loops)}`,
+      undo: independently(liftLimit(CPU_QUOTA, id), stopHog(id), reviveUnits(id)),
+    }));
+  },
+  evidence: onEachTarget(checkLoops),
+});
+
+/** Measures the CPU time of the loops in /proc. */
+async function checkLoops({ lab, id, params }: FaultCall, target: string): Promise<Evidence> {
+  // proc(5), stat: fields 14 and 15, in ticks.
+  const ticks = `for pid in $({ ${hogPids(id)}; }); do cat /proc/$pid/stat 2> /dev/null || true; done | awk '{ sum += $14 + $15 } END { print sum + 0 }'`;
+  const script = `${ticks}; date +%s.%N; sleep ${MEASURED_S}; ${ticks}; date +%s.%N
+getconf CLK_TCK; nproc; ${IN_CONTAINER} && echo limited || echo whole`;
+  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
+  const [before = NaN, fromS = NaN, after = NaN, toS = NaN, perSecond = NaN, cores = NaN] = stdout
+    .split('\n')
+    .map(Number);
+  const used = (after - before) / perSecond / (toS - fromS);
+  const loops = Number(params['loops']);
+  const atMost = Math.min(
+    loops,
+    stdout.includes('limited') ? Math.min(cores, Number(params['cores'])) : cores,
+  );
+  return {
+    witness: `kernel of ${target}`,
+    holds: used >= LEAST_SHARE * atMost,
+    detail: `the busy loops use ${used.toFixed(2)} of ${atMost} cores`,
+  };
+}

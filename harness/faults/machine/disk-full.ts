@@ -1,0 +1,66 @@
+// Fills a disk: every write that needs a new block fails, and programs that cannot handle that exit.
+import type { Host } from '../../hosts/host.ts';
+import type { Evidence } from '../../record/events.ts';
+import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
+import { onHosts } from '../undo/on-host.ts';
+import { independently } from '../undo/own-undo.ts';
+import { IN_CONTAINER, reviveUnits } from './resources.ts';
+
+const PATH = '/var';
+/** Major number of loop devices in Linux. */
+const LOOP_MAJOR = '7';
+/** In the folder of the undo scripts, which are written before the disk is full. */
+const filler = (id: string): string => `${PATH}/lib/holdfast/filler-${id}`;
+
+export const diskFull = onHosts({
+  name: 'disk-full',
+  summary: 'Fills the /var file system completely, including the blocks reserved for root.',
+  effect: ({ targets }) => impaired(targets, '/var is full'),
+  unavailable: firstReason(({ lab }, target) => whyShared(lab.host(target))),
+  scripts: ({ targets, id }) =>
+    targets.map((host) => ({
+      host,
+      // fallocate reserves blocks without writing them. When a step no longer fits, the next one is half as large.
+      inject: `step=$(( $(stat -f -c '%f * %S' ${PATH}) ))
+offset=0
+while [ $step -ge 4096 ]; do
+  if fallocate -o $offset -l $step ${filler(id)} 2> /dev/null; then offset=$(( offset + step )); else step=$(( step / 2 )); fi
+done`,
+      undo: independently(`rm -f ${filler(id)}`, reviveUnits(id)),
+    })),
+  evidence: onEachTarget(checkFreeSpace, checkWriteFails),
+});
+
+/** Why /var must not be filled: on a shared file system, other hosts would run out of space too. */
+async function whyShared(host: Host): Promise<string | undefined> {
+  const script = `${IN_CONTAINER} && awk '$5 == "${PATH}" { device = $3 } END { print device }' /proc/self/mountinfo || echo own`;
+  const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
+  const device = stdout.trim();
+  if (device === 'own' || device.startsWith(`${LOOP_MAJOR}:`)) return undefined;
+  return `${PATH} of ${host.name} is on the machine's own disk, which would be full for all other hosts too`;
+}
+
+async function checkFreeSpace({ lab }: FaultCall, target: string): Promise<Evidence> {
+  const argv = ['df', '-k', '--output=size,avail', PATH];
+  const { stdout } = await lab.host(target).run(argv, { timeoutMs: 10_000 });
+  const [sizeKiB = NaN, freeKiB = NaN] = (stdout.trim().split('\n')[1] ?? '').trim().split(/\s+/).map(Number);
+  return {
+    witness: `df on ${target}`,
+    holds: freeKiB <= 64,
+    detail: `${freeKiB} of ${sizeKiB} KiB are free on ${PATH}`,
+  };
+}
+
+async function checkWriteFails({ lab, id }: FaultCall, target: string): Promise<Evidence> {
+  const file = `${PATH}/tmp/holdfast-${id}`;
+  const script = `dd if=/dev/zero of=${file} bs=64k count=16 conv=fsync; code=$?; rm -f ${file}; exit $code`;
+  const { exitCode, stderr } = await lab.host(target).run(['sh', '-c', script], {
+    acceptExitCodes: [0, 1],
+    timeoutMs: 20_000,
+  });
+  return {
+    witness: `a write on ${target}`,
+    holds: exitCode !== 0 && stderr.includes('No space left'),
+    detail: exitCode === 0 ? 'succeeded' : (stderr.split('\n')[0] ?? ''),
+  };
+}

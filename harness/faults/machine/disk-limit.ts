@@ -1,0 +1,95 @@
+// Limits the disk writes of a process in the control group that it already has, in both versions of control groups. Static pods have a
+// group of their own, and in version 2 units have one too.
+import { independently, UNDO_FOLDER } from '../undo/own-undo.ts';
+import { HAS_CGROUP_V2, startHog, stopHog } from './resources.ts';
+
+const ROOT = '/sys/fs/cgroup';
+const EVERY_S = 1;
+
+/**
+ * Shell: defines `io_group <pid>`, which prints the folder of the control group that limits the disk of a process
+ * (proc_pid_cgroup(5)).
+ */
+export const IO_GROUP = `io_group() {
+  if ${HAS_CGROUP_V2}; then sed -n 's|^0::|${ROOT}|p' "/proc/$1/cgroup"
+  else awk -F : '$2 ~ /(^|,)blkio(,|$)/ { print "${ROOT}/blkio" $3 }' "/proc/$1/cgroup"; fi
+}`;
+
+function paths(id: string): Readonly<Record<'worker' | 'limited' | 'enabled', string>> {
+  return {
+    worker: `${UNDO_FOLDER}/${id}.limit`,
+    /** "<group> <device> <limit before>" on each line. */
+    limited: `${UNDO_FOLDER}/${id}.limited`,
+    /** Groups whose children did not have the controller before. */
+    enabled: `${UNDO_FOLDER}/${id}.enabled`,
+  };
+}
+
+export interface DiskLimit {
+  readonly id: string;
+  /** Shell: prints process ids, one per line. */
+  readonly pids: string;
+  /** A shell word: "major:minor" of a whole disk. */
+  readonly device: string;
+  readonly writesPerS: number;
+}
+
+/**
+ * Shell. Repeated, because a restarted pod has another group. In version 2, the controller has to be enabled in all groups above
+ * (Linux, Documentation/admin-guide/cgroup-v2.rst, "Enabling and Disabling").
+ */
+export function limitDisk({ id, pids, device, writesPerS }: DiskLimit): string {
+  const { worker, limited, enabled } = paths(id);
+  return `cat > ${worker} <<'WORKER'
+dev=$1
+${IO_GROUP}
+enable() {
+  above=$(dirname "$1")
+  case $above in ${ROOT} | ${ROOT}/*) ;; *) return 0 ;; esac
+  enable "$above"
+  above=$(dirname "$1")
+  grep -qw io "$above/cgroup.subtree_control" && return 0
+  echo +io > "$above/cgroup.subtree_control" && echo "$above" >> ${enabled}
+}
+limit() {
+  if ${HAS_CGROUP_V2}; then
+    [ -e "$1/io.max" ] || enable "$1"
+    before=$(sed -n "s/^$dev .*wiops=\\([^ ]*\\).*/\\1/p" "$1/io.max")
+    grep -qF "$1 " ${limited} || echo "$1 $dev \${before:-max}" >> ${limited}
+    echo "$dev wiops=${writesPerS}" > "$1/io.max"
+  else
+    file=$1/blkio.throttle.write_iops_device
+    before=$(sed -n "s/^$dev //p" "$file")
+    grep -qF "$1 " ${limited} || echo "$1 $dev \${before:-0}" >> ${limited}
+    echo "$dev ${writesPerS}" > "$file"
+  fi
+}
+touch ${limited}
+while :; do
+  for pid in $({ ${pids}; }); do limit "$(io_group "$pid")"; done
+  sleep ${EVERY_S}
+done
+WORKER
+${startHog(id, `exec sh ${worker} ${device}`)}
+for tenth in $(seq 50); do [ -s ${limited} ] && break || sleep 0.1; done
+[ -s ${limited} ] || { echo "cannot limit the disk of its control group" >&2; exit 1; }`;
+}
+
+/** Shell, idempotent: restores the limits. Groups of pods that have ended are gone. */
+export function unlimitDisk(id: string): string {
+  const { worker, limited, enabled } = paths(id);
+  const lift = `lifted=true
+if [ -e ${limited} ]; then
+  while read -r group dev before; do
+    if [ -e "$group/io.max" ]; then echo "$dev wiops=$before" > "$group/io.max" || lifted=false
+    elif [ -e "$group/blkio.throttle.write_iops_device" ]; then echo "$dev $before" > "$group/blkio.throttle.write_iops_device" || lifted=false; fi
+  done < ${limited}
+fi
+if [ -e ${enabled} ]; then
+  # The deepest group first.
+  sort -r ${enabled} | while read -r group; do echo -io > "$group/cgroup.subtree_control" || true; done
+fi
+$lifted
+rm -f ${worker} ${limited} ${enabled}`;
+  return independently(stopHog(id), lift);
+}

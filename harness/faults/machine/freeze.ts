@@ -1,0 +1,69 @@
+// Freezes a host. No process runs, but the kernel of a container still answers pings and accepts connections, on which no reply
+// ever comes. A virtual machine freezes together with its kernel and does not answer at all.
+import type { Description, HostRole } from '../../model/description.ts';
+import { apiPort, etcdUrl, releaseOf } from '../../model/facts.ts';
+import type { Evidence } from '../../record/events.ts';
+import { type Fault, type FaultCall, onEachTarget } from '../fault.ts';
+import {
+  checkPowerState,
+  describeOutOfBand,
+  healOutOfBand,
+  injectOutOfBand,
+  unsupportedByPower,
+} from '../undo/out-of-band.ts';
+
+export const freeze = {
+  name: 'freeze',
+  summary: 'Freezes a host: no process on it runs, but its kernel may still accept connections.',
+
+  effect: ({ targets }) => ({ hostsFrozen: targets }),
+
+  unavailable: unsupportedByPower('freeze'),
+
+  outside: (plan) =>
+    describeOutOfBand(plan, () => ({
+      inject: 'all processes are frozen; the kernel may still accept connections',
+      undo: 'the host is thawed, at the time limit by a watchdog that runs independently of holdfast',
+    })),
+
+  inject: (call) => injectOutOfBand(call, (power) => power.freeze()),
+
+  evidence: onEachTarget(checkPowerState('frozen'), hangs),
+
+  heal: (call) => healOutOfBand(call, (power) => power.thaw()),
+} as const satisfies Fault;
+
+/** A server on every host that answers HTTP immediately when it runs. */
+const HTTP_URLS: Readonly<
+  Record<Exclude<HostRole, 'balancer'>, (address: string, facts: Description) => string>
+> = {
+  master: (address, facts) => `https://${address}:${apiPort(facts)}${releaseOf(facts).livePath}`,
+  etcd: (address, facts) => `${etcdUrl(facts, address)}/version`,
+  node: (address) => `https://${address}:10250/healthz`,
+};
+/** curl exit code for a timeout, before or after the connection was established. */
+const TIMED_OUT = 28;
+
+/** Expects a connection without an answer, or no connection at all if the kernel is frozen too. A refusal proves nothing. */
+async function hangs({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
+  const plan = topology.hosts.find(({ name }) => name === target);
+  const role = (['master', 'etcd', 'node'] as const).find((one) => plan?.roles.includes(one));
+  const witness = 'request from the observer';
+  if (!plan || !role) return { witness, holds: false, detail: `${target} runs no HTTP server to check` };
+  const url = HTTP_URLS[role](plan.address, topology);
+  // After a timeout, only the verbose output shows whether the connection was established.
+  const argv = ['curl', '-skv', '-o', '/dev/null', '-m', '2', '-w', '%{http_code}', url];
+  const { exitCode, stdout, stderr } = await lab.observer.run(argv, {
+    acceptExitCodes: [0, 7, TIMED_OUT, 35, 52, 56],
+    timeoutMs: 10_000,
+  });
+  const isSilent = lab.power(target).frozenKernel === 'stands still';
+  const isConnected = stderr.includes('* Connected to');
+  const status = stdout.trim();
+  const end = status === '000' ? `no answer (curl ${exitCode})` : `HTTP ${status}`;
+  return {
+    witness,
+    holds: isConnected !== isSilent && exitCode === TIMED_OUT && status === '000',
+    detail: `${url}: ${isConnected ? 'connected' : 'not connected'}, ${end}`,
+  };
+}

@@ -1,0 +1,107 @@
+// Reboots a host. The fault is healed once the host has booted.
+import { rowOf } from '../../model/facts.ts';
+import type { Evidence } from '../../record/events.ts';
+import { asError } from '../../util/errors.ts';
+import { waitFor } from '../../util/wait.ts';
+import { type Fault, type FaultCall, onEachTarget } from '../fault.ts';
+import {
+  describeOutOfBand,
+  healOutOfBand,
+  injectOutOfBand,
+  unsupportedByPower,
+} from '../undo/out-of-band.ts';
+
+const ORDERLY = 'orderly';
+/** Minimum; the fault's own limit applies if it is longer, for machines that boot slowly. */
+const BOOTED_TIMEOUT_MS = 30_000;
+
+export const reboot = {
+  name: 'reboot',
+  summary: 'Reboots a host. Healing waits for its init system.',
+  parameters: {
+    how: {
+      summary: 'with a clean shutdown (orderly) or a short power cut (reset)',
+      default: ORDERLY,
+      values: [ORDERLY, 'reset'],
+    },
+  },
+
+  effect: ({ targets, params }) => ({
+    hostsDown: targets,
+    hostsComeBack: targets,
+    // In a clean shutdown keepalived releases the VIP, so the others do not wait for missed adverts.
+    ...(params['how'] === ORDERLY && {
+      processesDown: targets.map((host) => ({
+        host,
+        process: 'keepalived' as const,
+        how: 'stopped' as const,
+        comesBack: true as const,
+      })),
+    }),
+  }),
+
+  unavailable(call) {
+    const { shutsDownOnlyBy } = rowOf(call.topology);
+    return call.params['how'] === ORDERLY && shutsDownOnlyBy
+      ? Promise.resolve(`only ${shutsDownOnlyBy} shuts a host down cleanly; how=reset cuts its power instead`)
+      : unsupportedByPower('reboot')(call);
+  },
+
+  outside: (plan) =>
+    describeOutOfBand(plan, ({ off }) => ({
+      inject: plan.params['how'] === ORDERLY ? 'clean reboot' : `short power cut: ${off}`,
+      undo: 'the host boots by itself; healing waits for its init system',
+    })),
+
+  async inject(call) {
+    await Promise.all(call.targets.map((target) => leaveMarker(call, target)));
+    const injected = await injectOutOfBand(call, (power) =>
+      call.params['how'] === ORDERLY ? power.shutDown() : power.off(),
+    );
+    // Not awaited, so that the scenario continues while the hosts boot. Healing switches them on again and reports errors.
+    for (const target of call.targets) {
+      call.lab
+        .power(target)
+        .on()
+        .catch(() => undefined);
+    }
+    return injected;
+  },
+
+  evidence: onEachTarget(checkRebooted),
+
+  async heal(call) {
+    await healOutOfBand(call, (power) => power.on());
+    // Left over if holdfast ended before the reboot.
+    await Promise.all(
+      call.targets.map((target) =>
+        call.lab.host(target).run(['rm', '-f', markerOf(call)], { timeoutMs: 10_000 }),
+      ),
+    );
+  },
+} as const satisfies Fault;
+
+/** A file in memory, which is gone after the reboot. */
+async function leaveMarker(call: FaultCall, target: string): Promise<void> {
+  await call.lab.host(target).upload(markerOf(call), 'of the boot before\n');
+}
+
+function markerOf({ id }: FaultCall): string {
+  return `/run/holdfast-${id}.boot`;
+}
+
+async function checkRebooted(call: FaultCall, target: string): Promise<Evidence> {
+  const witness = `init of ${target}`;
+  const script = `[ -e ${markerOf(call)} ] && echo old || echo new; ps -o etimes= -p 1`;
+  try {
+    const limit = { timeoutMs: Math.max(BOOTED_TIMEOUT_MS, call.limitMs), intervalMs: 100 };
+    return await waitFor(`reboot of ${target}`, limit, async () => {
+      const { stdout } = await call.lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+      const [boot = '', ageS = ''] = stdout.split('\n').map((line) => line.trim());
+      const detail = `${boot === 'new' ? 'rebooted' : 'not rebooted yet'}, process 1 has been running for ${ageS} s`;
+      return { done: { witness, holds: boot === 'new', detail } };
+    });
+  } catch (thrown) {
+    return { witness, holds: false, detail: asError(thrown).message };
+  }
+}

@@ -1,0 +1,83 @@
+// Limits a host's outgoing bandwidth with a token bucket on its interface (tc-tbf(8)).
+import type { Evidence } from '../../record/events.ts';
+import { type FaultCall, type FaultPlan, impaired } from '../fault.ts';
+import { onHosts } from '../undo/on-host.ts';
+import { ping, refusalOf } from './network-evidence.ts';
+import { addressOf, ownTargets } from './network-hosts.ts';
+import { findInterface } from './network-isolation.ts';
+import { clearQueue, layQueue, queueRehearsal, showQueue } from './network-queues.ts';
+import { findDevice } from './network-rules.ts';
+
+/** Smaller buckets cannot sustain rates around 100 Mbit/s. */
+const BURST_BYTES = 16_384;
+/** Packets queued for longer are dropped. */
+const LONGEST_WAIT_MS = 1000;
+/** Largest payload of an IPv4 ping; it is sent in fragments. */
+const LARGEST_PING_BYTES = 65_507;
+const MEASURED_MS = 300;
+
+export const bandwidth = onHosts({
+  name: 'bandwidth',
+  summary: 'Limits the outgoing bandwidth of a host.',
+  parameters: {
+    rateKbit: { summary: 'bandwidth in kbit/s', default: 1000, min: 50, max: 100_000 },
+  },
+  effect: (plan) => impaired(ownTargets(plan), `its outgoing bandwidth is limited to ${rateOf(plan)} kbit/s`),
+  unavailable: (call) => refusalOf(call, call.targets, queueRehearsal(bucketOf(call))),
+  scripts: (plan) =>
+    plan.targets.map((host) => ({
+      host,
+      inject: `${findInterface(plan, host)}\n${layQueue(plan.id, bucketOf(plan))}`,
+      undo: clearQueue(plan.id),
+    })),
+  evidence: async (call) => {
+    const measured = await Promise.all(call.targets.map((host) => checkPingTime(call, host)));
+    return [...(await Promise.all(call.targets.map((host) => checkQueue(call, host)))), ...measured];
+  },
+});
+
+function rateOf({ params }: FaultPlan): number {
+  return Number(params['rateKbit']);
+}
+
+function bucketOf(plan: FaultPlan): string {
+  return `tbf rate ${rateOf(plan)}kbit burst ${BURST_BYTES} latency ${LONGEST_WAIT_MS}ms`;
+}
+
+async function checkQueue(call: FaultCall, host: string): Promise<Evidence> {
+  const script = `${findDevice(addressOf(call.topology, host))}\n${showQueue(call.id)}`;
+  const { stdout } = await call.lab.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
+  const sent = Number(/Sent \d+ bytes (\d+) pkt/.exec(stdout)?.[1] ?? 0);
+  return {
+    witness: `queue on ${host}`,
+    holds: sent > 0,
+    detail: sent > 0 ? `${sent} packets passed the token bucket` : 'no packet passed the token bucket',
+  };
+}
+
+/**
+ * Sends one ping that is larger than the burst: its answer cannot arrive before the bucket has enough tokens. Other traffic
+ * can only delay or drop it.
+ */
+async function checkPingTime(call: FaultCall, host: string): Promise<Evidence> {
+  const rate = rateOf(call);
+  const bytes = Math.min(LARGEST_PING_BYTES, Math.round(BURST_BYTES + (rate * MEASURED_MS) / 8));
+  const leastMs = ((bytes - BURST_BYTES) * 8) / rate;
+  const { observer } = call.lab;
+  const { leastMs: tookMs } = await ping(
+    observer,
+    addressOf(call.topology, host),
+    1,
+    '-W',
+    '2',
+    '-s',
+    String(bytes),
+  );
+  return {
+    witness: `ping from ${observer.name}`,
+    holds: Number.isNaN(tookMs) || tookMs >= leastMs * 0.9,
+    detail: Number.isNaN(tookMs)
+      ? `${bytes} bytes: no answer within 2000 ms`
+      : `${bytes} bytes took ${tookMs} ms; expected at least ${Math.round(leastMs)} ms at ${rate} kbit/s`,
+  };
+}

@@ -1,0 +1,86 @@
+// Cuts the links between two groups of hosts, or only some TCP ports on them: for example control-plane nodes from etcd.
+import { inUrl } from '../../model/facts.ts';
+import type { Evidence } from '../../record/events.ts';
+import { UsageError } from '../../util/errors.ts';
+import { type FaultCall, type FaultPlan, impaired } from '../fault.ts';
+import { type Cut, cutFault, cutsBetween, cutsInEffect, DIRECTION_PARAMETER } from './network-cuts.ts';
+import { runningHosts } from './network-evidence.ts';
+import { addressOf, hostsMeant, ownTargets } from './network-hosts.ts';
+
+const NEEDS_CURL =
+  'command -v curl > /dev/null || { echo "it has no curl to try the ports with" >&2; exit 127; }';
+
+export const cutLink = cutFault({
+  name: 'cut-link',
+  summary: 'Cuts the links between the targets and other hosts, or only some TCP ports on these links.',
+  parameters: {
+    to: { summary: 'other end of the links: comma-separated hosts or roles (masters, nodes, etcd)' },
+    direction: DIRECTION_PARAMETER,
+    ports: {
+      summary: 'comma-separated TCP ports to cut, such as 2379,2380 for etcd; empty cuts all traffic',
+      default: '',
+    },
+  },
+  cuts: cutsOf,
+  only: (plan) =>
+    portsOf(plan).length === 0 ? undefined : `-p tcp -m multiport --ports ${portsOf(plan).join(',')}`,
+  effect: (plan) => {
+    const ports = portsOf(plan);
+    if (ports.length === 0) return cutsInEffect(cutsOf(plan));
+    // Expectations cannot model a link that is cut for some ports only.
+    const by = `TCP traffic with ${othersOf(plan).join(', ')} is lost on port ${ports.join(', ')}`;
+    return impaired(ownTargets(plan), by);
+  },
+  witnesses: (call) => (portsOf(call).length === 0 ? undefined : checkConnections(call)),
+});
+
+function cutsOf(plan: FaultPlan): readonly Cut[] {
+  const cuts = cutsBetween(ownTargets(plan), othersOf(plan), plan.params['direction']);
+  if (cuts.length > 0) return cuts;
+  throw new UsageError('cut-link has no link to cut: "to" names only the targets themselves');
+}
+
+function othersOf({ topology, params }: FaultPlan): readonly string[] {
+  return hostsMeant(topology, String(params['to']));
+}
+
+/** @throws UsageError for an invalid port */
+function portsOf({ params }: FaultPlan): readonly number[] {
+  const text = String(params['ports']);
+  if (text === '') return [];
+  return text.split(',').map((part) => {
+    const port = Number(part);
+    if (Number.isInteger(port) && port > 0 && port < 65_536) return port;
+    throw new UsageError(
+      `invalid ports for cut-link: "${text}"; expected comma-separated port numbers such as 2379,2380`,
+    );
+  });
+}
+
+/** Connects from the sending end of every cut: a connection fails whichever direction is lost. */
+async function checkConnections(call: FaultCall): Promise<readonly Evidence[]> {
+  const senders = await runningHosts(call, [...new Set(cutsOf(call).map(({ from }) => from))]);
+  return Promise.all(senders.map((host) => checkConnectionsFrom(call, host)));
+}
+
+async function checkConnectionsFrom(call: FaultCall, host: string): Promise<Evidence> {
+  const { lab, topology } = call;
+  const others = [...new Set(cutsOf(call).flatMap(({ from, to }) => (from === host ? [to] : [])))];
+  const ends = others.flatMap((other) => portsOf(call).map((port) => ({ other, port })));
+  const tries = ends.map(({ other, port }) => {
+    const url = `http://${inUrl(addressOf(topology, other))}:${port}`;
+    return `echo "${other}:${port} $(curl -s --noproxy '*' -m 1 -o /dev/null -w '%{time_connect}' ${url})" &`;
+  });
+  const argv = ['sh', '-c', [NEEDS_CURL, ...tries, 'wait'].join('\n')];
+  const { stdout } = await lab.host(host).run(argv, { timeoutMs: 10_000 });
+  // Without a connection, its time is zero.
+  const connected = [...stdout.matchAll(/^(\S+) (.*)$/gm)].flatMap(([, end = '', time = '']) =>
+    /^0[.,]?0*$/.test(time) ? [] : end,
+  );
+  const tried = ends.map(({ other, port }) => `${other}:${port}`).join(', ');
+  return {
+    witness: `connections from ${host}`,
+    holds: connected.length === 0,
+    detail: connected.length === 0 ? `no connection to ${tried}` : `connected to ${connected.join(', ')}`,
+  };
+}

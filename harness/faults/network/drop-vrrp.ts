@@ -1,0 +1,152 @@
+// Drops only VRRP. Control-plane nodes that receive no adverts from each other all take the VIP.
+import { missingRequirement } from '../../model/facts.ts';
+import type { Evidence } from '../../record/events.ts';
+import type { FaultCall, FaultPlan } from '../fault.ts';
+import { onHosts } from '../undo/on-host.ts';
+import { cutsBetween, DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
+import { checkDropCounters, refusalOf } from './network-evidence.ts';
+import { addressOf, machinesOf, ownTargets } from './network-hosts.ts';
+import { dropsOnInterface } from './network-isolation.ts';
+import { clearDrops, findDevice, layDrops, tryClearing } from './network-rules.ts';
+
+/** RFC 3768, section 5.2.4. */
+const VRRP_PROTOCOL = 112;
+const TIMEOUT_MS = 10_000;
+/** Added to the advert interval, or to a second if that is longer: keepalived sends a little late, and a capture needs time to start. */
+const LISTEN_EXTRA_MS = 400;
+const LISTEN_MOST_MS = 2_600;
+
+export const dropVrrp = onHosts({
+  name: 'drop-vrrp',
+  summary: 'Drops VRRP adverts and nothing else.',
+  parameters: {
+    direction: {
+      ...DIRECTION_PARAMETER,
+      summary: 'adverts to drop: sent by the host (out), received by it (in) or both',
+    },
+  },
+  effect: (plan) => ({
+    cuts: cutsBetween(ownTargets(plan), machinesOf(plan.topology), plan.params['direction']).map((cut) => ({
+      ...cut,
+      traffic: 'vrrp',
+    })),
+  }),
+  unavailable: async (call) =>
+    missingRequirement(call.topology, ['vrrp']) ??
+    (await witnessMissing(call)) ??
+    refusalOf(call, call.targets, {
+      look: '',
+      attempt: `iptables -t mangle -A OUTPUT -p ${VRRP_PROTOCOL} -j DROP`,
+    }),
+  scripts: (plan) => {
+    const drops = dropsOnInterface(waysOf(plan), ` -p ${VRRP_PROTOCOL}`);
+    return plan.targets.map((host) => ({
+      host,
+      inject: `${findDevice(addressOf(plan.topology, host))}\n${layDrops(plan.id, drops)}`,
+      undo: clearDrops(plan.id),
+      trial: tryClearing(plan.id),
+    }));
+  },
+  evidence: async (call) => {
+    const ways = waysOf(call);
+    const seen = await Promise.all(
+      call.targets.flatMap((host) => [
+        ...(ways.includes('out') ? [checkAdvertsSent(call, host)] : []),
+        ...(ways.includes('in') ? [checkAdvertsReceived(call, host)] : []),
+      ]),
+    );
+    return [...(await Promise.all(call.targets.map((host) => checkDropCounters(call, host, ways)))), ...seen];
+  },
+});
+
+/** Hosts that holdfast did not install may lack the programs that gather the evidence. */
+async function witnessMissing(call: FaultCall): Promise<string | undefined> {
+  const { topology, lab } = call;
+  const script = `for program in tcpdump socat ping timeout; do command -v $program > /dev/null || echo "has no $program"; done
+[ "$(id -u)" = 0 ] || echo "captures nothing: it is not asked as root"`;
+  const missing = await Promise.all(
+    [topology.observer.name, ...call.targets].map(async (host) => {
+      const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
+      return stdout === '' ? [] : [`${host} ${stdout.trim().replaceAll('\n', ', ')}`];
+    }),
+  );
+  return missing.flat().length === 0 ? undefined : missing.flat().join('; ');
+}
+
+/**
+ * Captures on the observer what the host sends. Pings must arrive, which proves that the capture works, and VRRP must not. A
+ * standby sends no adverts, so the host also sends one VRRP packet to the observer.
+ */
+async function checkAdvertsSent(call: FaultCall, host: string): Promise<Evidence> {
+  const { observer } = call.topology;
+  const own = addressOf(call.topology, host);
+  const [{ adverts, pings }] = await Promise.all([
+    captured(call, observer.name, `src host ${own} and (icmp or ip proto ${VRRP_PROTOCOL})`),
+    run(call, host, repeated(`ping -n -q -c 1 -W 1 ${observer.address}\n${sendVrrp(observer.address)}`)),
+  ]);
+  return {
+    witness: `capture on ${observer.name}`,
+    holds: adverts === 0 && pings > 0,
+    detail: `received ${adverts} VRRP and ${pings} ICMP packets from ${host}`,
+  };
+}
+
+/** VRRP packets must reach the host but no process on it. A packet from the host itself proves that the process listens. */
+async function checkAdvertsReceived(call: FaultCall, host: string): Promise<Evidence> {
+  const own = addressOf(call.topology, host);
+  const [{ adverts }, ear] = await Promise.all([
+    captured(call, host, `ip proto ${VRRP_PROTOCOL} and not src host ${own}`),
+    run(call, host, listenToVrrp(listeningS(call))),
+    run(call, call.topology.observer.name, repeated(sendVrrp(own))),
+  ]);
+  const [ownPackets = 0, otherBytes = 0] = ear.trim().split(' ').map(Number);
+  return {
+    witness: `listener on ${host}`,
+    holds: adverts > 0 && ownPackets > 0 && otherBytes === 0,
+    detail: `${adverts} VRRP packets arrived, and a listening process received ${otherBytes} bytes of them`,
+  };
+}
+
+/** Shell: runs a command several times while a capture runs, which takes a while to start on a busy machine. */
+function repeated(command: string): string {
+  return `for time in 1 2 3 4; do\nsleep 0.25\n${command}\ndone`;
+}
+
+const MARKER = 'holdfast';
+
+/** Shell: prints how many of its own packets it received, and how many bytes from other hosts. */
+function listenToVrrp(seconds: string): string {
+  return `heard=$(mktemp)
+timeout ${seconds} socat -u IP4-RECV:${VRRP_PROTOCOL} "OPEN:$heard" &
+${repeated(`printf ${MARKER} | socat -u - IP4-SENDTO:127.0.0.1:${VRRP_PROTOCOL}`)}
+wait
+own=$(grep -ao ${MARKER} "$heard" | wc -l)
+echo "$own $(($(wc -c < "$heard") - ${MARKER.length} * own))"
+rm "$heard"`;
+}
+
+/** Shell: sends a VRRP packet without meaning. It may fail, because the fault can block it. */
+function sendVrrp(address: string): string {
+  return `echo holdfast | socat -u - IP4-SENDTO:${address}:${VRRP_PROTOCOL} 2> /dev/null || true`;
+}
+
+async function captured(
+  call: FaultCall,
+  host: string,
+  filter: string,
+): Promise<{ readonly adverts: number; readonly pings: number }> {
+  const script = `${findDevice(addressOf(call.topology, host))}
+timeout ${listeningS(call)} tcpdump -n -v -l --immediate-mode -i "$device" '${filter}' 2> /dev/null |
+  awk '/proto VRRP/ { adverts++ } /proto ICMP/ { pings++ } END { print adverts + 0, pings + 0 }'`;
+  const [adverts = 0, pings = 0] = (await run(call, host, script)).trim().split(' ').map(Number);
+  return { adverts, pings };
+}
+
+function listeningS({ topology }: FaultPlan): string {
+  const advertMs = Math.max(1, topology.keepalived?.advertIntervalS ?? 1) * 1000;
+  return (Math.min(LISTEN_MOST_MS, advertMs + LISTEN_EXTRA_MS) / 1000).toFixed(1);
+}
+
+async function run({ lab }: FaultCall, host: string, script: string): Promise<string> {
+  return (await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })).stdout;
+}

@@ -1,0 +1,72 @@
+// Drops large packets, as a network does that carries less than its hosts assume (MTU) and does not report it: connections open, and
+// answers of more than one packet never arrive.
+import type { Evidence } from '../../record/events.ts';
+import { type FaultCall, type FaultPlan, impaired, onEachTarget } from '../fault.ts';
+import { onHosts } from '../undo/on-host.ts';
+import { DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
+import { checkDropCounters, ping, refusalOf } from './network-evidence.ts';
+import { ownTargets } from './network-hosts.ts';
+import { dropsOnInterface, findInterface } from './network-isolation.ts';
+import { clearDrops, layDrops, tryClearing } from './network-rules.ts';
+
+/** The largest length in IPv4. Packets are this large before the interface divides them. */
+const LARGEST = 65_535;
+const PINGS = 2;
+
+export const largePacketsLost = onHosts({
+  name: 'large-packets-lost',
+  summary: 'Drops the large packets of a host, as a network with a smaller MTU. Small ones pass.',
+  parameters: {
+    mtu: { summary: 'size in bytes of the largest packet that passes', default: 1400, min: 576, max: 8999 },
+    direction: { ...DIRECTION_PARAMETER, summary: 'packets to drop: outgoing (out), incoming (in) or both' },
+  },
+  effect: (plan) => impaired(ownTargets(plan), `its packets of more than ${mtuOf(plan)} bytes are lost`),
+  unavailable: (call) =>
+    refusalOf(call, call.targets, {
+      look: '',
+      attempt: `iptables -t mangle -A OUTPUT ${tooLarge(call)} -j DROP`,
+    }),
+  scripts: (plan) =>
+    plan.targets.map((host) => ({
+      host,
+      inject: `${findInterface(plan, host)}\n${layDrops(plan.id, dropsOnInterface(waysOf(plan), ` ${tooLarge(plan)}`))}`,
+      undo: clearDrops(plan.id),
+      trial: tryClearing(plan.id),
+    })),
+  evidence: async (call) => [
+    // Before the counters, which count the large ones.
+    ...(await onEachTarget(checkPings)(call)),
+    ...(await onEachTarget((_, host) => checkDropCounters(call, host, waysOf(call)))(call)),
+  ],
+});
+
+function mtuOf({ params }: FaultPlan): number {
+  return Number(params['mtu']);
+}
+
+/** iptables-extensions(8), length. */
+function tooLarge(plan: FaultPlan): string {
+  return `-m length --length ${mtuOf(plan) + 1}:${LARGEST}`;
+}
+
+/** From both ends, because the host may send no large packets by itself. */
+async function checkPings(call: FaultCall, target: string): Promise<Evidence> {
+  const { lab } = call;
+  const [host, { observer }] = [lab.host(target), lab];
+  const ends = [
+    { from: observer, to: host },
+    { from: host, to: observer },
+  ];
+  const isAnswered = async (bytes: number): Promise<boolean> => {
+    const options = ['-W', '1', '-s', String(bytes)];
+    const answers = await Promise.all(ends.map(({ from, to }) => ping(from, to.address, PINGS, ...options)));
+    return answers.some(({ leastMs }) => !Number.isNaN(leastMs));
+  };
+  const [small, large] = await Promise.all([isAnswered(56), isAnswered(mtuOf(call))]);
+  const inWords = (one: boolean): string => (one ? 'answered' : 'lost');
+  return {
+    witness: `pings between ${observer.name} and ${target}`,
+    holds: small && !large,
+    detail: `small ones are ${inWords(small)}, large ones are ${inWords(large)}`,
+  };
+}

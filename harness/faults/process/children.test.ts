@@ -1,0 +1,84 @@
+// Faults on programs without a unit or static pod of their own: children, as of k0s, and parts of one process, as of k3s.
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
+import { type Workbench, workbench } from '../../../test/support/hosts/stubbed-programs.ts';
+import { type Component, PROCESSES, type Supervisor } from '../../model/description.ts';
+import type { Plan } from '../../model/topology/topology.ts';
+import { letTimePass } from '../../util/wait.ts';
+import type { Fault, FaultPlan } from '../fault.ts';
+import { killProcess } from './kill-process.ts';
+import { stopProcess } from './stop-process.ts';
+
+function clusterOf(supervisor: Supervisor, unit: string): Plan {
+  const components = PROCESSES.map((program): Component => ({ host: 'cp-1', program, supervisor, unit }));
+  const [first, ...others] = STACKED.hosts;
+  if (!first) throw new Error('no host');
+  const hosts = [{ ...first, isNode: false as const }, ...others];
+  return { ...STACKED, hosts, cluster: { ...FOUND, components } };
+}
+const K0S = clusterOf('parent', 'k0scontroller');
+const K3S = clusterOf('systemd', 'k3s');
+
+function planOf(topology: Plan, params: FaultPlan['params']): FaultPlan & { readonly id: string } {
+  return { topology, targets: ['cp-1'], params, id: 'fault-1' };
+}
+
+/** A program that starts another one again and again, as k0s does. Only its children can be found. */
+function parentIn(bench: Workbench): ChildProcess {
+  const parent = spawn('sh', ['-c', 'while :; do sleep 60; done'], { stdio: 'ignore' });
+  onTestFinished(() => {
+    parent.kill('SIGKILL');
+    spawnSync('sh', ['-c', `pkill -P ${parent.pid}`]);
+  });
+  bench.program('pgrep', `/usr/bin/pgrep -P ${parent.pid}`);
+  bench.program('readlink', 'echo net:[1]');
+  bench.program('systemd-run', `shift 2; "$@" > /dev/null 2>&1 & echo $! > ${bench.folder}/loop`);
+  bench.program('systemctl', `[ "$1" != stop ] || kill $(cat ${bench.folder}/loop)`);
+  return parent;
+}
+
+describe('a child that its parent starts again', () => {
+  test.each<[string, Fault, FaultPlan['params']]>([
+    ['killed', killProcess, { process: 'etcd', stays: true }],
+    ['stopped', stopProcess, { process: 'etcd' }],
+  ])('stays %s until the fault is healed', async (_, fault, params) => {
+    const bench = workbench();
+    const { pid } = parentIn(bench);
+    const children = (): string =>
+      spawnSync('sh', ['-c', `pgrep -P ${pid}`], { encoding: 'utf8' }).stdout.trim();
+    while (children() === '') await letTimePass(20);
+    const first = children();
+    const [action] = fault.scripts?.(planOf(K0S, params)) ?? [];
+    const here = (script = ''): string => script.replaceAll('/run/', `${bench.folder}/`);
+    expect(bench.shell(here(action?.inject)).status).toBe(0);
+    await letTimePass(1_000);
+    expect(children()).not.toBe(first);
+    expect(bench.shell(here(action?.undo)).status).toBe(0);
+    await letTimePass(500);
+    const survivor = children();
+    await letTimePass(500);
+    expect(survivor).not.toBe('');
+    expect(children()).toBe(survivor);
+  });
+});
+
+test('a part of one process takes the others with it', () => {
+  const plan = planOf(K3S, { process: 'kube-apiserver', stays: true });
+  const down = killProcess.effect(plan).processesDown?.map(({ process }) => process);
+  expect(down).toEqual(PROCESSES);
+  const [action] = killProcess.scripts?.(plan) ?? [];
+  // The control group also contains the pods.
+  expect(action?.inject).toContain('systemctl show -p MainPID k3s');
+  expect(action?.inject).not.toContain('cgroup.procs');
+  expect(killProcess.effect(planOf(K0S, plan.params)).processesDown).toHaveLength(1);
+});
+
+test('a controller that is no node has no kubelet to fail', async () => {
+  const call = { ...planOf(K0S, { process: 'kubelet' }), lab: fakeLab(K0S), limitMs: 1_000 };
+  expect(await killProcess.unavailable?.(call)).toBe(
+    'cp-1 is not a node of the cluster, so it runs no kubelet',
+  );
+  expect(await killProcess.unavailable?.({ ...call, params: { process: 'etcd' } })).toBeUndefined();
+});

@@ -1,0 +1,77 @@
+// Kills a process without a clean shutdown. Its supervisor restarts it, unless `stays` is set.
+import { releaseOf } from '../../model/facts.ts';
+import { independently } from '../undo/own-undo.ts';
+import { checkNoneRunning, checkProcessStates, checkSupervisor } from './process-evidence.ts';
+import {
+  endLoop,
+  keepEnding,
+  PROCESS_PARAMETER,
+  processFault,
+  type ProcessShell,
+  signal,
+  startLoop,
+  startUnit,
+} from './processes.ts';
+
+export const killProcess = processFault({
+  name: 'kill-process',
+  summary: 'Kills a process with SIGKILL. Its supervisor restarts it unless `stays` is set.',
+  parameters: {
+    process: PROCESS_PARAMETER,
+    stays: { summary: 'keep the process down until healed', default: false },
+  },
+  down: ({ params }) => ({ how: 'killed', ...(params['stays'] !== true && { comesBack: true }) }),
+  scripts: (shell, { params, id, topology }) => {
+    const { unit, isChild, remember, forget } = shell;
+    const stays = params['stays'] === true;
+    const killed = `${remember}\n${signal('KILL', shell)}`;
+    if (isChild) {
+      return stays
+        ? { inject: `${killed}\n${keepEnding('KILL', shell, id)}`, undo: `${endLoop(id)}\n${forget}` }
+        : { inject: killed, undo: forget };
+    }
+    // systemd restarts at once, so that is prevented first. kubelet takes seconds, but without the manifest it would stop the
+    // pod cleanly, so the manifest is removed afterwards.
+    return unit
+      ? {
+          inject: `${stays ? forbidRestart(unit, id) : ''}\n${killed}\n`,
+          undo: independently(allowRestart(unit, id), startUnit(unit), forget),
+        }
+      : {
+          inject: `\n${killed}\n${stays ? withdraw(shell, id, releaseOf(topology).manifestIntervalMs) : ''}`,
+          undo: stays ? independently(endLoop(id), shell.restoreManifest, forget) : forget,
+        };
+  },
+  evidence: async (call) => {
+    const killed = await checkProcessStates(call, 'killed');
+    return call.params['stays'] === true
+      ? [...killed, ...(await checkNoneRunning(call)), ...(await checkSupervisor(call))]
+      : killed;
+  },
+});
+
+/** Shell: until kubelet notices that the manifest is gone, it restarts the pod, which is then killed again. */
+function withdraw({ withdrawManifest, pids }: ProcessShell, id: string, noticedAfterMs: number): string {
+  if (noticedAfterMs === 0) return withdrawManifest;
+  const kill = `kill -KILL $({ ${pids}; }) 2> /dev/null`;
+  return `${withdrawManifest}
+${startLoop(id, `for fifth in $(seq ${noticedAfterMs / 200}); do ${kill}; sleep 0.2; done`)}`;
+}
+
+/** Shell: stops systemd from restarting the unit until `allowRestart` or the next boot. */
+function forbidRestart(unit: string, id: string): string {
+  const folder = `/run/systemd/system/${unit}.service.d`;
+  return `mkdir -p ${folder}
+printf '[Service]\\nRestart=no\\n' > ${folder}/holdfast-${id}.conf
+systemctl daemon-reload`;
+}
+
+/** Shell, idempotent. */
+function allowRestart(unit: string, id: string): string {
+  const folder = `/run/systemd/system/${unit}.service.d`;
+  return `if [ -e ${folder}/holdfast-${id}.conf ]; then
+  rm ${folder}/holdfast-${id}.conf
+  rmdir ${folder} 2> /dev/null || true
+  systemctl daemon-reload
+fi`;
+}

@@ -1,0 +1,93 @@
+// Evidence for faults on processes: their state in /proc, their supervisor and the process table.
+import type { Host } from '../../hosts/host.ts';
+import type { Evidence } from '../../record/events.ts';
+import { letTimePass } from '../../util/wait.ts';
+import { type FaultCall, onEachTarget } from '../fault.ts';
+import { loopUnit, processShell } from './processes.ts';
+
+/** Signals take effect with a delay, and a killed process first has to release its memory. */
+const DONE_WITHIN_TENTHS = 30;
+
+/** States in proc(5), stat field 3, or "gone". */
+const STATES: Readonly<Record<string, string>> = { T: 'stopped', Z: 'defunct' };
+const WANTED = { killed: ['Z', 'gone'], stopped: ['T'] };
+
+/** Checks the state of the recorded processes on each target. */
+export async function checkProcessStates(
+  call: FaultCall,
+  wanted: keyof typeof WANTED,
+): Promise<readonly Evidence[]> {
+  return Promise.all(
+    call.targets.map(async (target) => {
+      const host = call.lab.host(target);
+      const { states } = processShell(call, target);
+      let evidence = await ask(host, states);
+      for (let tenth = 0; tenth < DONE_WITHIN_TENTHS && !evidence.holds; tenth += 1) {
+        await letTimePass(100);
+        evidence = await ask(host, states);
+      }
+      return evidence;
+    }),
+  );
+
+  async function ask(host: Host, states: string): Promise<Evidence> {
+    const { stdout } = await host.run(['sh', '-c', states], { timeoutMs: 10_000 });
+    const processes = stdout
+      .trim()
+      .split('\n')
+      .map((line) => line.split(' '));
+    const isAsWanted = ([, state = '']: readonly string[]): boolean => WANTED[wanted].includes(state);
+    const found = processes.map(([pid = '', state = '']) => `process ${pid} is ${STATES[state] ?? state}`);
+    return {
+      witness: `kernel of ${host.name}`,
+      // Child processes may have ended by themselves, so one process in the wanted state is enough.
+      holds: processes.some(isAsWanted) && processes.every((one) => isAsWanted(one) || one[1] === 'gone'),
+      detail: `expected ${wanted}: ${found.join(', ')}`,
+    };
+  }
+}
+
+/** Checks that the supervisor does not keep the process running. */
+export const checkSupervisor = onEachTarget(async (call, target) => {
+  const { process, unit, isChild, hasManifest } = processShell(call, target);
+  if (isChild) return checkLoop(call, target, loopUnit(call.id));
+  const ask = unit
+    ? `systemctl show -p ActiveState ${unit} | sed 's/^ActiveState=//'`
+    : `${hasManifest} && echo wanted || echo withdrawn`;
+  const { stdout } = await call.lab.host(target).run(['sh', '-c', ask], { timeoutMs: 10_000 });
+  const state = stdout.trim();
+  return {
+    witness: `supervisor on ${target}`,
+    holds: ['inactive', 'failed', 'withdrawn'].includes(state),
+    detail: `${process} is ${state}`,
+  };
+});
+
+export const checkNoneRunning = onEachTarget(async (call, target) => {
+  const { process, pids: running } = processShell(call, target);
+  const ask = `for tenth in $(seq ${DONE_WITHIN_TENTHS}); do
+  left=$({ ${running}; })
+  [ -n "$left" ] || break
+  sleep 0.1
+done
+echo "$left"`;
+  const { stdout } = await call.lab.host(target).run(['sh', '-c', ask], { timeoutMs: 10_000 });
+  const pids = stdout.trim().split('\n').filter(Boolean);
+  return {
+    witness: `process table of ${target}`,
+    holds: pids.length === 0,
+    detail:
+      pids.length === 0 ? `no ${process} process` : `${process} still runs as process ${pids.join(', ')}`,
+  };
+});
+
+/** Checks the transient unit of a fault that repeats an action. */
+export async function checkLoop({ lab }: FaultCall, target: string, unit: string): Promise<Evidence> {
+  const argv = ['systemctl', 'is-active', unit];
+  const { stdout } = await lab.host(target).run(argv, { acceptExitCodes: [0, 3], timeoutMs: 10_000 });
+  return {
+    witness: `systemd on ${target}`,
+    holds: stdout.trim() === 'active',
+    detail: `the loop is ${stdout.trim()}`,
+  };
+}

@@ -1,0 +1,116 @@
+// Faults that a host injects and undoes itself. The undo script is on the host before the fault is injected, so the fault ends
+// whatever happens to holdfast or to the network. Three things run that script:
+// - holdfast, over a path that no fault cuts;
+// - a systemd timer, at the fault's time limit;
+// - a systemd unit, at boot, before any part of the cluster starts.
+import { type Host, YIELD } from '../../hosts/host.ts';
+import { asError, CommandError, HoldfastError } from '../../util/errors.ts';
+import { waitFor } from '../../util/wait.ts';
+import type { Fault, FaultCall, HostAction, InjectionTime } from '../fault.ts';
+import { armUndo, beginInjection, UNDO_FOLDER, undoPath, undoScript } from './own-undo.ts';
+
+const TIMEOUT_MS = 30_000;
+const READY_TIMEOUT_MS = 60_000;
+/** Less than the 90 s that callers wait for healing. */
+const REACH_TIMEOUT_MS = 60_000;
+/** Time for the host's own undo after its timer has fired. */
+const OWN_UNDO_MS = 10_000;
+const REACH_INTERVAL_MS = 1_000;
+
+export function onHosts<Name extends string, ParameterName extends string = never>(
+  fault: Omit<Fault<Name, ParameterName>, 'inject' | 'heal'> & Required<Pick<Fault, 'scripts'>>,
+): Fault<Name, ParameterName> {
+  return {
+    ...fault,
+    inject: (call) => injectOnHosts(call, fault.scripts(call)),
+    heal: (call) => undoOnHosts(call, fault.scripts(call)),
+  };
+}
+
+/** Arms the undo on every host first, then injects on all hosts at once. */
+async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): Promise<InjectionTime> {
+  await Promise.all(scripts.map((one) => arm(call, one)));
+  await Promise.all(
+    scripts.map(async ({ host, ready }) => {
+      if (ready === undefined) return;
+      await call.lab.host(host).run(['sh', '-eu', '-c', ready], { timeoutMs: READY_TIMEOUT_MS });
+    }),
+  );
+  const fromNs = process.hrtime.bigint();
+  await Promise.all(
+    scripts.map(({ host, inject, timeoutMs = TIMEOUT_MS }) => {
+      const argv = ['sh', '-eu', '-c', `${beginInjection(call.id)}\n${inject}`];
+      return call.lab.host(host).run(argv, { timeoutMs });
+    }),
+  );
+  return { fromNs, toNs: process.hrtime.bigint() };
+}
+
+/**
+ * Idempotent: without an undo script on the host, there is nothing to undo. Retries unreachable hosts until their own timer must
+ * have undone the fault.
+ */
+async function undoOnHosts({ lab, id, limitMs }: FaultCall, scripts: readonly HostAction[]): Promise<void> {
+  const path = undoPath(id);
+  const limit = {
+    timeoutMs: Math.min(REACH_TIMEOUT_MS, limitMs + OWN_UNDO_MS),
+    intervalMs: REACH_INTERVAL_MS,
+  };
+  await Promise.all(
+    [...new Set(scripts.map(({ host }) => host))].map(async (host) => {
+      const failure = await waitFor(`undo of ${id} on ${host}`, limit, async () => {
+        try {
+          // The timer may remove it at the same moment.
+          const argv = ['sh', '-c', `[ ! -e ${path} ] || sh ${path} || [ ! -e ${path} ]`];
+          await lab.host(host).run(argv, { timeoutMs: TIMEOUT_MS });
+          return { done: undefined };
+        } catch (thrown) {
+          if (thrown instanceof CommandError && thrown.failure.exitCode === undefined) throw thrown;
+          return { done: asError(thrown) };
+        }
+      }).catch(asError);
+      if (failure)
+        throw new HoldfastError(`cannot undo ${id} on ${host}: ${failure.message}`, byHand(host, [id]));
+    }),
+  );
+}
+
+function byHand(host: string, ids: readonly string[]): { readonly hint: string } {
+  const commands = ids.map((id) => `sh -x ${undoPath(id)}`).join('; ');
+  return { hint: `the host keeps trying; to see where it stops, run there as root (${host}): ${commands}` };
+}
+
+/** Ids of all faults in force on a host, from any run. */
+export async function pendingUndosOn(host: Host): Promise<readonly string[]> {
+  const script = `for undo in ${UNDO_FOLDER}/*.sh; do [ ! -e "$undo" ] || basename "$undo" .sh; done`;
+  const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
+  return stdout.split('\n').filter((line) => line !== '');
+}
+
+/**
+ * Undoes all faults left on a host by any run, newest first, and returns their ids.
+ * @throws HoldfastError with the faults that could not be undone, after trying all
+ */
+export async function undoAllOn(host: Host): Promise<readonly string[]> {
+  const script = `for undo in $(ls -t ${UNDO_FOLDER}/*.sh 2> /dev/null); do
+  name=$(basename "$undo" .sh)
+  if sh "$undo" >&2; then echo "undone $name"; else echo "failed $name"; fi
+done`;
+  const { stdout, stderr } = await host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
+  const ids = (outcome: string): string[] =>
+    stdout
+      .split('\n')
+      .flatMap((line) => (line.startsWith(`${outcome} `) ? line.slice(outcome.length + 1) : []));
+  const failed = ids('failed');
+  if (failed.length > 0) {
+    const text = `${host.name}: cannot undo ${failed.join(', ')}: ${stderr.trim()}`;
+    throw new HoldfastError(text, byHand(host.name, failed));
+  }
+  return ids('undone');
+}
+
+async function arm({ lab, id, limitMs }: FaultCall, { host: name, undo }: HostAction): Promise<void> {
+  const host = lab.host(name);
+  await host.upload(undoPath(id), undoScript(id, undo), { mode: 0o700 });
+  await host.run(['sh', '-eu', '-s'], { stdin: `${YIELD}${armUndo(id, limitMs)}`, timeoutMs: TIMEOUT_MS });
+}

@@ -1,0 +1,43 @@
+// Enough members of etcd are left for a quorum, but they elect no leader. Whatever fails afterwards follows from that.
+import { formatDuration } from '../../../util/text.ts';
+import { etcdElectionMs } from '../../expectations/timers.ts';
+import { judgedPromises } from '../../promises/judged.ts';
+import { eventsOfType } from '../../scenario-view.ts';
+import { type Cause, injection } from '../cause.ts';
+
+export const etcdElectsNoLeader: Cause = {
+  name: 'etcd-elects-no-leader',
+  title: 'The remaining members of etcd elected no leader',
+  explanation:
+    'Followers talk only to their leader, so it does not show that they cannot reach each other until that is lost. Without a leader, no apiserver can read or write.',
+  consequences: 'all',
+  prove(record) {
+    const promises = judgedPromises(record).filter(
+      ({ part, promised }) =>
+        part.definition.capability === 'etcd' && part.phase.kind === 'fault' && promised.kind === 'limits',
+    );
+    const { phase, open } = promises.find(({ verdict }) => verdict === 'fail')?.part ?? {};
+    const remaining = promises.filter(({ part }) => part.phase === phase);
+    const isDown =
+      remaining.length > 1 && remaining.every(({ part, verdict }) => part.open && verdict === 'fail');
+    if (!phase?.fault || !open || !isDown) return undefined;
+    const reports = eventsOfType(record.events, 'etcd.member').filter(({ atMs }) => atMs < phase.untilMs);
+    const hosts = remaining.flatMap(({ part }) => part.definition.host ?? []);
+    const leaders = new Set(
+      reports.filter(({ atMs }) => atMs > phase.fromMs).map(({ leaderId }) => leaderId),
+    );
+    if (reports.some(({ host, memberId }) => hosts.includes(host) && leaders.has(memberId))) return undefined;
+    const members = hosts.join(' and ');
+    const effectMs = phase.untilMs - open.startMs;
+    const electionMs = etcdElectionMs(record.run.topology);
+    return {
+      steps: [
+        injection(phase.fault, `${members} are enough for a quorum`),
+        { atMs: open.startMs, text: `etcd on ${members} is unhealthy` },
+        { atMs: phase.untilMs, text: 'they still have no leader when the fault is healed' },
+      ],
+      remedy: `Check that ${members} reach each other on the peer port of etcd (2380), and what etcd logs there: an election takes up to ${formatDuration(electionMs)}, but they had no leader for ${formatDuration(effectMs)}.`,
+      effectMs,
+    };
+  },
+};

@@ -1,0 +1,73 @@
+// etcd loses its quorum, and writes fail until a member is back.
+// https://etcd.io/docs/v3.5/faq/ ("What is failure tolerance?")
+import { type Description, hostsWithRole } from '../../../model/description.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { count, formatDuration } from '../../../util/text.ts';
+import { damageBy } from '../../expectations/damage.ts';
+import { etcdQuorum } from '../../expectations/quorum.ts';
+import { etcdElectionMs } from '../../expectations/timers.ts';
+import { type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
+import type { Outage } from '../../timelines/series.ts';
+import { type Cause, hasFailed, injection } from '../cause.ts';
+
+export const etcdWithoutQuorum: Cause = {
+  name: 'etcd-without-quorum',
+  title: 'etcd lost its quorum',
+  explanation:
+    'etcd accepts writes only while more than half of its members are running. Until enough of them are back, the API refuses all changes, and reads that must be up to date fail too.',
+  prove(record, result) {
+    // Without limits of the user, the loss of the quorum is what the design predicts, and no failure.
+    if (!hasFailed(result, 'limits-kept')) return undefined;
+    const loss = injectedFaults(record).flatMap((fault) => lossBy(record, fault))[0];
+    if (!loss) return undefined;
+    const { fault, outage, members, lost, needed } = loss;
+    const { startMs, endMs, lastFailedMs } = outage;
+    const effectMs = (endMs ?? lastFailedMs) - startMs;
+    const electionMs = etcdElectionMs(record.run.topology);
+    const gain = electionMs === Infinity ? 'one election' : `up to ${formatDuration(electionMs)}`;
+    return {
+      steps: [
+        injection(fault, `${members - lost.length} of ${count(members, 'etcd member')} left`),
+        { atMs: startMs, text: 'writes fail' },
+        ...(endMs === undefined ? [] : [{ atMs: endMs, text: 'writes succeed again' }]),
+      ],
+      remedy: `Run ${needed} etcd members (now ${members}) on hosts that fail independently: the loss of ${lost.join(' and ')} then stops writes for ${gain} instead of ${formatDuration(effectMs)}.`,
+      effectMs,
+    };
+  },
+};
+
+interface LostQuorum {
+  readonly members: number;
+  readonly lost: readonly string[];
+  /** So many members keep their quorum without those that were lost. */
+  readonly needed: number;
+}
+
+interface Loss extends LostQuorum {
+  readonly fault: InjectedFault;
+  /** Of writes, the longest. */
+  readonly outage: Outage;
+}
+
+/** @returns undefined also when the network separates the members: more of them would not help */
+export function quorumLostBy(topology: Description, fault: InjectedFault): LostQuorum | undefined {
+  const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => name);
+  const { state, alive, members } = etcdQuorum(hosts, damageBy(fault));
+  const lost = members.filter((member) => !alive.includes(member));
+  if (state !== 'lost' || lost.length === 0) return undefined;
+  return { members: members.length, lost, needed: 2 * lost.length + 1 };
+}
+
+function lossBy(record: ScenarioRecord, fault: InjectedFault): Loss[] {
+  const quorum = quorumLostBy(record.run.topology, fault);
+  if (!quorum) return [];
+  const { fromMs } = fault.injected;
+  const healedMs = fault.healed?.atMs ?? Infinity;
+  const [outage] = seriesOf(record)
+    .filter(({ definition }) => definition.capability === 'api-write')
+    .flatMap(({ outages }) => outages)
+    .filter(({ startMs, lastFailedMs }) => startMs <= healedMs && lastFailedMs >= fromMs)
+    .toSorted((one, other) => other.lowerMs - one.lowerMs);
+  return outage ? [{ ...quorum, fault, outage }] : [];
+}

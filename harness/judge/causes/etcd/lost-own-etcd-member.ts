@@ -1,0 +1,88 @@
+// Stacked etcd: the apiserver with the VIP loses its etcd member and uses no other.
+//
+// kubeadm configures each apiserver to use only the member on its own host (kubernetes.io, "Options for Highly Available Topology").
+import { type Description, hostsWithRole } from '../../../model/description.ts';
+import { asksOwnMemberOnly, balancerOf } from '../../../model/facts.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { damageBy } from '../../expectations/damage.ts';
+import { expectationsOf } from '../../expectations/expectations.ts';
+import { etcdQuorum } from '../../expectations/quorum.ts';
+import type { OutageResult, ScenarioResult } from '../../result.ts';
+import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
+import { holdersAt } from '../../timelines/vip-view.ts';
+import { type Cause, forbiddenOutages, injection } from '../cause.ts';
+
+export const lostOwnEtcdMember: Cause = {
+  name: 'lost-own-etcd-member',
+  title: 'The apiserver with the VIP lost the only etcd member that it uses',
+  explanation:
+    'Each apiserver uses only the etcd member on its own host. Without it, the apiserver can neither read nor write, although etcd still has its quorum. Clients wait until the VIP is on another host.',
+  consequences: ['hanging-health-check', 'slow-health-check', 'vip-waits-for-lease'],
+  prove(record, result) {
+    // Behind a proxy, clients do not depend on the apiserver of the host with the VIP.
+    if (balancerOf(record.run.topology)) return undefined;
+    const [loss] = injectedFaults(record).flatMap((fault) => lossBy(record, result, fault));
+    const remedy = loss && remedyFor(record, loss);
+    if (!remedy) return undefined;
+    const { fault, host, outage } = loss;
+    const { startMs, endMs = startMs + outage.lowerMs } = outage;
+    return {
+      steps: [
+        injection(fault, 'etcd keeps its quorum'),
+        { atMs: startMs, text: `the apiserver on ${host}, which has the VIP, fails` },
+        { atMs: endMs, text: 'clients reach the API again' },
+      ],
+      remedy,
+      effectMs: endMs - startMs,
+    };
+  },
+};
+
+interface Loss {
+  readonly fault: InjectedFault;
+  /** It has the VIP, and lost its etcd member. */
+  readonly host: string;
+  readonly outage: OutageResult;
+}
+
+function lossBy(record: ScenarioRecord, result: ScenarioResult, fault: InjectedFault): Loss[] {
+  const { topology } = record.run;
+  const { fromMs } = fault.injected;
+  const damage = damageBy(fault);
+  const host = holdersAt(record, fromMs).find(
+    (holder) =>
+      asksOwnMemberOnly(topology, holder) &&
+      damage.runsProcess(holder, 'kube-apiserver') &&
+      !damage.runsProcess(holder, 'etcd'),
+  );
+  const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
+  const outage = forbiddenOutages(record, result).find(
+    ({ startMs }) => startMs >= fromMs && startMs <= (fault.healed?.atMs ?? Infinity),
+  );
+  const isQuorumKept = etcdQuorum(members, damage).state === 'kept';
+  return host !== undefined && outage && isQuorumKept ? [{ fault, host, outage }] : [];
+}
+
+function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | undefined {
+  const { topology } = record.run;
+  const instances = vrrpInstancesAt(record, fault.injected.fromMs) ?? [];
+  const waitMs = (some: Description): number => {
+    const predictions = expectationsOf(some, instances, fault.effect ? [fault.effect] : [], host);
+    const api = predictions.find(({ capability }) => capability === 'api');
+    return api?.settled === true ? api.transitionMs : Infinity;
+  };
+  const [beforeMs, afterMs] = [waitMs(topology), waitMs(withAllEtcdServers(topology))];
+  if (afterMs >= beforeMs) return undefined;
+  const before = beforeMs === Infinity ? '' : ` instead of ${formatDuration(beforeMs)}`;
+  return `List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to ${formatDuration(afterMs)}${before}, and the VIP stays.`;
+}
+
+/** The same cluster, with apiservers that use all etcd members. */
+function withAllEtcdServers(topology: Description): Description {
+  const namesOf = (role: 'master' | 'etcd'): string[] =>
+    hostsWithRole(topology, role).map(({ name }) => name);
+  const { cluster } = topology;
+  const servers = Object.fromEntries(namesOf('master').map((name) => [name, namesOf('etcd')]));
+  return { ...topology, cluster: { ...cluster, etcd: { ...cluster.etcd, servers } } };
+}

@@ -1,0 +1,59 @@
+// Stacked etcd as a static pod: etcd starts late, because kubelet first deletes the pod's copy in the API.
+//
+// kubelet asks the apiserver of its own host (kubeadm, --control-plane), which uses only the etcd member that is to be started. Each request
+// lasts until the apiserver gives up, after 34 s.
+import { asksOwnMemberOnly } from '../../../model/facts.ts';
+import type { LogLine, ScenarioRecord } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { damageBy } from '../../expectations/damage.ts';
+import type { ScenarioResult } from '../../result.ts';
+import { type InjectedFault, injectedFaults } from '../../scenario-view.ts';
+import { type Cause, hasFailedDuring, injection, logged } from '../cause.ts';
+
+export const ownApiserverWithoutEtcd: Cause = {
+  name: 'own-apiserver-without-etcd',
+  title: 'etcd starts late, because kubelet waits for the apiserver that needs it',
+  explanation:
+    'Before kubelet starts a static pod again, it deletes the copy of that pod in the API. The apiserver on its host uses only the etcd member that is to be started, so kubelet waits until its requests time out.',
+  prove(record, result) {
+    const [delay] = injectedFaults(record).flatMap((fault) => delayAfter(record, result, fault));
+    if (!delay) return undefined;
+    const { fault, host, healedMs, line } = delay;
+    const lateMs = line.atMs - healedMs;
+    return {
+      steps: [
+        injection(fault),
+        { atMs: healedMs, text: `etcd may start again on ${host}` },
+        logged(line),
+        { atMs: line.atMs, text: 'kubelet starts etcd' },
+      ],
+      remedy: `List all etcd members in --etcd-servers of every apiserver (now only its own): kubelet then reaches the API without the member on its host, and starts etcd at once instead of ${formatDuration(lateMs)} late.`,
+      effectMs: lateMs,
+    };
+  },
+};
+
+interface Delay {
+  readonly fault: InjectedFault;
+  readonly host: string;
+  readonly healedMs: number;
+  /** The last request of kubelet that timed out. */
+  readonly line: LogLine;
+}
+
+const TIMED_OUT = /Failed deleting a mirror pod.*Timeout.*kube-system\/etcd-/;
+
+function delayAfter(record: ScenarioRecord, result: ScenarioResult, fault: InjectedFault): Delay[] {
+  const damage = damageBy(fault);
+  const healedMs = fault.healed?.atMs ?? Infinity;
+  const line = record.logs?.lines.findLast(
+    ({ atMs, host, program, text }) =>
+      atMs > healedMs &&
+      program === 'kubelet' &&
+      TIMED_OUT.test(text) &&
+      !damage.runsProcess(host, 'etcd') &&
+      asksOwnMemberOnly(record.run.topology, host),
+  );
+  if (!line || !hasFailedDuring(result, { fromMs: healedMs, toMs: line.atMs })) return [];
+  return [{ fault, host: line.host, healedMs, line }];
+}

@@ -1,0 +1,74 @@
+// An apiserver reports that it is ready although etcd cannot serve it.
+//
+// Which checks an endpoint makes depends on the build: OpenShift's apiserver leaves etcd out of /readyz, which then succeeded for 74 s,
+// while /livez reported "etcd failed" after 2 s.
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { ETCD_CHECK_MS } from '../../expectations/timers.ts';
+import type { ScenarioResult } from '../../result.ts';
+import { type InjectedFault, injectedFaults, type Series, seriesOf } from '../../scenario-view.ts';
+import { lengthMs, type Span } from '../../timelines/span.ts';
+import { type Cause, hasFailed, injection } from '../cause.ts';
+
+export const readyWithoutEtcd: Cause = {
+  name: 'ready-without-etcd',
+  title: 'Apiservers report that they are ready, but do not reach etcd',
+  explanation:
+    'Load balancers and health checks that request /readyz send clients to apiservers that can neither read nor write.',
+  prove(record, result) {
+    const [fault] = injectedFaults(record);
+    if (!fault || !hasFailed(result, 'outcome-as-expected')) return undefined;
+    const [worst] = misleadingIn(record, result, fault).toSorted(
+      (one, other) => lengthMs(other) - lengthMs(one),
+    );
+    if (!worst) return undefined;
+    const { fromMs, toMs, host, path, detail } = worst;
+    return {
+      steps: [
+        injection(fault),
+        { atMs: fromMs, text: `${path} of ${host} fails${detail === undefined ? '' : `: ${detail}`}` },
+        { atMs: toMs, text: `/readyz of ${host} still succeeds` },
+      ],
+      remedy: `Let load balancers and health checks request ${path} instead of /readyz: it reported the loss of etcd at least ${formatDuration(lengthMs(worst))} earlier.`,
+      effectMs: lengthMs(worst),
+    };
+  },
+};
+
+/** From the first error of another health endpoint until /readyz succeeded for the last time. */
+interface Misleading extends Span {
+  readonly host: string;
+  readonly path: string;
+  /** Of the error. */
+  readonly detail: string | undefined;
+}
+
+function misleadingIn(record: ScenarioRecord, result: ScenarioResult, fault: InjectedFault): Misleading[] {
+  const apiservers = seriesOf(record).filter(({ definition }) => definition.capability === 'apiserver');
+  const needsEtcd = (host: string): boolean =>
+    (result.expectations ?? []).some(
+      ({ capability, expected }) => capability === `apiserver ${host}` && expected === 'must-fail',
+    );
+  return apiservers
+    .filter((series) => pathOf(series) !== '/readyz')
+    .flatMap((other): Misleading[] => {
+      const { host } = other.definition;
+      const ready = apiservers.find((one) => one.definition.host === host && pathOf(one) === '/readyz');
+      const noticed = other.samples.find(
+        ({ atMs, failure }) => atMs >= fault.injected.toMs && failure === 'status',
+      );
+      if (host === undefined || !ready || !noticed || !needsEtcd(host)) return [];
+      const healedMs = fault.healingMs ?? Infinity;
+      const outage = other.outages.find(({ startMs, endMs = Infinity }) => {
+        return startMs <= noticed.atMs && noticed.atMs < endMs;
+      });
+      const untilMs = Math.min(outage?.endMs ?? Infinity, healedMs);
+      const last = ready.samples.findLast(({ atMs, ok }) => ok && atMs < untilMs);
+      if (!last || last.atMs - noticed.atMs <= ETCD_CHECK_MS) return [];
+      return [{ fromMs: noticed.atMs, toMs: last.atMs, host, path: pathOf(other), detail: noticed.detail }];
+    });
+}
+
+function pathOf({ definition }: Series): string {
+  return new URL(definition.url).pathname;
+}

@@ -1,0 +1,78 @@
+// keepalived: the health check succeeds although the apiserver only returns errors.
+//
+// curl succeeds for every answer unless it gets -f (curl(1), --fail). The check script in kubeadm's high-availability guide lacked it until
+// 2023.
+import { effectivePriority } from '../../../model/vrrp.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { lintScript } from '../../lint/lint-keepalived-checks.ts';
+import type { OutageResult } from '../../result.ts';
+import { eventsOfType, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
+import {
+  type Cause,
+  clientOutages,
+  clientSamples,
+  forbiddenOutages,
+  hasFailedDuring,
+  hits,
+  injection,
+  type Proof,
+  spanOf,
+} from '../cause.ts';
+
+export const blindHealthCheck: Cause = {
+  name: 'blind-health-check',
+  title: 'The health check accepts errors as answers',
+  explanation:
+    'The check of keepalived succeeds whenever the apiserver answers, even with an error. A host whose apiserver cannot serve requests therefore keeps the VIP, or takes it.',
+  prove(record, result) {
+    const forbidden = forbiddenOutages(record, result);
+    const [proof] = clientOutages(result)
+      .filter((outage) => hasFailedDuring(result, spanOf(outage)) || forbidden.includes(outage))
+      .flatMap((outage) => proofFrom(record, outage))
+      .toSorted((one, other) => other.effectMs - one.effectMs);
+    return proof;
+  },
+};
+
+function proofFrom(record: ScenarioRecord, { startMs, endMs = Infinity }: OutageResult): Proof[] {
+  const errors = clientSamples(record).filter(
+    ({ atMs, failure }) => atMs >= startMs && atMs < endMs && failure === 'status',
+  );
+  const [first] = errors;
+  const host = first?.answeredBy;
+  const last = errors.findLast(({ answeredBy }) => answeredBy === host);
+  if (!first || !last) return [];
+  const instance = vrrpInstancesAt(record, first.atMs)?.find((one) => one.host === host);
+  const script = instance?.trackScripts.find((one) =>
+    lintScript(one, instance.host).some(({ id }) => id === 'check-ignores-errors'),
+  );
+  if (!instance || !script) return [];
+  const fault = injectedFaults(record).findLast(({ injected }) => injected.fromMs <= first.atMs);
+  // A fault on the host may have disturbed its apiserver before clients got there.
+  const sinceMs = fault && hits(fault, instance.host) ? fault.injected.toMs : first.atMs;
+  const noticedMs = 1000 * (script.intervalS * script.fall + script.timeoutS);
+  const advert = eventsOfType(record.events, 'vrrp.advert').findLast(
+    (one) => one.host === instance.host && one.atMs > sinceMs + noticedMs && one.atMs <= last.atMs,
+  );
+  if (!advert || advert.priority < effectivePriority(instance)) return [];
+  const effectMs = last.atMs - first.atMs;
+  return [
+    {
+      steps: [
+        ...(fault ? [injection(fault)] : []),
+        {
+          atMs: first.atMs,
+          text: `${instance.host} has the VIP, and its apiserver returns errors: ${first.detail ?? first.status}`,
+        },
+        {
+          atMs: advert.atMs,
+          text: `its health check still succeeds: it keeps its priority of ${advert.priority}`,
+        },
+        { atMs: last.atMs, text: `the last error from ${instance.host}` },
+      ],
+      remedy: `Add -f to curl in ${script.name} on every host: the check then fails within ${formatDuration(noticedMs)}, and a host whose apiserver works gets the VIP. Clients got errors for ${formatDuration(effectMs)}.`,
+      effectMs,
+    },
+  ];
+}

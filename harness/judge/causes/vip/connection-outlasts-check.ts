@@ -1,0 +1,50 @@
+// A proxy behind the VIP leaves out an apiserver that fails, but only for new connections. That of k0s never closes open ones, and HAProxy
+// only with on-marked-down shutdown-sessions.
+import { balancerOf } from '../../../model/facts.ts';
+import { THROUGH_VIP } from '../../../record/capabilities.ts';
+import type { Sample } from '../../../record/events.ts';
+import { injectedFaults, seriesOf } from '../../scenario-view.ts';
+import { type Cause, clientSamples, hasFailedDuring, hits, injection, spanOf } from '../cause.ts';
+
+export const connectionOutlastsCheck: Cause = {
+  name: 'connection-outlasts-check',
+  title: 'An open connection stays with an apiserver that fails',
+  explanation:
+    'The proxy behind the VIP sends new connections to other apiservers, but leaves open ones as they are. kubelets and controllers keep one connection, so they get errors for as long as that apiserver runs without serving.',
+  prove(record, result) {
+    if (!balancerOf(record.run.topology)) return undefined;
+    const kept = seriesOf(record).filter(
+      ({ definition: { connection, capability } }) => connection === 'reused' && THROUGH_VIP.has(capability),
+    );
+    const proofs = injectedFaults(record).flatMap((fault) =>
+      result.outages.flatMap((outage) => {
+        const samples = kept.find(({ definition }) => definition.name === outage.probe)?.samples ?? [];
+        const { fromMs } = spanOf(outage);
+        const toMs = fault.healed?.atMs ?? Infinity;
+        const during = (all: readonly Sample[]): readonly Sample[] =>
+          all.filter(({ atMs }) => atMs >= fromMs && atMs < toMs);
+        const answers = during(samples).filter(({ answeredBy }) => answeredBy !== undefined);
+        const last = answers.at(-1);
+        const host = last?.answeredBy;
+        if (!last || last.ok || host === undefined || !hits(fault, host)) return [];
+        const ofNew = during(clientSamples(record));
+        // From then on, the proxy has left that apiserver out.
+        const other = ofNew[ofNew.findLastIndex(({ ok, answeredBy }) => !ok || answeredBy === host) + 1];
+        const isStuck =
+          fromMs >= fault.injected.fromMs && answers.every(({ answeredBy }) => answeredBy === host);
+        if (!isStuck || !other || other.atMs > last.atMs || !hasFailedDuring(result, spanOf(outage)))
+          return [];
+        const steps = [
+          injection(fault),
+          { atMs: other.atMs, text: 'new connections reach other apiservers' },
+          { atMs: last.atMs, text: `${outage.probe} is still connected to ${host}, and gets errors` },
+        ];
+        return [{ steps, effectMs: last.atMs - other.atMs }];
+      }),
+    );
+    const [longest] = proofs.toSorted((one, other) => other.effectMs - one.effectMs);
+    const remedy =
+      'Let the proxy close the connections to an apiserver that fails its check (HAProxy: on-marked-down shutdown-sessions). If it has no such setting, as that of k0s, use a load balancer that has.';
+    return longest && { ...longest, remedy };
+  },
+};

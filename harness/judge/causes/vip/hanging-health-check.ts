@@ -1,0 +1,38 @@
+// keepalived: a hanging apiserver keeps the VIP longer than a dead one.
+//
+// A dead apiserver refuses the connection of a health check at once. One that hangs accepts it, and the check lasts until its timeout, which
+// is its interval unless set. keepalived starts no other check meanwhile (keepalived.conf(5), vrrp_script; vrrp_script_thread).
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { holdersAt } from '../../timelines/vip-view.ts';
+import { type Cause, clientSamples } from '../cause.ts';
+import { fasterCheck, slowHealthCheck } from './slow-health-check.ts';
+
+export const hangingHealthCheck: Cause = {
+  name: 'hanging-health-check',
+  title: 'The health check waits for an apiserver that hangs',
+  explanation:
+    'An apiserver that hangs accepts connections but does not answer. Each health check then lasts until its timeout, and clients are sent to that host until enough checks have failed.',
+  consequences: ['slow-health-check'],
+  prove(record, result) {
+    const slow = slowHealthCheck.prove(record, result);
+    const [stopped, lowered, ...rest] = slow?.steps ?? [];
+    if (!slow || !stopped || !lowered || !isHanging(record, stopped.atMs, lowered.atMs)) return undefined;
+    const [holder] = holdersAt(record, stopped.atMs);
+    const remedy =
+      holder === undefined
+        ? undefined
+        : fasterCheck(record, { from: holder, movedMs: stopped.atMs }, 'paused');
+    if (remedy === undefined) return undefined;
+    const text = `the apiserver on ${holder}, which has the VIP, accepts connections but does not answer`;
+    return { ...slow, steps: [{ ...stopped, text }, lowered, ...rest], remedy };
+  },
+};
+
+/** Whether all clients were connected and then got no answer. */
+function isHanging(record: ScenarioRecord, fromMs: number, untilMs: number): boolean {
+  const asked = clientSamples(record).filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);
+  return (
+    asked.length > 0 &&
+    asked.every(({ failure, connectMs }) => failure === 'timeout' && connectMs !== undefined)
+  );
+}

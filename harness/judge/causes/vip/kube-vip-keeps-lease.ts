@@ -1,0 +1,63 @@
+// kube-vip as a DaemonSet: the VIP stays with a host whose apiserver has failed.
+//
+// Without a kubeconfig, kube-vip reaches the API through the Service "kubernetes" (kube-vip, pkg/manager), so any apiserver renews its lease.
+// In ARP mode it has no other check of the apiserver on its own host.
+import { apiPort, asksOwnMemberOnly, vipLease } from '../../../model/facts.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { damageBy } from '../../expectations/damage.ts';
+import type { ScenarioResult } from '../../result.ts';
+import { type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
+import { lengthMs, type Span } from '../../timelines/span.ts';
+import { certainVipTimelineOf } from '../../timelines/vip-view.ts';
+import { type Cause, clientOutages, injection } from '../cause.ts';
+import { ownApiserverSettings, releasedWithinMs } from './kube-vip-settings.ts';
+
+export const kubeVipKeepsLease: Cause = {
+  name: 'kube-vip-keeps-lease',
+  title: 'The VIP stays with a failed apiserver, because kube-vip renews its lease through another one',
+  explanation:
+    'As a DaemonSet, kube-vip reaches the API through the Service "kubernetes", which leads to any apiserver. It does not notice that the one on its own host has failed.',
+  prove(record, result) {
+    const { topology } = record.run;
+    const lease = vipLease(topology);
+    if (!lease?.isThroughService) return undefined;
+    const [kept] = injectedFaults(record)
+      .flatMap((fault) => keptUnder(record, result, fault))
+      .filter((one) => lengthMs(one) > releasedWithinMs(lease));
+    if (!kept) return undefined;
+    const { fault, holder, fromMs, toMs } = kept;
+    return {
+      steps: [
+        injection(fault, `the apiserver on ${holder} fails`),
+        { atMs: fromMs, text: `${holder} has the VIP, and clients have no API` },
+        { atMs: toMs, text: `${holder} has kept the VIP for ${formatDuration(lengthMs(kept))}` },
+      ],
+      remedy: `Set ${ownApiserverSettings(apiPort(topology))} in the DaemonSet: kube-vip then loses its lease together with its apiserver.`,
+      effectMs: lengthMs(kept),
+    };
+  },
+};
+
+interface Kept extends Span {
+  readonly fault: InjectedFault;
+  readonly holder: string;
+}
+
+/** The times in which clients had no API, while the VIP was on a host whose apiserver this fault had disabled. */
+function keptUnder(record: ScenarioRecord, result: ScenarioResult, fault: InjectedFault): readonly Kept[] {
+  const damage = damageBy(fault);
+  const hasFailed = (host: string): boolean =>
+    !damage.runsProcess(host, 'kube-apiserver') ||
+    (!damage.runsProcess(host, 'etcd') && asksOwnMemberOnly(record.run.topology, host));
+  const { stretches } = certainVipTimelineOf(record);
+  return stretches.flatMap(({ fromMs: sinceMs, holders: [holder, ...others] }, index) => {
+    if (holder === undefined || others.length > 0) return [];
+    if (!hasFailed(holder) || !damage.runsProcess(holder, 'kube-vip')) return [];
+    const untilMs = stretches[index + 1]?.fromMs ?? recordEndMs(record);
+    return clientOutages(result).map(({ startMs, endMs = Infinity }) => ({
+      ...{ fault, holder, toMs: Math.min(untilMs, endMs) },
+      fromMs: Math.max(sinceMs, startMs, fault.injected.fromMs),
+    }));
+  });
+}

@@ -1,0 +1,136 @@
+// kube-vip: a healthy holder gives up the VIP while etcd elects a leader.
+//
+// A write that was sent to the lost leader waits until etcd gives it up, after 5 s and two election timeouts (etcd, server/config:
+// ReqTimeout). If that takes as long as kube-vip may take to renew its lease, it stops leading (client-go, tools/leaderelection: renew).
+// With an election timeout of 2.5 s this happened in 3 of 3 runs, with 1 s in none, and never when the lost host did not lead etcd.
+import { etcdMembersOf, timerOf, vipLease } from '../../../model/facts.ts';
+import type { EtcdMember, ScenarioRecord, VipAddress } from '../../../record/events.ts';
+import { etcdElectionMs, etcdRequestMs } from '../../expectations/timers.ts';
+import type { ScenarioResult } from '../../result.ts';
+import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
+import { holdersAt } from '../../timelines/vip-view.ts';
+import { type Cause, clientOutages, hasFailedDuring, hits, injection } from '../cause.ts';
+import { betterLease, ELECTION_MS, releasedWithinMs } from './kube-vip-settings.ts';
+
+export const kubeVipMissesRenewal: Cause = {
+  name: 'kube-vip-misses-renewal',
+  title: 'A healthy host gives up the VIP while etcd elects a leader',
+  explanation:
+    'kube-vip must renew its lease through etcd. A renewal that was sent to the lost leader is answered only when etcd gives it up, 5 s and two election timeouts later. That is too late, so the holder removes the VIP and restarts.',
+  consequences: ['kube-vip-asks-lost-member'],
+  prove(record, result) {
+    const times = lossesIn(record)
+      .map((loss) => ({ ...loss, backMs: servedAgainMs(record, result, loss.released) }))
+      .filter(({ released, backMs }) => hasFailedDuring(result, { fromMs: released.atMs, toMs: backMs }));
+    const remedy = remedyFor(record);
+    if (times.length === 0 || remedy === undefined) return undefined;
+    return {
+      steps: times.flatMap(({ fault, leader, elected, released, backMs }) => [
+        injection(fault, 'etcd loses its leader'),
+        // With a short deadline, the holder gives up first.
+        ...[
+          { atMs: elected.atMs, text: `etcd has a new leader, ${leader}` },
+          {
+            atMs: released.atMs,
+            text: `${released.host} gives up the VIP, although ${hits(fault, released.host) ? 'its apiserver runs' : 'no fault affects it'}`,
+          },
+        ].toSorted((one, other) => one.atMs - other.atMs),
+        { atMs: backMs, text: 'clients reach the API again' },
+      ]),
+      remedy,
+      effectMs: times.reduce((sum, { released, backMs }) => sum + backMs - released.atMs, 0),
+    };
+  },
+};
+
+interface Loss {
+  /** It hit the leader of etcd. */
+  readonly fault: InjectedFault;
+  /** The new leader, and when a member first reported it. */
+  readonly leader: string;
+  readonly elected: EtcdMember;
+  /** A host that no fault disabled gave up the VIP. */
+  readonly released: VipAddress;
+}
+
+function lossesIn(record: ScenarioRecord): Loss[] {
+  const lease = vipLease(record.run.topology);
+  if (!lease) return [];
+  const faults = injectedFaults(record);
+  const released = eventsOfType(record.events, 'vip.address').filter(
+    ({ present, source }) => !present && source === 'event',
+  );
+  return released.flatMap((event): Loss[] => {
+    // If another host has taken the VIP meanwhile, that one may have ended the lease, unless the fault is more recent than a whole lease.
+    const isReplaced = holdersAt(record, event.atMs - 1).length > 1;
+    const sinceMs =
+      event.atMs - (isReplaced ? 1000 * (lease.durationS + lease.retryPeriodS) : releasedWithinMs(lease));
+    const recent = faults.filter(
+      ({ injected, healed }) => injected.fromMs < event.atMs && (healed?.atMs ?? Infinity) > sinceMs,
+    );
+    if (recent.some((fault) => disables(record, fault, event.host))) return [];
+    const elections = recent
+      .filter(({ injected }) => injected.fromMs > sinceMs)
+      .flatMap((fault) => electionAfter(record, fault, event.atMs + etcdElectionMs(record.run.topology)));
+    const last = elections.at(-1);
+    return last ? [{ ...last, released: event }] : [];
+  });
+}
+
+/** The loss of its own etcd member alone does not, if its apiserver uses others. */
+function disables({ run: { topology } }: ScenarioRecord, fault: InjectedFault, host: string): boolean {
+  const { processesDown = [], ...others } = fault.effect ?? {};
+  const isOnlyEtcd =
+    Object.keys(others).length === 0 &&
+    processesDown.length > 0 &&
+    processesDown.every(({ process }) => process === 'etcd');
+  return hits(fault, host) && !(isOnlyEtcd && (etcdMembersOf(topology, host)?.length ?? 0) > 1);
+}
+
+/** Empty unless the fault hit the leader, and another one was elected by that time. */
+function electionAfter(
+  { events }: ScenarioRecord,
+  fault: InjectedFault,
+  untilMs: number,
+): Omit<Loss, 'released'>[] {
+  const members = eventsOfType(events, 'etcd.member');
+  const hostOf = (id: string | undefined): string | undefined =>
+    members.find(({ memberId }) => memberId === id)?.host;
+  const { fromMs } = fault.injected;
+  const former = members.findLast(({ atMs, leaderId }) => atMs <= fromMs && leaderId !== undefined);
+  const formerHost = hostOf(former?.leaderId);
+  if (!former || formerHost === undefined || !hits(fault, formerHost)) return [];
+  const elected = members.find(
+    ({ atMs, leaderId, term }) =>
+      atMs > fromMs && atMs < untilMs && leaderId !== undefined && term > former.term,
+  );
+  const leader = hostOf(elected?.leaderId);
+  return elected && leader !== undefined ? [{ fault, leader, elected }] : [];
+}
+
+/** Clients notice the loss of the VIP within this time. */
+const NOTICED_MS = 1_000;
+
+/** When clients reached the API again, or a host had the VIP again if that was not measured. */
+function servedAgainMs(record: ScenarioRecord, result: ScenarioResult, { atMs }: VipAddress): number {
+  const outage = clientOutages(result).find(
+    ({ startMs, endMs = Infinity }) => startMs < atMs + NOTICED_MS && endMs > atMs,
+  );
+  const taken = eventsOfType(record.events, 'vip.address').find((one) => one.present && one.atMs > atMs);
+  return outage?.endMs ?? taken?.atMs ?? recordEndMs(record);
+}
+
+function remedyFor({ run: { topology } }: ScenarioRecord): string | undefined {
+  const electionMs = timerOf(topology, 'etcdElection')?.value ?? ELECTION_MS;
+  const election = `--election-timeout=${ELECTION_MS} for etcd (now ${electionMs})`;
+  const [waitedMs, leastMs] = [etcdRequestMs(electionMs), etcdRequestMs(ELECTION_MS)];
+  // The renew deadline is shorter than the lease, so it may be long enough only if this one is.
+  const isLeaseLong = 1000 * (vipLease(topology)?.durationS ?? 0) > leastMs;
+  if (electionMs > ELECTION_MS && isLeaseLong) {
+    return `Set ${election}: a renewal then waits for up to ${leastMs / 1000} s instead of ${waitedMs / 1000} s, and the holder keeps the VIP.`;
+  }
+  const better = betterLease(topology);
+  if (!better) return undefined;
+  const settings = electionMs > ELECTION_MS ? `${election}, and ${better.settings}` : better.settings;
+  return `Set ${settings}: the holder then keeps the VIP during an election, and ${better.failover}.`;
+}

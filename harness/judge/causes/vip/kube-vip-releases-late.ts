@@ -1,0 +1,76 @@
+// kube-vip: two hosts have the VIP after a failover.
+//
+// A holder that cannot renew its lease stops trying after the renew deadline. client-go then tries to release the lease, for as long
+// again (tools/leaderelection: ReleaseOnCancel), and kube-vip removes the address only afterwards (pkg/cluster: OnStoppedLeading).
+// In many releases of client-go, a release that arrives late also clears the lease of the new holder. Yet another host then takes it
+// at once, and the new holder keeps the address until its own renew deadline.
+import { TAKEOVER_ALLOWANCE_MS } from '../../../model/vrrp.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { damageBy } from '../../expectations/damage.ts';
+import { injectedFaults } from '../../scenario-view.ts';
+import { lengthMs, type Span, totalMs } from '../../timelines/span.ts';
+import { certainVipTimelineOf } from '../../timelines/vip-view.ts';
+import { type Cause, hasFailed, injection } from '../cause.ts';
+import { betterLease, faultThatEndedLease } from './kube-vip-settings.ts';
+
+export const kubeVipReleasesLate: Cause = {
+  name: 'kube-vip-releases-late',
+  title: 'Two hosts have the VIP, because kube-vip removes it late',
+  explanation:
+    'A holder that cannot renew its lease tries to hand it back, for as long as vip_renewdeadline again, and removes the VIP only afterwards. Meanwhile the lease expires, and another host takes the VIP.',
+  prove(record, result) {
+    const better = betterLease(record.run.topology);
+    if (!better || !hasFailed(result, 'vip-held-once')) return undefined;
+    const overlaps = overlapsIn(record).filter((overlap) => isKubeVipRunning(record, overlap));
+    const [first] = overlaps;
+    const fault = first && faultThatEndedLease(record, first.fromMs);
+    if (!fault) return undefined;
+    return {
+      steps: [
+        injection(fault, `${first.old}, which has the VIP, cannot renew its lease`),
+        ...overlaps.flatMap((overlap, index) => [
+          {
+            atMs: overlap.fromMs,
+            text: `${overlap.taker} takes the VIP, which ${overlap.old} still has${becauseOfRelease(overlap, overlaps[index - 1])}`,
+          },
+          {
+            atMs: overlap.toMs,
+            text: `${overlap.old} removes the VIP, ${formatDuration(lengthMs(overlap))} later`,
+          },
+        ]),
+      ],
+      remedy: `Set ${better.settings}: the old holder then removes the VIP before its lease expires, and ${better.failover}.`,
+      effectMs: totalMs(overlaps),
+    };
+  },
+};
+
+interface Overlap extends Span {
+  readonly old: string;
+  readonly taker: string;
+}
+
+/** The times in which a host still had the VIP after another one had taken it. */
+function overlapsIn(record: ScenarioRecord): Overlap[] {
+  const { stretches } = certainVipTimelineOf(record);
+  return stretches.flatMap(({ fromMs, holders }, index) => {
+    const [old, ...more] = stretches[index - 1]?.holders ?? [];
+    const taker = holders.find((host) => host !== old);
+    if (old === undefined || more.length > 0 || taker === undefined || !holders.includes(old)) return [];
+    const end = stretches.slice(index).find((one) => !one.holders.includes(old));
+    if (!end || end.fromMs - fromMs <= TAKEOVER_ALLOWANCE_MS) return [];
+    return [{ fromMs, toMs: end.fromMs, old, taker }];
+  });
+}
+
+/** The new holder lost its lease when the old one released it. */
+function becauseOfRelease({ old }: Overlap, previous: Overlap | undefined): string {
+  return previous?.taker === old ? `: the late release of ${previous.old} has ended the lease of ${old}` : '';
+}
+
+/** Otherwise the old holder keeps the address for another reason. */
+function isKubeVipRunning(record: ScenarioRecord, { old, toMs }: Overlap): boolean {
+  const faults = injectedFaults(record).filter(({ injected }) => injected.fromMs < toMs);
+  return damageBy(...faults).runsProcess(old, 'kube-vip');
+}

@@ -1,0 +1,53 @@
+// keepalived: hosts keep sending to a host that has released the VIP.
+//
+// After two hosts have held the VIP, the one that keeps it announces nothing, because nothing changed for it (keepalived,
+// vrrp_state_master_rx sends no gratuitous ARP when it has heard a lower advert). ARP entries still point to the other one.
+import { hasVrrp } from '../../../model/facts.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { eventsOfType, injectedFaults, latestInstances } from '../../scenario-view.ts';
+import { type Cause, hasFailed, injection, type Proof, sinceSteady } from '../cause.ts';
+
+/** Seconds; as in the labs of holdfast. */
+const REFRESH_S = 10;
+
+export const missedGratuitousArp: Cause = {
+  name: 'missed-gratuitous-arp',
+  title: 'Clients keep sending to a host that no longer has the VIP',
+  explanation:
+    'After two hosts have had the VIP, ARP entries of clients can still lead to the one that released it. keepalived sends gratuitous ARP only when a host takes the VIP, unless it is configured to repeat that.',
+  prove(record, result) {
+    const misled = sinceSteady(record, eventsOfType(record.events, 'vip.misled'));
+    if (misled.length === 0 || !isNeverRepeated(record)) return undefined;
+    if (!hasFailed(result, 'nodes-ready-afterwards')) return undefined;
+    const longestMs = Math.max(...misled.map(({ forMs }) => forMs));
+    return {
+      steps: [
+        ...injectedFaults(record).map((fault) => injection(fault)),
+        ...misled.flatMap(({ atMs, forMs, holder, hosts }) => [
+          ...lastAnnouncement(record, atMs - forMs),
+          {
+            atMs: atMs - forMs,
+            text: `${holder} has the VIP alone, but ${hosts.join(', ')} sends to another host`,
+          },
+          { atMs, text: `holdfast clears the ARP entries, after ${formatDuration(forMs)}` },
+        ]),
+      ].toSorted((one, other) => one.atMs - other.atMs),
+      remedy: `Set garp_master_refresh ${REFRESH_S} in keepalived.conf (now 0, which is off): clients then find the holder after ${REFRESH_S} s at the latest, instead of more than ${formatDuration(longestMs)}.`,
+      effectMs: misled.reduce((sum, { forMs }) => sum + forMs, 0),
+    };
+  },
+};
+
+function isNeverRepeated({ run, events }: ScenarioRecord): boolean {
+  const instances = latestInstances(events);
+  const isOff = instances.every(({ garpMasterRefreshS = 0 }) => garpMasterRefreshS === 0);
+  return hasVrrp(run.topology) && instances.length > 0 && isOff;
+}
+
+/** On the wire. */
+function lastAnnouncement({ events }: ScenarioRecord, beforeMs: number): Proof['steps'] {
+  const last = eventsOfType(events, 'arp.gratuitous').findLast(({ atMs }) => atMs <= beforeMs);
+  if (last?.host === undefined) return [];
+  return [{ atMs: last.atMs, text: `the last gratuitous ARP for the VIP comes from ${last.host}` }];
+}

@@ -1,0 +1,122 @@
+// keepalived: the VIP stays for seconds on a host whose apiserver has stopped.
+//
+// The health check must fail several times before it lowers the priority, and the next host then waits for three adverts
+// (keepalived.conf(5), vrrp_script; RFC 3768, section 6.4.2).
+import { hasVrrp, isLab } from '../../../model/facts.ts';
+import {
+  type Design,
+  presentValues,
+  reducedTo,
+  valueText,
+  withChanges,
+} from '../../../model/topology/settings.ts';
+import { effectivePriority } from '../../../model/vrrp.ts';
+import type { ScenarioRecord, VrrpAdvert } from '../../../record/events.ts';
+import { isApiClient } from '../../../record/live-state.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { expectationsOf } from '../../expectations/expectations.ts';
+import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
+import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
+import { type Cause, hasFailedDuring } from '../cause.ts';
+
+export const slowHealthCheck: Cause = {
+  name: 'slow-health-check',
+  title: 'The VIP stays too long on a host whose apiserver has stopped',
+  explanation:
+    'keepalived moves the VIP only after its health check has failed several times and the next host has missed three adverts. Until then, clients are sent to a host that cannot serve them.',
+  prove(record, result) {
+    const [delay] = hasVrrp(record.run.topology)
+      ? result.vip.moves.flatMap((move) => delayOf(record, result, move))
+      : [];
+    const remedy = delay && fasterCheck(record, delay, 'killed');
+    if (!remedy) return undefined;
+    const { outage, lowered, from, to, movedMs } = delay;
+    const { startMs, endMs = movedMs } = outage;
+    if (!hasFailedDuring(result, { fromMs: startMs, toMs: endMs })) return undefined;
+    return {
+      steps: [
+        { atMs: startMs, text: `the apiserver on ${from}, which has the VIP, stops answering` },
+        {
+          atMs: lowered.atMs,
+          text: `its health check has failed: ${from} lowers its priority to ${lowered.priority}`,
+        },
+        { atMs: movedMs, text: `${to} takes the VIP` },
+        { atMs: endMs, text: 'clients reach the API again' },
+      ],
+      remedy,
+      effectMs: endMs - startMs,
+    };
+  },
+};
+
+interface Delay {
+  /** Of clients. */
+  readonly outage: OutageResult;
+  readonly lowered: VrrpAdvert;
+  readonly from: string;
+  readonly to: string;
+  readonly movedMs: number;
+}
+
+/** Empty unless clients waited from the end of an apiserver until the VIP left its host, because of its health check. */
+function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove): Delay[] {
+  const { from, to, atMs: movedMs } = move;
+  const { probes, outages } = result;
+  const client = probes.find(isApiClient);
+  const apiserver = probes.find(({ capability, host }) => capability === 'apiserver' && host === from);
+  const during = (name: string | undefined): OutageResult | undefined =>
+    outages.find(
+      ({ probe, startMs, endMs = Infinity }) => probe === name && startMs < movedMs && endMs >= movedMs,
+    );
+  const outage = during(client?.name);
+  if (from === undefined || to === undefined || !outage || !during(apiserver?.name)) return [];
+  const instance = vrrpInstancesAt(record, movedMs)?.find(({ host }) => host === from);
+  const lowered = eventsOfType(record.events, 'vrrp.advert').find(
+    ({ atMs, host, priority }) =>
+      host === from &&
+      atMs > outage.startMs &&
+      atMs <= movedMs &&
+      instance !== undefined &&
+      priority < effectivePriority(instance),
+  );
+  return lowered ? [{ outage, lowered, from, to, movedMs }] : [];
+}
+
+/** What ended the apiserver: one that is paused accepts connections. */
+type How = 'killed' | 'paused';
+
+/** How long the design lets clients wait when the apiserver on the host with the VIP fails. */
+function longestWaitMs({ topology, instances }: Design, holder: string, how: How): number {
+  const effect = { processesDown: [{ host: holder, process: 'kube-apiserver', how }] } as const;
+  const predictions = expectationsOf(topology, instances, [effect], holder);
+  return predictions.find(({ capability }) => capability === 'api')?.transitionMs ?? 0;
+}
+
+const FASTER = {
+  'keepalived.advertInterval': 1,
+  'keepalived.check.interval': 1,
+  'keepalived.check.fall': 2,
+} as const;
+
+/** The remedy, if it lets the VIP leave `from` earlier. */
+export function fasterCheck(
+  record: ScenarioRecord,
+  { from, movedMs }: Pick<Delay, 'from' | 'movedMs'>,
+  how: How,
+): string | undefined {
+  const { topology } = record.run;
+  const now = { topology, instances: vrrpInstancesAt(record, movedMs) ?? [] };
+  const changes = reducedTo(FASTER, now);
+  const beforeMs = longestWaitMs(now, from, how);
+  const afterMs = longestWaitMs(withChanges(now, changes), from, how);
+  if (afterMs >= beforeMs) return undefined;
+  const settings = changes.map(({ name, text }) => {
+    const present = presentValues(now, name).map((value) => valueText(name, value));
+    return `${text} (now ${present.join(' and ')})`;
+  });
+  const change = `--change ${changes.map(({ text }) => text).join(',')}`;
+  const command = isLab(topology)
+    ? `To try it: holdfast run ${record.started.scenario} ${change}`
+    : `For the lines to change: holdfast run ${record.started.scenario} --cluster ${topology.name} ${change}`;
+  return `Set ${settings.join(', ')}: the VIP then leaves such a host within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. ${command}`;
+}

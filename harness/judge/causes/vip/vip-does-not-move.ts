@@ -1,0 +1,49 @@
+// keepalived: the VIP stays on a host that cannot serve clients, because of a setting that `holdfast lint` also finds.
+import { formatDuration } from '../../../util/text.ts';
+import { lintInstances } from '../../lint/lint-keepalived.ts';
+import { judgedPromises } from '../../promises/judged.ts';
+import { holdersAt } from '../../timelines/vip-view.ts';
+import { type Cause, injection } from '../cause.ts';
+
+/** Findings of lint with this consequence, the most direct first. */
+const SETTINGS = [
+  'no-check',
+  'check-ignored',
+  'owner-ignores-checks',
+  'check-reversed',
+  'weight-too-small',
+  'weight-makes-equal',
+  'nopreempt',
+];
+
+export const vipDoesNotMove: Cause = {
+  name: 'vip-does-not-move',
+  title: 'The VIP stays on a host whose apiserver does not work',
+  explanation:
+    'keepalived moves the VIP only if a health check fails on its holder, and another host may then take it. Otherwise clients are sent to that host until it is repaired, although other apiservers work.',
+  prove(record) {
+    const broken = judgedPromises(record).find(
+      ({ part, verdict }) =>
+        verdict === 'fail' && part.open && part.phase.predictions.some((one) => one.isAvoidable),
+    );
+    const { phase, open } = broken?.part ?? {};
+    if (!phase?.fault || !open) return undefined;
+    const [holder, rival] = holdersAt(record, phase.untilMs);
+    if (holder === undefined || rival !== undefined) return undefined;
+    const findings = lintInstances(phase.instances);
+    const [finding] = SETTINGS.flatMap((id) =>
+      findings.filter((one) => one.id === id && (one.where === holder || !id.includes('check'))),
+    );
+    if (!finding) return undefined;
+    const effectMs = phase.untilMs - open.startMs;
+    return {
+      steps: [
+        injection(phase.fault),
+        { atMs: open.startMs, text: `requests to ${holder}, which has the VIP, fail` },
+        { atMs: phase.untilMs, text: `${holder} still has the VIP: ${finding.what}` },
+      ],
+      remedy: `In keepalived.conf, ${finding.what}: ${finding.remedy}. Clients waited ${formatDuration(effectMs)}, until the repair.`,
+      effectMs,
+    };
+  },
+};

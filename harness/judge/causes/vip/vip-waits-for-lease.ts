@@ -1,0 +1,47 @@
+// kube-vip: clients wait for the VIP until the lease of its lost holder has expired.
+//
+// Another host may take a lease only when it has not seen a renewal for the lease's duration (client-go, tools/leaderelection). A shorter
+// lease has other costs: see kube-vip-settings.ts.
+import { vipLease } from '../../../model/facts.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../../model/vrrp.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { leaseTakeoverMs } from '../../expectations/lease-election.ts';
+import { type Cause, forbiddenOutages, hits, injection } from '../cause.ts';
+import { faultThatEndedLease } from './kube-vip-settings.ts';
+
+/** keepalived with its defaults: three adverts of 1 s, and a skew time of less than 1 s. */
+const KEEPALIVED_MS = 3 * 1_000 + 1_000 + TAKEOVER_ALLOWANCE_MS;
+
+/** On a busy machine, the kernel's event can be this late. */
+const SEEN_WITHIN_MS = 1_000;
+
+export const vipWaitsForLease: Cause = {
+  name: 'vip-waits-for-lease',
+  title: 'The VIP moves only when the lease of its lost holder has expired',
+  explanation:
+    'With kube-vip, the holder of a lease has the VIP. When it is lost, other hosts wait until the lease expires, and no host serves clients meanwhile.',
+  prove(record, result) {
+    const lease = vipLease(record.run.topology);
+    if (!lease || lease.isGuess) return undefined;
+    const [wait] = result.vip.moves.flatMap(({ from, to, atMs }) => {
+      const fault = faultThatEndedLease(record, atMs);
+      const outage = forbiddenOutages(record, result).find(
+        ({ startMs, endMs = Infinity }) => startMs < atMs && atMs <= endMs + SEEN_WITHIN_MS,
+      );
+      if (from === undefined || to === undefined || !outage || !fault || !hits(fault, from)) return [];
+      return [{ fault, outage, from, to, atMs }];
+    });
+    if (!wait) return undefined;
+    const { fault, outage, from, to, atMs } = wait;
+    const { startMs, endMs = atMs } = outage;
+    return {
+      steps: [
+        injection(fault, `${from}, which has the VIP, no longer renews its lease of ${lease.durationS} s`),
+        { atMs: Math.min(atMs, endMs), text: `the lease has expired, and ${to} takes the VIP` },
+        { atMs: endMs, text: 'clients reach the API again' },
+      ],
+      remedy: `Let keepalived manage the VIP: with its defaults, another host takes it within ${formatDuration(KEEPALIVED_MS)} instead of ${formatDuration(leaseTakeoverMs(lease))}.`,
+      effectMs: endMs - startMs,
+    };
+  },
+};

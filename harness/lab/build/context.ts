@@ -1,0 +1,55 @@
+// The context passed to every step of cluster creation.
+import type { Host, RunOptions, RunResult } from '../../hosts/host.ts';
+import type { Lab } from '../../hosts/provider.ts';
+import { type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { preferredHolder } from '../../model/facts.ts';
+import type { Plan } from '../../model/topology/topology.ts';
+import type { Profile } from '../images/profiles/profile.ts';
+import type { JoinSecrets } from './kubeadm.ts';
+
+/** The part of the context that steps need on an existing cluster. */
+export interface Place {
+  readonly lab: Lab;
+  readonly topology: Plan;
+  /** Aborted at the step's limit, or when another step fails. */
+  readonly signal: AbortSignal;
+  /** Work on one host at a time, for comparison. */
+  readonly sequential?: boolean;
+}
+
+export interface ClusterContext extends Place {
+  readonly profile: Profile;
+  readonly secrets: JoinSecrets;
+  /** An archive for containerd; set if kube-vip has the VIP. */
+  readonly kubeVipImage?: Buffer | undefined;
+}
+
+/** The master where kubeadm init runs: the preferred holder of the VIP. */
+export function initMaster({ lab }: Pick<Place, 'lab'>): Host {
+  return lab.host(preferredHolder(lab.descriptor.topology).name);
+}
+
+/** The masters that join after kubeadm init. */
+export function otherMasters({ topology }: Place): readonly HostPlan[] {
+  return hostsWithRole(topology, 'master').filter((plan) => plan !== preferredHolder(topology));
+}
+
+/** Runs the same work on several hosts, in parallel unless `sequential` is set. */
+export async function onEach(
+  { lab, sequential }: Place,
+  plans: readonly HostPlan[],
+  work: (host: Host, plan: HostPlan) => Promise<unknown>,
+): Promise<void> {
+  if (sequential) for (const plan of plans) await work(lab.host(plan.name), plan);
+  else await Promise.all(plans.map((plan) => work(lab.host(plan.name), plan)));
+}
+
+/** Runs kubectl as administrator on the first master. Creation steps use it while the cluster is not complete. */
+export async function kubectl(
+  context: Place,
+  words: readonly string[],
+  options: RunOptions = {},
+): Promise<RunResult> {
+  const argv = ['kubectl', '--kubeconfig', '/etc/kubernetes/admin.conf', ...words];
+  return initMaster(context).run(argv, { timeoutMs: 120_000, signal: context.signal, ...options });
+}

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { loadTopology } from '../../config/read-topology.ts';
+import { stepsFor } from './create.ts';
+
+test('without workers, no step needs one of theirs', () => {
+  const { topology } = loadTopology('single', 'lab');
+  const steps = stepsFor({ ...topology, guard: 'on', dns: 'deployment' });
+  const names = steps.map(({ name }) => name);
+  expect(names).toContain('all hosts Ready');
+  expect(names.filter((name) => /node|workload/.test(name))).toEqual([]);
+  expect(steps.flatMap(({ needs }) => needs).filter((name) => !names.includes(name))).toEqual([]);
+});
+
+test('kube-vip has the VIP before anything but kubeadm init uses it', () => {
+  const steps = stepsFor(loadTopology('kube-vip', 'lab').topology);
+  const names = steps.map(({ name }) => name);
+  expect(names.filter((name) => name.includes('keepalived'))).toEqual([]);
+  expect(names.filter((name) => name.includes('kube-vip'))).toHaveLength(3);
+  for (const [index, { needs }] of steps.entries()) {
+    expect(names.slice(0, index)).toEqual(expect.arrayContaining([...needs]));
+  }
+  const afterInit = steps.filter(({ needs }) => needs.includes('first master initialized'));
+  expect(afterInit.map(({ name }) => name)).toEqual(['kube-vip on the first master']);
+});

@@ -1,0 +1,172 @@
+// The steps that create a Kubernetes cluster on existing hosts, with their dependencies.
+import { randomBytes } from 'node:crypto';
+import { Cluster } from '../../cluster/cluster.ts';
+import { steadyStateAttempts } from '../../cluster/state/steady.ts';
+import type { Lab } from '../../hosts/provider.ts';
+import { clusterMembers, hostsWithRole } from '../../model/description.ts';
+import { type Plan, planIn } from '../../model/topology/topology.ts';
+import { runSteps, type RunStepsOptions, type Step, type StepTime } from '../../util/steps.ts';
+import { waitFor } from '../../util/wait.ts';
+import type { Profile } from '../images/profiles/profile.ts';
+import { type ClusterContext, onEach } from './context.ts';
+import { randomToken } from './kubeadm.ts';
+import { writeMarker } from './marker.ts';
+import * as controlPlane from './steps/control-plane.ts';
+import { deployDns } from './steps/dns.ts';
+import { startEtcd } from './steps/etcd.ts';
+import { startGuards } from './steps/guard.ts';
+import { configureHosts, verifyContainerd } from './steps/hosts.ts';
+import * as kubeVip from './steps/kube-vip.ts';
+import * as services from './steps/services.ts';
+
+/** Much more than a boot takes; then the cluster is created step by step. */
+const RESTORE_TIMEOUT_MS = 120_000;
+/** For bash: waits until kubelet's apiserver accepts connections. */
+const RESTART_KUBELET = `server=$(sed -n 's|.*server.*https://\\([^"]*\\).*|\\1|p' /etc/kubernetes/kubelet.conf)
+until : > "/dev/tcp/\${server%:*}/\${server##*:}"; do sleep 0.2; done 2> /dev/null
+systemctl restart kubelet`;
+
+type ClusterStep = Step<Omit<ClusterContext, 'signal'>>;
+
+function step(
+  name: string,
+  needs: readonly string[],
+  timeoutS: number,
+  work: (context: ClusterContext) => Promise<void>,
+): ClusterStep {
+  const run: ClusterStep['run'] = (context, signal) => work({ ...context, signal });
+  return { name, needs, timeoutMs: timeoutS * 1000, run };
+}
+
+const CLUSTER_STEPS: readonly ClusterStep[] = [
+  step('hosts configured', [], 120, configureHosts),
+  step('containerd running', ['hosts configured'], 90, verifyContainerd),
+  step('etcd running', ['hosts configured'], 180, startEtcd),
+  step('VIP bound to the first master', ['hosts configured'], 60, controlPlane.bindVip),
+  step(
+    'keepalived on the first master',
+    ['VIP bound to the first master'],
+    120,
+    services.startFirstKeepalived,
+  ),
+  step('first master prepared', ['containerd running'], 190, controlPlane.prepareFirstMaster),
+  step(
+    'first master initialized',
+    ['first master prepared', 'etcd running', 'keepalived on the first master'],
+    430,
+    controlPlane.initializeControlPlane,
+  ),
+  step('workload deployed', ['first master initialized'], 30, services.deployWorkload),
+  step('nodes joined', ['first master initialized'], 120, controlPlane.joinNodes),
+  step('other masters joined', ['first master initialized'], 120, controlPlane.joinMasters),
+  step('nodes labelled', ['nodes joined'], 90, (context) => controlPlane.label(context, 'node')),
+  step('masters labelled', ['other masters joined'], 90, (context) => controlPlane.label(context, 'master')),
+  step('keepalived on the other masters', ['other masters joined'], 120, services.startOtherKeepalived),
+  step('leader election verified', ['other masters joined'], 190, controlPlane.verifyLeaderElection),
+  step('VIP answering', ['keepalived on the other masters'], 90, services.verifyVip),
+  step('all hosts Ready', ['nodes labelled', 'masters labelled'], 120, controlPlane.awaitHostsReady),
+  step('kube-proxy on every host', ['all hosts Ready'], 200, controlPlane.awaitKubeProxy),
+  step('workload answering', ['workload deployed', 'nodes labelled'], 120, services.verifyWorkload),
+];
+
+/** Until kube-vip has the first lease, the VIP is the one that was bound for kubeadm. Whatever needs the VIP waits for kube-vip. */
+const WITH_KUBE_VIP: Readonly<Record<string, string>> = {
+  'keepalived on the first master': 'VIP bound to the first master',
+  'first master initialized': 'kube-vip on the first master',
+  'keepalived on the other masters': 'kube-vip on the other masters',
+};
+
+/** Each follows the first step that it needs. */
+const KUBE_VIP_STEPS: readonly ClusterStep[] = [
+  step('image of kube-vip on the masters', ['containerd running'], 120, kubeVip.importKubeVip),
+  step(
+    'kube-vip on the first master',
+    ['first master initialized', 'image of kube-vip on the masters'],
+    120,
+    kubeVip.startFirstKubeVip,
+  ),
+  step('kube-vip on the other masters', ['other masters joined'], 30, kubeVip.startOtherKubeVips),
+];
+
+function keeperSteps({ kubeVip: plan }: Plan): readonly ClusterStep[] {
+  if (!plan) return CLUSTER_STEPS;
+  const common = CLUSTER_STEPS.filter(({ name }) => !name.startsWith('keepalived '));
+  return common.flatMap((one) => [
+    { ...one, needs: one.needs.map((name) => WITH_KUBE_VIP[name] ?? name) },
+    ...KUBE_VIP_STEPS.filter(({ needs: [first] }) => first === one.name),
+  ]);
+}
+
+/** Steps that a cluster without workers does not have. */
+const OF_WORKERS = ['workload deployed', 'nodes joined', 'nodes labelled', 'workload answering'];
+
+/** The common steps, plus the optional ones that the topology enables. */
+export function stepsFor(topology: Plan): readonly ClusterStep[] {
+  const { guard, dns = 'none' } = topology;
+  const steps = [...keeperSteps(topology)];
+  const needsOfGuard = ['keepalived on the other masters', 'all hosts Ready'];
+  if (guard === 'on') steps.push(step('guard on every master', needsOfGuard, 30, startGuards));
+  const needsOfDns = ['all hosts Ready', 'workload answering'];
+  if (dns !== 'none') steps.push(step('DNS answering', needsOfDns, 120, deployDns));
+  if (hostsWithRole(topology, 'node').length > 0) return steps;
+  const without = (names: readonly string[]): readonly string[] =>
+    names.filter((name) => !OF_WORKERS.includes(name));
+  const kept = without(steps.map(({ name }) => name));
+  return steps
+    .filter(({ name }) => kept.includes(name))
+    .map((one) => ({ ...one, needs: without(one.needs) }));
+}
+
+/** Waits until a cluster is steady whose hosts have booted from saved disks. */
+export async function restoreCluster(lab: Lab, options: RunStepsOptions): Promise<readonly StepTime[]> {
+  const steady: Step<Lab> = {
+    name: 'cluster steady again',
+    needs: [],
+    timeoutMs: RESTORE_TIMEOUT_MS,
+    run: async (_, signal) => {
+      const limit = { timeoutMs: RESTORE_TIMEOUT_MS, intervalMs: 500, signal };
+      const cluster = await Cluster.attach(lab);
+      try {
+        const leadership = waitFor('the API', limit, async () => {
+          await cluster.endLeadership();
+          return { done: undefined };
+        });
+        await Promise.all([leadership, restartKubelets(lab, signal)]);
+        await waitFor('steady state', limit, steadyStateAttempts(cluster));
+      } finally {
+        cluster.close();
+      }
+    },
+  };
+  return runSteps([steady], lab, options);
+}
+
+/**
+ * All hosts boot at the same time, so kubelets start before the API. Since v1.18, they then wait longer and longer before they ask for their pods
+ * again (kubernetes/kubernetes#87795): half a minute on a busy machine. Older ones report their static pods a minute later.
+ */
+async function restartKubelets(lab: Lab, signal: AbortSignal): Promise<void> {
+  const topology = planIn(lab.descriptor.topology);
+  const argv = ['bash', '-c', RESTART_KUBELET];
+  const limit = { timeoutMs: RESTORE_TIMEOUT_MS, signal };
+  await onEach({ lab, topology, signal }, clusterMembers(topology), (host) => host.run(argv, limit));
+}
+
+/**
+ * Creates the cluster and returns the duration of each step.
+ * @throws StepError with host, command and output
+ */
+export async function createCluster(
+  lab: Lab,
+  profile: Profile,
+  options: RunStepsOptions & Pick<ClusterContext, 'kubeVipImage'>,
+): Promise<readonly StepTime[]> {
+  const topology = planIn(lab.descriptor.topology);
+  const { kubeVipImage } = options;
+  const secrets = { bootstrapToken: randomToken(), certificateKey: randomBytes(32).toString('hex') };
+  const sequential = options.sequential === true;
+  const context = { lab, topology, profile, secrets, kubeVipImage, sequential };
+  const times = await runSteps(stepsFor(topology), context, options);
+  await writeMarker(lab, profile.name);
+  return times;
+}

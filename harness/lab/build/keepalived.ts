@@ -1,0 +1,83 @@
+// keepalived.conf as in the design document (chapter 3.3.10): one MASTER, the others BACKUP, and a health check that lowers
+// the priority.
+import type { ConfSource } from '../../config/keepalived/keepalived-conf.ts';
+import { type HostPlan, vipHosts } from '../../model/description.ts';
+import { endpointPort, preferredHolder } from '../../model/facts.ts';
+import type { KeepalivedPlan, Plan } from '../../model/topology/topology.ts';
+import { needsVersion3 } from '../../model/vrrp.ts';
+import type { Profile } from '../images/profiles/profile.ts';
+
+/** @param device the interface that carries the host's own address */
+export function keepalivedConf(topology: Plan, host: HostPlan, profile: Profile, device: string): string {
+  const { keepalived, vip } = topology;
+  const { check } = keepalived;
+  const setting = (name: string, value?: number): string =>
+    value === undefined ? '' : `\n    ${name} ${value}`;
+  const state = host === preferredHolder(topology) ? 'MASTER' : 'BACKUP';
+  const isVersion3 = needsVersion3(keepalived.advertIntervalS);
+  return `! Configuration File for keepalived
+global_defs {
+    router_id LVS_K8S${isVersion3 ? '\n    vrrp_version 3' : ''}
+    enable_script_security
+    script_user root
+}
+
+vrrp_script check_k8s_master {
+    script "${healthCheckCommand(topology, profile)}"
+    interval ${check.intervalS}
+    weight ${check.weight}${setting('fall', check.fall)}${setting('rise', check.rise)}
+}
+
+vrrp_instance VI_1 {
+    state ${state}
+    interface ${device}
+    virtual_router_id ${keepalived.virtualRouterId}
+    priority ${host.priority ?? ''}
+    advert_int ${keepalived.advertIntervalS}${garpMasterRefresh(keepalived)}${isVersion3 ? '' : authentication(keepalived)}
+    track_script {
+        check_k8s_master
+    }
+    virtual_ipaddress {
+        ${vip.address}/${vip.prefixLength}
+    }
+}
+`;
+}
+
+/** The configurations that `up` would write, with the host of each; none if kube-vip has the VIP. */
+export function plannedConfs(
+  topology: Plan,
+  profile: Profile,
+): readonly (ConfSource & { readonly text: string })[] {
+  const hosts = topology.kubeVip ? [] : vipHosts(topology);
+  return hosts.map((host) => ({
+    text: keepalivedConf(topology, host, profile, 'eth0'),
+    host: host.name,
+    address: host.address,
+    file: `${host.name}:/etc/keepalived/keepalived.conf`,
+  }));
+}
+
+function authentication({ authPass }: KeepalivedPlan): string {
+  return `
+    authentication {
+        auth_type PASS
+        auth_pass ${authPass}
+    }`;
+}
+
+function garpMasterRefresh({ garpMasterRefreshS = 0 }: KeepalivedPlan): string {
+  return garpMasterRefreshS === 0 ? '' : `\n    garp_master_refresh ${garpMasterRefreshS}`;
+}
+
+/**
+ * Corrects the design document's `curl -k http://127.0.0.1:8080/healthz`: v1.20 has no insecure port, without -f an
+ * HTTP 500 counts as healthy, and without -m a hanging apiserver blocks the check.
+ */
+function healthCheckCommand(topology: Plan, { apiServer }: Profile): string {
+  return `/usr/bin/curl -fsk -m 2 -o /dev/null https://127.0.0.1:${endpointPort(topology)}${apiServer.healthPath}`;
+}
+
+/** From the design document: keepalived logs to syslog facility local0, which rsyslog writes to its own file. */
+export const KEEPALIVED_DEFAULTS = 'DAEMON_ARGS="-D -d -S 0"\n';
+export const KEEPALIVED_SYSLOG = 'local0.* /var/log/keepalived.log\n& stop\n';

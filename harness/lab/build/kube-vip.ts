@@ -1,0 +1,52 @@
+// kube-vip as a static pod on the masters, in ARP mode: the holder of its lease has the VIP.
+import { stringify } from 'yaml';
+import { KUBE_VIP_LEASE } from '../../model/kube-vip.ts';
+import { API_PORT } from '../../model/ports.ts';
+import type { KubeVipPlan, Plan } from '../../model/topology/topology.ts';
+
+export const KUBE_VIP_MANIFEST = '/etc/kubernetes/manifests/kube-vip.yaml';
+const CREDENTIALS = '/etc/kubernetes/admin.conf';
+
+/** @param device the interface that carries the host's own address */
+export function kubeVipManifest({ vip }: Plan, plan: KubeVipPlan, device: string): string {
+  const settings = {
+    address: vip.address,
+    port: API_PORT,
+    vip_interface: device,
+    vip_subnet: vip.prefixLength,
+    vip_arp: true,
+    cp_enable: true,
+    cp_namespace: 'kube-system',
+    vip_leaderelection: true,
+    vip_leasename: KUBE_VIP_LEASE,
+    vip_leaseduration: plan.durationS,
+    vip_renewdeadline: plan.renewDeadlineS,
+    vip_retryperiod: plan.retryPeriodS,
+  };
+  const ownName = { name: 'vip_nodename', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } };
+  return stringify({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'kube-vip', namespace: 'kube-system' },
+    spec: {
+      hostNetwork: true,
+      // kube-vip uses this name for the apiserver on its own host.
+      hostAliases: [{ ip: '127.0.0.1', hostnames: ['kubernetes'] }],
+      containers: [
+        {
+          name: 'kube-vip',
+          image: plan.image,
+          imagePullPolicy: 'IfNotPresent',
+          args: ['manager'],
+          env: [
+            ...Object.entries(settings).map(([name, value]) => ({ name, value: String(value) })),
+            ownName,
+          ],
+          securityContext: { capabilities: { add: ['NET_ADMIN', 'NET_RAW'], drop: ['ALL'] } },
+          volumeMounts: [{ name: 'credentials', mountPath: CREDENTIALS }],
+        },
+      ],
+      volumes: [{ name: 'credentials', hostPath: { path: CREDENTIALS } }],
+    },
+  });
+}

@@ -1,0 +1,57 @@
+// What happens when a cluster cannot be made, with or without saved disks.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
+import { loadTopology } from '../../config/read-topology.ts';
+import type { Provider } from '../../hosts/provider.ts';
+import { silentProgress } from '../../util/progress.ts';
+import type { StepTime } from '../../util/steps.ts';
+import { fromSavedDisks, type NewCluster } from './make-cluster.ts';
+
+const logFolder = mkdtempSync(join(tmpdir(), 'holdfast-make-cluster-'));
+afterAll(() => rmSync(logFolder, { recursive: true }));
+const { topology } = loadTopology();
+
+interface Attempt {
+  readonly made: Promise<NewCluster>;
+  /** The name of the disks for each lab. */
+  readonly labs: readonly (string | undefined)[];
+  readonly saved: readonly string[];
+}
+
+/** The hosts are fake, so a cluster on saved disks never becomes steady. */
+function attempt(hasDisks: boolean, create: () => Promise<readonly StepTime[]>): Attempt {
+  const [labs, saved]: [(string | undefined)[], string[]] = [[], []];
+  const provider: Provider = {
+    name: 'fake',
+    unavailable: () => Promise.resolve(undefined),
+    provision: ({ savedAs }) => {
+      labs.push(savedAs);
+      const isRestored = hasDisks && savedAs !== undefined;
+      return Promise.resolve({ ...fakeLab(topology), ...(isRestored && { isRestored }) });
+    },
+    save: (_, name) => Promise.resolve(void saved.push(name)),
+    attach: () => Promise.reject(new Error('not expected')),
+    list: () => Promise.resolve([]),
+    destroy: () => Promise.resolve([]),
+  };
+  const { signal } = new AbortController();
+  const options = { provider, topology, runId: 'lab', progress: silentProgress, signal, logFolder };
+  const dependsOn = (): Promise<string> => Promise.resolve('1');
+  return { made: fromSavedDisks({ options, name: 'test', dependsOn, create }), labs, saved };
+}
+
+test('saved disks that cannot be used are replaced', async () => {
+  const { made, labs, saved } = attempt(true, () => Promise.resolve([{ name: 'created', ms: 1 }]));
+  expect((await made).steps.map(({ name }) => name)).toEqual(['hosts booted', 'created']);
+  expect(labs).toEqual(['test 1', undefined]);
+  expect(saved).toEqual(['test 1']);
+});
+
+test('a creation that fails is not repeated', async () => {
+  const { made, labs, saved } = attempt(false, () => Promise.reject(new Error('a file is missing')));
+  await expect(made).rejects.toThrow('cluster creation failed');
+  expect([labs, saved]).toEqual([['test 1'], []]);
+});

@@ -1,0 +1,95 @@
+// Removes nodes from the cluster and joins them again.
+import type { Cluster } from '../../cluster/cluster.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import { planIn } from '../../model/topology/topology.ts';
+import { asError, HoldfastError } from '../../util/errors.ts';
+import { letTimePass } from '../../util/wait.ts';
+import { profileNamed } from '../images/profiles/index.ts';
+import { initMaster } from './context.ts';
+import type { JoinSecrets } from './kubeadm.ts';
+import { readMarker } from './marker.ts';
+import { join, label } from './steps/control-plane.ts';
+
+/** Enough for several attempts. */
+const DISCOVERY_TIMEOUT_S = 5;
+const KUBELET_IDENTITIES = ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/bootstrap-kubelet.conf'];
+
+/** Deletes the Node object; the host itself is not changed. Returns an error text if that fails. */
+export async function deleteNode(cluster: Cluster, name: string): Promise<string | undefined> {
+  const { status } = await cluster.request('DELETE', `/api/v1/nodes/${name}`);
+  return status === 200 ? undefined : `HTTP ${status}`;
+}
+
+/** Resolves when kubeadm join has finished; the node becomes Ready shortly afterwards. */
+export async function joinNode(cluster: Cluster, name: string, signal: AbortSignal): Promise<void> {
+  const bootstrapToken = await newToken(cluster, '10m', signal);
+  await joinWith(cluster, name, { bootstrapToken }, signal);
+}
+
+/**
+ * The error of a kubeadm join that is expected to fail; undefined if it succeeds.
+ * @param bootstrapToken as in JoinSecrets
+ */
+export async function joinError(
+  cluster: Cluster,
+  name: string,
+  bootstrapToken: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    await joinWith(cluster, name, { bootstrapToken, discoveryTimeoutS: DISCOVERY_TIMEOUT_S }, signal);
+    return undefined;
+  } catch (thrown) {
+    signal.throwIfAborted();
+    return asError(thrown).message;
+  }
+}
+
+/** A bootstrap token that has just expired. */
+export async function expiredToken(cluster: Cluster, signal: AbortSignal): Promise<string> {
+  const token = await newToken(cluster, '1s', signal);
+  await letTimePass(1_500, signal);
+  return token;
+}
+
+/** Whether the host has a kubelet kubeconfig of a cluster. */
+export async function hasIdentity({ lab }: Cluster, name: string): Promise<boolean> {
+  const script = `for file in ${KUBELET_IDENTITIES.join(' ')}; do [ ! -e $file ] || echo $file; done`;
+  const { stdout } = await lab.host(name).run(['sh', '-c', script], { timeoutMs: 10_000 });
+  return stdout.trim() !== '';
+}
+
+/** The token from kubeadm init may have expired. */
+async function newToken(cluster: Cluster, ttl: string, signal: AbortSignal): Promise<string> {
+  const argv = ['kubeadm', 'token', 'create', '--ttl', ttl];
+  return (await initMaster(cluster).run(argv, { timeoutMs: 20_000, signal })).stdout.trim();
+}
+
+async function joinWith(
+  { lab, topology }: Cluster,
+  name: string,
+  secrets: Omit<JoinSecrets, 'certificateKey'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const profileName = await readMarker(lab);
+  const plan = hostsWithRole(topology, 'node').find((node) => node.name === name);
+  if (profileName === undefined || !plan)
+    throw new HoldfastError(`${name} cannot join: it is not a node of a cluster that holdfast created`);
+  const profile = profileNamed(profileName);
+  // Only joining masters need the certificate key.
+  await join(
+    { lab, topology: planIn(topology), profile, secrets: { ...secrets, certificateKey: '' }, signal },
+    [plan],
+  );
+}
+
+/** Sets the node labels that the workload's nodeSelector needs; a rejoined node has lost them. Idempotent. */
+export async function labelAllNodes({ lab, topology }: Cluster): Promise<void> {
+  await label({ lab, topology: planIn(topology), signal: new AbortController().signal }, 'node');
+}
+
+/** For waitFor: undefined when the node is Ready. */
+export async function notReady(cluster: Cluster, name: string): Promise<string | undefined> {
+  const { ready } = await cluster.nodeStates();
+  return ready.includes(name) ? undefined : 'not yet';
+}

@@ -1,0 +1,150 @@
+// Runs kubeadm init on the first master; the other hosts then join through the VIP.
+import { createHash, X509Certificate } from 'node:crypto';
+import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
+import type { Host } from '../../../hosts/host.ts';
+import { clusterMembers, type HostPlan, hostsWithRole } from '../../../model/description.ts';
+import { preferredHolder } from '../../../model/facts.ts';
+import { waitFor } from '../../../util/wait.ts';
+import { type ClusterContext, initMaster, kubectl, onEach, otherMasters, type Place } from '../context.ts';
+import { unlessCrashing } from '../crash-monitor.ts';
+import { initConfiguration, joinConfiguration, podPatches } from '../kubeadm.ts';
+
+const KUBEADM_CONF = '/run/kubeadm.yaml';
+const PREPARED_PHASES = ['certs all', 'kubeconfig all', 'control-plane all', 'kubelet-start'];
+
+/** The VIP is needed before keepalived runs (design document, chapter 3.3.2); keepalived takes it over later. */
+export async function bindVip(context: ClusterContext): Promise<void> {
+  const { topology, signal } = context;
+  const host = initMaster(context);
+  const vip = `${topology.vip.address}/${topology.vip.prefixLength}`;
+  const device = await addressedInterface(host, signal);
+  await host.run(['ip', 'address', 'replace', vip, 'dev', device], { signal });
+}
+
+/**
+ * Runs the phases of kubeadm init that need neither etcd nor the VIP while etcd starts. This also hides the five seconds
+ * that an old kubelet spends looking for Docker (cAdvisor).
+ */
+export async function prepareFirstMaster(context: ClusterContext): Promise<void> {
+  const { topology, profile, secrets, signal } = context;
+  const host = initMaster(context);
+  const configuration = initConfiguration(topology, preferredHolder(topology), profile, secrets);
+  await uploadConfiguration(context, host, configuration);
+  const phases = PREPARED_PHASES.map((phase) => `kubeadm init phase ${phase} --config ${KUBEADM_CONF}`);
+  await host.run(['sh', '-eu', '-s'], { stdin: phases.join('\n'), timeoutMs: 180_000, signal });
+}
+
+export async function initializeControlPlane(context: ClusterContext): Promise<void> {
+  const host = initMaster(context);
+  const prepared = PREPARED_PHASES.map((phase) => phase.replace(' all', ''));
+  const skipped = skipPhases(context, [...prepared, 'addon/coredns']);
+  const argv = ['kubeadm', 'init', '--config', KUBEADM_CONF, '--upload-certs', skipped];
+  const { stdout } = await unlessCrashing(host, context.signal, (signal) =>
+    host.run(argv, { timeoutMs: 420_000, signal }),
+  );
+  if (!stdout.includes('initialized successfully')) {
+    throw new Error(`${host.name}: kubeadm init exited with 0 but did not report success:\n${stdout}`);
+  }
+}
+
+/** Chapter 3.3.6 of the design document, without its typo: it labels "10-10-102-91.node", but the host is named .master. */
+export async function label(context: Place, role: 'master' | 'node'): Promise<void> {
+  const names = hostsWithRole(context.topology, role).map(({ name }) => name);
+  const words = ['label', '--overwrite', 'node', ...names, `kubeadm.alpha.kubernetes.io/role=${role}`];
+  const limit = { timeoutMs: 80_000, signal: context.signal };
+  // Newer versions of kubeadm join end before kubelet has registered the node.
+  await waitFor(`nodes ${names.join(', ')}`, limit, async (signal) => {
+    await kubectl(context, words, { signal });
+    return { done: undefined };
+  });
+}
+
+export async function awaitHostsReady(context: ClusterContext): Promise<void> {
+  const nodes = clusterMembers(context.topology).map((plan) => `node/${plan.name}`);
+  await kubectl(context, ['wait', '--for=condition=Ready', '--timeout=100s', ...nodes]);
+}
+
+export async function awaitKubeProxy(context: ClusterContext): Promise<void> {
+  const rollout = ['rollout', 'status', '--timeout=180s', 'daemonset/kube-proxy'];
+  await kubectl(context, ['--namespace', 'kube-system', ...rollout], { timeoutMs: 190_000 });
+}
+
+/** Checks that every master takes part in each leader election, and that one of them is the leader. */
+export async function verifyLeaderElection(context: ClusterContext): Promise<void> {
+  const { topology, profile, signal } = context;
+  const { resource, namespace } = profile.leaderElection;
+  const masters = hostsWithRole(topology, 'master');
+  for (const component of ['kube-controller-manager', 'kube-scheduler']) {
+    const manifest = `/etc/kubernetes/manifests/${component}.yaml`;
+    const argv = ['grep', '-q', '--', '--leader-elect=true', manifest];
+    await onEach(context, masters, (host) => host.run(argv, { signal }));
+    const holder = ['get', `${resource}/${component}`, '--output', 'jsonpath={.spec.holderIdentity}'];
+    // On a slow host, the first leader may lose its lease again while other programs start.
+    await waitFor(`the leader of ${component}`, { timeoutMs: 90_000, signal }, async () => {
+      const { stdout } = await kubectl(context, ['--namespace', namespace, ...holder]);
+      if (masters.some(({ name }) => stdout.startsWith(`${name}_`))) return { done: undefined };
+      const names = masters.map(({ name }) => name).join(', ');
+      return { missing: `its ${resource} is held by "${stdout}", expected one of ${names}` };
+    });
+  }
+}
+
+export async function joinMasters(context: ClusterContext): Promise<void> {
+  const masters = otherMasters(context);
+  if (context.profile.kubelet.asksOwnApiServer) await issueKubeletCredentials(context, masters);
+  await join(context, masters);
+}
+
+/**
+ * Otherwise kubelet would request its certificate from the apiserver on its own host, which has to start first, and would retry
+ * with growing pauses.
+ */
+async function issueKubeletCredentials(context: ClusterContext, masters: readonly HostPlan[]): Promise<void> {
+  const { topology, profile, secrets, signal } = context;
+  const first = initMaster(context);
+  await onEach(context, masters, async (host, plan) => {
+    const folder = `/run/kubelet-of-${plan.name}`;
+    const configuration = initConfiguration(topology, plan, profile, secrets);
+    await first.upload(`${folder}/kubeadm.yaml`, configuration, { mode: 0o600 });
+    const phase = 'kubeadm init phase kubeconfig kubelet --config kubeadm.yaml --kubeconfig-dir .';
+    await first.run(['sh', '-euc', `cd ${folder}\n${phase}`], { timeoutMs: 20_000, signal });
+    const credentials = await first.download(`${folder}/kubelet.conf`);
+    await first.run(['rm', '-r', folder], { signal });
+    await host.upload('/etc/kubernetes/kubelet.conf', credentials, { mode: 0o600 });
+  });
+}
+
+export async function joinNodes(context: ClusterContext): Promise<void> {
+  await join(context, hostsWithRole(context.topology, 'node'));
+}
+
+/** Runs kubeadm join on the hosts, through the VIP. */
+export async function join(context: ClusterContext, hosts: readonly HostPlan[]): Promise<void> {
+  const { topology, profile, secrets, signal } = context;
+  const caCertHash = hashOfCa(await initMaster(context).download('/etc/kubernetes/pki/ca.crt'));
+  const argv = ['kubeadm', 'join', '--config', KUBEADM_CONF, skipPhases(context)];
+  await onEach(context, hosts, async (host, plan) => {
+    const configuration = joinConfiguration(topology, plan, profile, secrets, caCertHash);
+    await uploadConfiguration(context, host, configuration);
+    await unlessCrashing(host, signal, (either) => host.run(argv, { timeoutMs: 110_000, signal: either }));
+  });
+}
+
+async function uploadConfiguration(
+  { profile }: ClusterContext,
+  host: Host,
+  configuration: string,
+): Promise<void> {
+  const files = [[KUBEADM_CONF, configuration], ...podPatches(profile)] as const;
+  await Promise.all(files.map(([path, content]) => host.upload(path, content, { mode: 0o600 })));
+}
+
+function skipPhases({ profile }: ClusterContext, more: readonly string[] = []): string {
+  return `--skip-phases=${[...profile.kubeadm.skipPhases, ...more].join(',')}`;
+}
+
+/** SHA-256 of the CA's public key in kubeadm's format; joining hosts use it to verify the cluster. */
+export function hashOfCa(certificate: Buffer): string {
+  const publicKey = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
+  return `sha256:${createHash('sha256').update(publicKey).digest('hex')}`;
+}

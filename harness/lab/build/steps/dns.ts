@@ -1,0 +1,102 @@
+// Deploys the cluster DNS on the masters, in the topology's variant (design document, chapter 3.3.7).
+import { readFile } from 'node:fs/promises';
+import ipaddr from 'ipaddr.js';
+import type { Cluster } from '../../../cluster/cluster.ts';
+import { inProbePod } from '../../../cluster/probe-pods.ts';
+import { clusterMembers, type DnsVariant, hostsWithRole } from '../../../model/description.ts';
+import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import { waitFor } from '../../../util/wait.ts';
+import { kubectl, onEach, type Place } from '../context.ts';
+
+const MANIFESTS = new URL('../../../../fixtures/manifests/', import.meta.url);
+/** The address in fixtures/manifests/kube-dns.yaml. */
+const ADDRESS_IN_MANIFEST = '10.96.0.10';
+const NAME = 'kubernetes.default.svc.cluster.local';
+const IN_SYSTEM = ['--namespace', 'kube-system'];
+
+/** The tenth address of the service network, which kubeadm configures as clusterDNS. */
+export function dnsAddress({ serviceNetwork }: Plan): string {
+  const octets = ipaddr.IPv4.networkAddressFromCIDR(serviceNetwork).toByteArray();
+  return octets.map((octet, index) => (index === 3 ? octet + 10 : octet)).join('.');
+}
+
+/**
+ * Switches an existing cluster to the variant: deploys it, waits until it answers on every node, then removes the other one.
+ * Idempotent.
+ */
+export async function useDns({ lab, topology }: Cluster, variant: DnsVariant): Promise<void> {
+  const place = {
+    lab,
+    topology: { ...planIn(topology), dns: variant },
+    signal: new AbortController().signal,
+  };
+  if (variant !== 'none') await deployDns(place);
+  await removeDns(place, variant);
+}
+
+/** Resolves when every kube-proxy has rules for the DNS pods, and pods on every node get answers. */
+export async function deployDns(context: Place): Promise<void> {
+  const { topology, signal } = context;
+  const variant = topology.dns ?? 'none';
+  const manifests = await Promise.all(
+    ['kube-dns.yaml', `kube-dns-${variant}.yaml`].map((name) => readFile(new URL(name, MANIFESTS), 'utf8')),
+  );
+  const address = dnsAddress(topology);
+  const stdin = manifests.join('---\n').replace(`clusterIP: ${ADDRESS_IN_MANIFEST}`, `clusterIP: ${address}`);
+  await kubectl(context, ['apply', '--filename', '-'], { stdin });
+  const kubeDns = `${variant}/kube-dns`;
+  if (variant === 'deployment') {
+    // As in the design document: one replica per master.
+    const replicas = `--replicas=${hostsWithRole(topology, 'master').length}`;
+    await kubectl(context, [...IN_SYSTEM, 'scale', kubeDns, replicas]);
+  }
+  await kubectl(context, [...IN_SYSTEM, 'rollout', 'status', '--timeout=90s', kubeDns]);
+  await awaitRules(context);
+  const question = `const { Resolver } = require('node:dns').promises;
+const resolver = new Resolver({ timeout: 1000, tries: 1 });
+resolver.setServers(['${address}']);
+resolver.resolve4('${NAME}').then((found) => console.log(found.join()), (error) => console.log(error.code));`;
+  await onEach(context, hostsWithRole(topology, 'node'), (host) =>
+    waitFor(`DNS from a pod on ${host.name}`, { timeoutMs: 20_000, signal }, async () => {
+      const argv = inProbePod(['node', '-e', question]);
+      const { stdout } = await host.run(argv, { timeoutMs: 5_000, signal });
+      if (/^\d+\./.test(stdout)) return { done: undefined };
+      return { missing: `${address} answered ${stdout.trim()}` };
+    }),
+  );
+}
+
+/**
+ * Waits until every kube-proxy has rules for the new pods. After a master loses power, kube-proxies connected to it miss all
+ * changes for about 58 s. If the old pods were removed in that time, these nodes would have no working DNS.
+ */
+async function awaitRules(context: Place): Promise<void> {
+  const { topology, signal } = context;
+  const podAddresses = ['--output', 'jsonpath={.items[*].status.podIP}', '--selector', 'k8s-app=kube-dns'];
+  const { stdout } = await kubectl(context, [...IN_SYSTEM, 'get', 'pods', ...podAddresses]);
+  const addresses = stdout.split(' ').filter(Boolean);
+  const limit = { timeoutMs: 90_000, intervalMs: 500, signal };
+  await onEach(context, clusterMembers(topology), (host) =>
+    waitFor(`rules for the DNS pods on ${host.name}`, limit, async () => {
+      const rules = await host.run(['iptables-save', '--table', 'nat'], { timeoutMs: 10_000, signal });
+      const missing = addresses.filter((address) => !rules.stdout.includes(`--to-destination ${address}:`));
+      return missing.length === 0 ? { done: undefined } : { missing: `none for ${missing.join(', ')}` };
+    }),
+  );
+}
+
+/** Removes all variants except one, and resolves when their pods are gone. 'none' removes the DNS completely. Idempotent. */
+async function removeDns(context: Place, but: DnsVariant): Promise<void> {
+  const remove = (words: readonly string[]): Promise<unknown> =>
+    kubectl(context, [...IN_SYSTEM, 'delete', '--ignore-not-found', '--timeout=100s', ...words]);
+  if (but !== 'none') {
+    const other = but === 'deployment' ? 'daemonset' : 'deployment';
+    // Waits for the pods: kube-proxies may still send requests to terminating pods when the next fault begins.
+    await remove(['--cascade=foreground', `${other}/kube-dns`]);
+    return;
+  }
+  // Deletes the pods explicitly: after a power cut the controller manager's garbage collector may miss changes for a minute.
+  await remove(['deployments,daemonsets,replicasets,pods', '--selector', 'k8s-app=kube-dns']);
+  await remove(['service/kube-dns', 'serviceaccount/kube-dns']);
+  await remove(['clusterrole/holdfast:kube-dns', 'clusterrolebinding/holdfast:kube-dns']);
+}

@@ -1,0 +1,42 @@
+// Starts the external etcd and verifies it with `etcdctl member list` and a health check of each member.
+import { hostsWithRole } from '../../../model/description.ts';
+import { etcdEndpoints } from '../../../model/etcd-shell.ts';
+import { waitFor } from '../../../util/wait.ts';
+import { type ClusterContext, onEach } from '../context.ts';
+import { etcdMemberName } from '../etcd.ts';
+
+/** Ten times the default CPUWeight (systemd.resource-control(5)), so that kubelet and containerd do not slow etcd down. */
+const ETCD_CPU_WEIGHT = 1_000;
+/**
+ * All units together, against 100 per core for all pods together. With less, pods would slow etcd down. With much more, running pods
+ * would answer too late while kubelet and containerd start others.
+ */
+const UNITS_CPU_WEIGHT = 300;
+/**
+ * Outside of /var/lib/etcd, the unit's user cannot create the data directory. --no-block, because a member only becomes active once a
+ * majority runs.
+ */
+const START = `. /etc/default/etcd
+user=$(systemctl show --property User --value etcd)
+[ -e "$ETCD_DATA_DIR" ] || { mkdir -p -m 700 "$ETCD_DATA_DIR" && chown "\${user:-root}:" "$ETCD_DATA_DIR"; }
+systemctl set-property etcd.service CPUWeight=${ETCD_CPU_WEIGHT}
+systemctl set-property system.slice CPUWeight=${UNITS_CPU_WEIGHT}
+systemctl enable --quiet etcd
+systemctl start --no-block etcd`;
+
+export async function startEtcd(context: ClusterContext): Promise<void> {
+  const { lab, topology, signal } = context;
+  const members = hostsWithRole(topology, 'etcd');
+  await onEach(context, members, (host) => host.run(['sh', '-euc', START], { signal }));
+  const etcdctl = `ETCDCTL_API=3 etcdctl --endpoints=${etcdEndpoints(topology).join(',')}`;
+  const argv = ['sh', '-c', `${etcdctl} endpoint health && ${etcdctl} member list`];
+  const first = lab.host(members[0]?.name ?? '');
+  const limit = { timeoutMs: 120_000, intervalMs: 300, signal };
+  await waitFor('etcd members started and healthy', limit, async () => {
+    const { stdout } = await first.run(argv, { timeoutMs: 20_000, signal });
+    const missing = members.map(etcdMemberName).filter((name) => !stdout.includes(`started, ${name}`));
+    return missing.length === 0
+      ? { done: undefined }
+      : { missing: `${missing.join(', ')} not started in:\n${stdout}` };
+  });
+}

@@ -1,0 +1,37 @@
+// Installs the guard on the masters, which applies the design document's operating rules automatically (fixtures/guard).
+import { readFile } from 'node:fs/promises';
+import { type HostPlan, hostsWithRole } from '../../../model/description.ts';
+import { GUARD_ROUNDS } from '../../../model/guard-rounds.ts';
+import { API_PORT } from '../../../model/ports.ts';
+import type { Plan } from '../../../model/topology/topology.ts';
+import { type ClusterContext, onEach } from '../context.ts';
+
+const FILES = new URL('../../../../fixtures/guard/', import.meta.url);
+const UNIT = 'holdfast-guard.service';
+
+/** Needs a running kubelet and keepalived, because the guard stops keepalived where kubelet does not run. */
+export async function startGuards(context: ClusterContext): Promise<void> {
+  const { topology, signal } = context;
+  const program = await readFile(new URL('holdfast-guard.sh', FILES));
+  const unit = await readFile(new URL(UNIT, FILES));
+  await onEach(context, hostsWithRole(topology, 'master'), async (host, plan) => {
+    await host.upload('/usr/local/sbin/holdfast-guard', program, { mode: 0o755 });
+    await host.upload(`/etc/systemd/system/${UNIT}`, unit);
+    await host.upload('/etc/default/holdfast-guard', guardDefaults(topology, plan));
+    const start = `systemctl enable --now --quiet ${UNIT} && systemctl is-active ${UNIT}`;
+    await host.run(['sh', '-c', start], { signal, timeoutMs: 20_000 });
+  });
+}
+
+/** Content of /etc/default/holdfast-guard. */
+export function guardDefaults(topology: Plan, host: HostPlan): string {
+  const others = topology.hosts.filter((one) => one !== host);
+  const addresses = (hosts: readonly HostPlan[]): string => hosts.map(({ address }) => address).join(' ');
+  return `GUARD_MASTERS="${addresses(others.filter(({ roles }) => roles.includes('master')))}"
+GUARD_OTHERS="${addresses(others.filter(({ roles }) => !roles.includes('master')))}"
+GUARD_API_PORT=${API_PORT}
+GUARD_INTERVAL_S=${GUARD_ROUNDS.intervalS}
+GUARD_FALL=${GUARD_ROUNDS.fall}
+GUARD_RISE=${GUARD_ROUNDS.rise}
+`;
+}

@@ -1,0 +1,35 @@
+// The error for invalid files in a bundle.
+import { UsageError } from '../../../util/errors.ts';
+
+export interface RefusalParts {
+  /** Path on disk, and after " › " the place inside an archive. */
+  readonly where: string;
+  readonly found: string;
+  readonly expected: string;
+  readonly todo: string;
+  readonly cause?: Error;
+}
+
+export class BundleRefusal extends UsageError {
+  readonly where: string;
+
+  constructor({ where, found, expected, todo, cause }: RefusalParts) {
+    super(`${where}: ${found}; expected ${expected}`, { hint: todo, ...(cause && { cause }) });
+    this.where = where;
+  }
+}
+
+export const COPY_AGAIN = 'copy or download the file again, and compare its checksum with the source';
+
+/** Formats a location inside an archive. */
+export function inside(where: string, entry: string): string {
+  return `${where} › ${printable(entry)}`;
+}
+
+/** Escapes control characters and limits the length, because names in archives are untrusted. */
+export function printable(name: string): string {
+  const escaped = JSON.stringify(name)
+    .slice(1, -1)
+    .replaceAll(/[\u007f-\u009f\u200b-\u200f\u202a-\u202e]/g, '?');
+  return escaped.length > 200 ? `${escaped.slice(0, 200)}…` : escaped;
+}

@@ -1,0 +1,61 @@
+// Makes a Vagrant box of the host image and a kernel, so that virtual machines have everything that hosts in containers have.
+import { createWriteStream, existsSync } from 'node:fs';
+import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { EnvironmentError } from '../../util/errors.ts';
+import { trackTask } from '../../util/progress.ts';
+import { createBakery, logsOf } from './bake-image.ts';
+import { ensureNamed, type EnsureImagesOptions } from './ensure-images.ts';
+import type { RemovedImages } from './manage-images.ts';
+import { publishedTag } from './registry.ts';
+
+/** In the image (vagrant/box/Dockerfile). */
+const SCRIPT = '/usr/local/lib/holdfast/disk-of-container.sh';
+const VOLUME = '/mnt';
+
+/**
+ * Makes the box unless the folder has it. Boxes are named by their content, like images.
+ * @returns its path
+ */
+export async function ensureBox(options: EnsureImagesOptions, folder: string): Promise<string> {
+  const [image = ''] = await ensureNamed(options, ['machine']);
+  const box = join(folder, `${publishedTag({ tag: image })}.box`);
+  if (existsSync(box)) return box;
+  await mkdir(folder, { recursive: true });
+  await trackTask(options.progress, basename(box), () => writeBox(options, image, box));
+  return box;
+}
+
+/** Vagrant has its own copies (docs/vagrant.md). */
+export async function removeBoxes(folder: string): Promise<Pick<RemovedImages, 'removed' | 'freedBytes'>> {
+  const paths = (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
+  const sizes = await Promise.all(paths.map(async (path) => (await stat(path)).size));
+  await rm(folder, { recursive: true, force: true });
+  return { removed: paths, freedBytes: sizes.reduce((sum, size) => sum + size, 0) };
+}
+
+async function writeBox({ docker, signal }: EnsureImagesOptions, image: string, box: string): Promise<void> {
+  const unfinished = `${box}.${process.pid}`;
+  const container = await createBakery(docker, image, [SCRIPT], VOLUME);
+  const stop = (): void => void container.kill().catch(() => undefined);
+  signal?.addEventListener('abort', stop, { once: true });
+  try {
+    await container.start();
+    signal?.throwIfAborted();
+    const { StatusCode: exitCode } = (await container.wait()) as { StatusCode: number };
+    signal?.throwIfAborted();
+    if (exitCode !== 0) {
+      const output = await logsOf(container);
+      throw new EnvironmentError(`the box could not be written (exit code ${exitCode}): ${output}`);
+    }
+    // The engine's answer is a tar archive, as boxes are.
+    const files = await container.getArchive({ path: `${VOLUME}/box/.` });
+    await pipeline(files, createWriteStream(unfinished), { ...(signal && { signal }) });
+    await rename(unfinished, box);
+  } finally {
+    signal?.removeEventListener('abort', stop);
+    await container.remove({ force: true, v: true });
+    await rm(unfinished, { force: true });
+  }
+}

@@ -1,0 +1,42 @@
+// Builds an image from a Dockerfile.
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { pathToFileURL } from 'node:url';
+import { bundleProgram } from '../../util/processes/bundle.ts';
+import { proxyVariables } from '../../util/proxy.ts';
+import { imageLabels } from '../providers/containers/labels.ts';
+import type { BuildRecipe } from './catalogue.ts';
+import { type ContextFile, contextFolder, packContext } from './context.ts';
+import { followEngine, type Making } from './engine.ts';
+
+export interface BuildImageOptions extends Making {
+  readonly recipe: BuildRecipe;
+  /** Build argument → image reference. */
+  readonly parents: Readonly<Record<string, string>>;
+}
+
+export async function buildImage(options: BuildImageOptions): Promise<void> {
+  const { docker, image, recipe, log, signal } = options;
+  const context = await packContext(await contextFiles(recipe, image.files));
+  const answer = await docker.buildImage(Readable.from([context]), {
+    t: image.tag,
+    labels: imageLabels(image.spec.name),
+    // The engine keeps the variables of a proxy out of the image and its history.
+    buildargs: { ...proxyVariables(), ...options.parents, ...recipe.args },
+    // For apt: the default bridge has no internet access on some machines.
+    networkmode: 'host',
+    rm: true,
+    forcerm: true,
+    abortSignal: signal,
+  });
+  await followEngine(answer, (text) => log.write(text));
+}
+
+async function contextFiles(
+  { bundle, context }: BuildRecipe,
+  files: readonly ContextFile[],
+): Promise<readonly ContextFile[]> {
+  if (!bundle) return files;
+  const program = await bundleProgram(pathToFileURL(join(contextFolder(context), bundle.entry)));
+  return [...files, { path: bundle.output, mode: 0o644, content: Buffer.from(program) }];
+}

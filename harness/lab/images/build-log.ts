@@ -1,0 +1,75 @@
+// The log of an image build: written to a file, with the last lines kept for error messages.
+import { createWriteStream, type WriteStream } from 'node:fs';
+import { finished } from 'node:stream/promises';
+import { stripVTControlCharacters } from 'node:util';
+import { EnvironmentError } from '../../util/errors.ts';
+
+const LAST_LINES = 15;
+
+export class BuildLog {
+  readonly file: string;
+  readonly #stream: WriteStream;
+  readonly #onLine: (line: string) => void;
+  readonly #lastLines: string[] = [];
+  #step: string | undefined;
+  #rest = '';
+
+  constructor(file: string, onLine: (line: string) => void) {
+    this.file = file;
+    this.#stream = createWriteStream(file);
+    this.#onLine = onLine;
+  }
+
+  /** Accepts partial lines. */
+  write(text: string): void {
+    const lines = (this.#rest + stripVTControlCharacters(text)).split(/\r?\n/);
+    this.#rest = lines.pop() ?? '';
+    for (const line of lines) this.#line(line);
+  }
+
+  lastLines(): readonly string[] {
+    return this.#lastLines;
+  }
+
+  /** The current step of the Dockerfile: "Step 3/7 : RUN …". */
+  step(): string | undefined {
+    return this.#step;
+  }
+
+  async close(): Promise<void> {
+    if (this.#rest !== '') this.#line(this.#rest);
+    this.#rest = '';
+    this.#stream.end();
+    await finished(this.#stream);
+  }
+
+  #line(line: string): void {
+    this.#stream.write(`${line}\n`);
+    if (line.trim() === '') return;
+    if (/^Step \d+\/\d+ :/.test(line)) this.#step = line;
+    this.#lastLines.push(line);
+    if (this.#lastLines.length > LAST_LINES) this.#lastLines.shift();
+    this.#onLine(line.trim());
+  }
+}
+
+/** The message has the image, the failed step, its last output and the path of the full log. */
+export class ImageBuildError extends EnvironmentError {
+  readonly image: string;
+  readonly logFile: string;
+
+  constructor(image: string, log: BuildLog, cause: Error) {
+    const lines = log.lastLines();
+    const step = log.step();
+    super(
+      [
+        `building image ${image} failed${step === undefined ? '' : ` at "${step}"`}: ${cause.message}`,
+        ...lines.map((line) => `  ${line}`),
+        `full log: ${log.file}`,
+      ].join('\n'),
+      { cause, ...(cause instanceof EnvironmentError && cause.hint !== undefined && { hint: cause.hint }) },
+    );
+    this.image = image;
+    this.logFile = log.file;
+  }
+}

@@ -1,0 +1,83 @@
+// Provides the Debian base image: from a registry, or bootstrapped with mmdebstrap.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { hasProgram, runLocal } from '../../hosts/local.ts';
+import { asError, EnvironmentError } from '../../util/errors.ts';
+import { proxyVariables } from '../../util/proxy.ts';
+import type { DebianRecipe } from './catalogue.ts';
+import { imageExists, importArchive, type Making, pullImage } from './engine.ts';
+
+const PACKAGES = ['mmdebstrap', 'debian-archive-keyring'];
+const PULL_TIMEOUT_MS = 60_000;
+const INSTALL_TIMEOUT_MS = 180_000;
+
+export interface DebianOptions extends Making {
+  readonly recipe: DebianRecipe;
+}
+
+/** @returns the reference of the base image: its name in the registry, or holdfast's tag */
+export async function ensureDebian(options: DebianOptions): Promise<string> {
+  const { docker, image, recipe, log, signal } = options;
+  if (await imageExists(docker, image.tag)) return image.tag;
+  if (await imageExists(docker, recipe.registryImage)) return recipe.registryImage;
+  try {
+    log.write(`pulling ${recipe.registryImage}\n`);
+    const limit = { timeoutMs: PULL_TIMEOUT_MS, signal };
+    await pullImage(docker, recipe.registryImage, limit, (text) => log.write(text));
+    return recipe.registryImage;
+  } catch (thrown) {
+    signal.throwIfAborted();
+    log.write(
+      `pulling failed (${asError(thrown).message}); bootstrapping Debian ${recipe.suite} from packages\n`,
+    );
+    await bootstrap(options);
+    return image.tag;
+  }
+}
+
+async function bootstrap(options: DebianOptions): Promise<void> {
+  const { recipe, log, signal } = options;
+  await ensureMmdebstrap(options);
+  const child = spawn('mmdebstrap', ['--variant=minbase', '--format=tar', recipe.suite, '-'], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, ...proxyVariables() },
+    signal,
+  });
+  child.stderr.setEncoding('utf8').on('data', (text: string) => log.write(text));
+  const closed = once(child, 'close') as Promise<[number | null]>;
+  const ended = closed.then(([exitCode]) => {
+    if (exitCode !== 0)
+      throw new EnvironmentError(`mmdebstrap failed with exit code ${exitCode ?? 'unknown'}`);
+  });
+  await importArchive(options, child.stdout, ended);
+}
+
+async function ensureMmdebstrap({ recipe, log, signal }: DebianOptions): Promise<void> {
+  if (await hasProgram('mmdebstrap')) return;
+  const mayInstall = process.getuid?.() === 0 && (await hasProgram('apt-get'));
+  if (!mayInstall) {
+    throw new EnvironmentError(
+      `no base image: ${recipe.registryImage} cannot be pulled, and mmdebstrap is not installed`,
+      {
+        hint: `as root: apt-get install mmdebstrap debian-archive-keyring; or load ${recipe.registryImage} into the Docker Engine (docker pull, docker load)`,
+      },
+    );
+  }
+  log.write('installing mmdebstrap\n');
+  const options = {
+    timeoutMs: INSTALL_TIMEOUT_MS,
+    signal,
+    env: { ...proxyVariables(), DEBIAN_FRONTEND: 'noninteractive' },
+  };
+  const install = ['apt-get', 'install', '-y', '--no-install-recommends', ...PACKAGES];
+  try {
+    await runLocal(['apt-get', 'update'], options);
+    await runLocal(install, options);
+  } catch (thrown) {
+    signal.throwIfAborted();
+    throw new EnvironmentError('mmdebstrap could not be installed', {
+      cause: asError(thrown),
+      hint: `as root: apt-get update && ${install.join(' ')}`,
+    });
+  }
+}

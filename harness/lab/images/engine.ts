@@ -1,0 +1,131 @@
+// Docker Engine helpers for building images.
+import { PassThrough } from 'node:stream';
+import type Docker from 'dockerode';
+import { readLines } from '../../hosts/lines.ts';
+import { asError } from '../../util/errors.ts';
+import { httpStatusOf } from '../../util/http-status.ts';
+import { withLimit } from '../../util/wait.ts';
+import { imageLabels, LABEL } from '../providers/containers/labels.ts';
+import type { BuildLog } from './build-log.ts';
+import type { PlannedImage } from './plan.ts';
+
+/** Intermediate stages. The Dockerfiles set this label. */
+export const STAGE_LABEL_VALUE = 'image-stage';
+/** Temporary containers for baking images. */
+export const BAKE_LABEL_VALUE = 'image-bake';
+
+/** What every way to make an image needs. */
+export interface Making {
+  readonly docker: Docker;
+  readonly image: PlannedImage;
+  readonly log: BuildLog;
+  readonly signal: AbortSignal;
+}
+
+/** The same labels as changes of a Dockerfile, for images that are imported or committed. */
+export function labelChanges(name: string): string[] {
+  return Object.entries(imageLabels(name)).map(([label, value]) => `LABEL ${label}=${value}`);
+}
+
+export function labelFilter(value: string): { label: string[] } {
+  return { label: [`${LABEL}=${value}`] };
+}
+
+export async function imageExists(docker: Docker, reference: string): Promise<boolean> {
+  try {
+    await docker.getImage(reference).inspect();
+    return true;
+  } catch (thrown) {
+    if (httpStatusOf(thrown) === 404) return false;
+    throw thrown;
+  }
+}
+
+export async function pullImage(
+  docker: Docker,
+  image: string,
+  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
+  onText: (text: string) => void = () => undefined,
+): Promise<void> {
+  await withLimit(timeoutMs, signal, async (abortSignal) => {
+    await followEngine(await docker.pull(image, { abortSignal }), onText);
+  });
+}
+
+interface EngineEvent {
+  readonly stream?: string;
+  readonly status?: string;
+  readonly progress?: string;
+  readonly id?: string;
+  readonly error?: string;
+}
+
+/**
+ * Reads the engine's response to a build, pull or import. Rejects with the error that it reports.
+ */
+export async function followEngine(
+  answer: AsyncIterable<string | Buffer>,
+  onText: (text: string) => void,
+): Promise<void> {
+  for await (const line of readLines(answer as AsyncIterable<Buffer>)) {
+    if (line.trim() !== '') handleEvent(JSON.parse(line) as EngineEvent, onText);
+  }
+}
+
+function handleEvent(event: EngineEvent, onText: (text: string) => void): void {
+  if (event.error !== undefined) throw new Error(event.error);
+  if (event.stream !== undefined) onText(event.stream);
+  // Progress bars are not logged.
+  if (event.status !== undefined && event.progress === undefined) {
+    onText(`${event.id === undefined ? '' : `${event.id}: `}${event.status}\n`);
+  }
+}
+
+/**
+ * Creates an image from a tar archive.
+ * @param writing resolves when the archive is complete; the engine would also accept a truncated one
+ */
+export async function importArchive(
+  { docker, image, log, signal }: Making,
+  archive: NodeJS.ReadableStream,
+  writing: Promise<unknown>,
+): Promise<void> {
+  const [repo, tag] = image.tag.split(':');
+  const importing = docker
+    .importImage(archive, { repo, tag, changes: labelChanges(image.spec.name), abortSignal: signal })
+    .then((answer) => followEngine(answer, (text) => log.write(text)));
+  const outcomes = await Promise.allSettled([writing, importing]);
+  const failure = outcomes.find((one) => one.status === 'rejected');
+  if (!failure) return;
+  const remove = docker.getImage(image.tag).remove();
+  await remove.catch(() => undefined);
+  throw asError(failure.reason);
+}
+
+/** Runs a command with a stream as its input. Rejects unless the exit code is 0. */
+export async function execWithInput(
+  docker: Docker,
+  container: Docker.Container,
+  command: readonly string[],
+  input: NodeJS.ReadableStream,
+  onText: (text: string) => void,
+): Promise<void> {
+  const exec = await container.exec({
+    Cmd: [...command],
+    AttachStdin: true,
+    AttachStdout: true,
+    AttachStderr: true,
+  });
+  const connection = await exec.start({ hijack: true, stdin: true });
+  const output = new PassThrough();
+  output.on('data', (chunk: Buffer) => onText(chunk.toString()));
+  docker.modem.demuxStream(connection, output, output);
+  await new Promise<void>((resolve, reject) => {
+    connection.once('end', resolve);
+    connection.once('error', reject);
+    input.once('error', (error: Error) => connection.destroy(error));
+    input.pipe(connection);
+  });
+  const { ExitCode: exitCode } = await exec.inspect();
+  if (exitCode !== 0) throw new Error(`${command.join(' ')} ended with exit code ${exitCode ?? 'unknown'}`);
+}

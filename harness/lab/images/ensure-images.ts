@@ -1,0 +1,106 @@
+// Pulls or builds the images that providers create containers from.
+import { mkdir } from 'node:fs/promises';
+import type Docker from 'dockerode';
+import type { ProgressListener } from '../../util/progress.ts';
+import type { ImageRegistry } from '../../util/version.ts';
+import { type HostImage, imageSpecs, LOGAPI_IMAGES } from './catalogue.ts';
+import { imageExists } from './engine.ts';
+import { removeBuildStages } from './manage-images.ts';
+import { officialImages } from './official-images.ts';
+import { type ImagePlan, planImages, plannedImage } from './plan.ts';
+import type { Profile } from './profiles/index.ts';
+import { type ReleaseArtefacts, releaseFolder } from './release/index.ts';
+import { Workshop } from './workshop.ts';
+
+/** Image tags. */
+export interface ImageSet {
+  readonly host: string;
+  readonly observer: string;
+}
+
+export interface EnsureImagesOptions {
+  readonly docker: Docker;
+  readonly profile: Profile;
+  /** The image for hosts; default `host`, which includes Kubernetes. */
+  readonly host?: HostImage;
+  /** Folder for the build logs, image-<name>.log. Created if missing. */
+  readonly logDir: string;
+  readonly progress: ProgressListener;
+  /** The downloaded files of a release profile. */
+  readonly release?: ReleaseArtefacts;
+  /** Where images are pulled from. Default: all are built. */
+  readonly registry?: ImageRegistry | undefined;
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Pulls or builds missing images.
+ * @throws ImageBuildError, or the signal's reason
+ */
+export async function ensureImages({ host = 'host', ...options }: EnsureImagesOptions): Promise<ImageSet> {
+  const [hostTag = '', observer = ''] = await ensureNamed(options, [host, 'observer']);
+  return { host: hostTag, observer };
+}
+
+/**
+ * Builds the images of the log service if they are missing, for clusters whose hosts do not include them.
+ * @returns their tags, by the names in pod specs
+ */
+export async function ensureWorkload(options: EnsureImagesOptions): Promise<ReadonlyMap<string, string>> {
+  const versions = Object.entries(LOGAPI_IMAGES);
+  const tags = await ensureNamed(
+    options,
+    versions.map(([version]) => `logapi-${version}`),
+  );
+  return new Map(versions.map(([, name], index) => [name, tags[index] ?? '']));
+}
+
+/** @param wanted names in the catalogue. @returns their tags, in the same order */
+export async function ensureNamed(
+  options: Omit<EnsureImagesOptions, 'host'>,
+  wanted: readonly string[],
+): Promise<readonly string[]> {
+  const { docker, profile, progress, release } = options;
+  let official = await officialImages(options, false);
+  let plan = await planImages(imageSpecs(profile, release, official));
+  if ((await missingFrom(plan, docker, wanted)).length > 0) {
+    official = await officialImages(options, true);
+    plan = await planImages(imageSpecs(profile, release, official));
+    await mkdir(options.logDir, { recursive: true });
+    const workshop = new Workshop({
+      ...options,
+      plan,
+      storeFolder: releaseFolder(),
+    });
+    const references = wanted.map((name) => workshop.reference(name));
+    await Promise.allSettled(references);
+    try {
+      await workshop.close();
+      // Also rejects if the engine stopped answering between two builds.
+      await Promise.all(references);
+    } finally {
+      await removeBuildStages(docker);
+    }
+  }
+  if (profile.source.kind === 'release' && !official) {
+    // As a step, so that the report has it too.
+    const step = 'stand-ins for pause and CoreDNS, because registry.k8s.io does not answer';
+    progress.started(step);
+    progress.finished(step, 0);
+  }
+  return wanted.map((name) => plannedImage(plan, name).tag);
+}
+
+/** Lists the missing images without building them. */
+export async function missingImages(docker: Docker, profile: Profile): Promise<readonly string[]> {
+  return missingFrom(await planImages(imageSpecs(profile)), docker, ['host', 'observer']);
+}
+
+async function missingFrom(
+  plan: ImagePlan,
+  docker: Docker,
+  wanted: readonly string[],
+): Promise<readonly string[]> {
+  const present = await Promise.all(wanted.map((name) => imageExists(docker, plannedImage(plan, name).tag)));
+  return wanted.filter((_, index) => !present[index]);
+}

@@ -1,0 +1,42 @@
+// Creates an image from files of the release store, without copying half a gigabyte into a build context.
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { pack, type Pack } from 'tar-stream';
+import { asError } from '../../util/errors.ts';
+import { importArchive, type Making } from './engine.ts';
+
+export interface ImportImageOptions extends Making {
+  /** Path in the image → name in the store. */
+  readonly files: Readonly<Record<string, string>>;
+  readonly storeFolder: string;
+}
+
+export async function importImage(options: ImportImageOptions): Promise<void> {
+  const archive = pack();
+  const body = new PassThrough();
+  const sending = pipeline(archive as AsyncIterable<Uint8Array>, body, { signal: options.signal });
+  const packing = packFiles(archive, options).catch((thrown: unknown) => {
+    archive.destroy(asError(thrown));
+    throw thrown;
+  });
+  await importArchive(options, body, Promise.all([packing, sending]));
+}
+
+async function packFiles(archive: Pack, { files, storeFolder, log }: ImportImageOptions): Promise<void> {
+  for (const [name, stored] of Object.entries(files)) {
+    const path = join(storeFolder, stored);
+    const { size } = await stat(path);
+    log.write(`adding ${name}, ${size} bytes\n`);
+    const entry = archive.entry({ name, size, mode: 0o755, mtime: new Date(0) });
+    await pipeline(createReadStream(path, { highWaterMark: 256 * 1024 }), async function (chunks) {
+      for await (const chunk of chunks as AsyncIterable<Buffer>) {
+        if (!entry.write(chunk)) await new Promise<void>((resolve) => entry.once('drain', () => resolve()));
+      }
+    });
+    entry.end(undefined);
+  }
+  archive.finalize();
+}

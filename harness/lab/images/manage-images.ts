@@ -1,0 +1,99 @@
+// Lists and removes the images of holdfast, which are found by label.
+import type Docker from 'dockerode';
+import { asError } from '../../util/errors.ts';
+import { httpStatusOf } from '../../util/http-status.ts';
+import { IMAGE_LABEL_VALUE, NAME_LABEL } from '../providers/containers/labels.ts';
+import { BAKE_LABEL_VALUE, labelFilter, STAGE_LABEL_VALUE } from './engine.ts';
+
+export interface ImageListing {
+  readonly name: string;
+  /** undefined for untagged images. */
+  readonly tag: string | undefined;
+  readonly id: string;
+  /** Includes shared layers. */
+  readonly sizeBytes: number;
+  readonly createdAt: Date;
+}
+
+export interface RemovedImages {
+  /** Tags, or ids of untagged images. */
+  readonly removed: readonly string[];
+  /** Disk space freed, with shared layers counted once. */
+  readonly freedBytes: number;
+  readonly kept: readonly { readonly image: string; readonly reason: string }[];
+}
+
+export async function listImages(docker: Docker): Promise<readonly ImageListing[]> {
+  const images = await docker.listImages({ filters: labelFilter(IMAGE_LABEL_VALUE) });
+  return images
+    .map((image) => ({
+      name: image.Labels[NAME_LABEL] ?? '',
+      tag: tagsOf(image)[0],
+      id: image.Id,
+      sizeBytes: image.Size,
+      createdAt: new Date(image.Created * 1000),
+    }))
+    .sort((one, other) => one.name.localeCompare(other.name) || +other.createdAt - +one.createdAt);
+}
+
+/** Removes all images and build leftovers. Images that are in use by containers are kept and reported. */
+export async function removeImages(docker: Docker): Promise<RemovedImages> {
+  const bytesBefore = await layersBytes(docker);
+  const images = await docker.listImages({ filters: labelFilter(IMAGE_LABEL_VALUE) });
+  // Newest first: an image cannot be removed before its children.
+  images.sort((one, other) => other.Created - one.Created);
+  const outcomes = [...(await removeAll(docker, images)), ...(await removeBuildRemains(docker))];
+  return {
+    removed: outcomes.filter((one) => one.reason === undefined).map((one) => one.image),
+    kept: outcomes.flatMap(({ image, reason }) => (reason === undefined ? [] : [{ image, reason }])),
+    freedBytes: Math.max(0, bytesBefore - (await layersBytes(docker))),
+  };
+}
+
+interface Removal {
+  readonly image: string;
+  /** Why it could not be removed; undefined if it was. */
+  readonly reason: string | undefined;
+}
+
+/** Removes the untagged stages of multi-stage builds, such as compilers and their caches. */
+export async function removeBuildStages(docker: Docker): Promise<readonly Removal[]> {
+  const filters = { ...labelFilter(STAGE_LABEL_VALUE), dangling: ['true'] };
+  return removeAll(docker, await docker.listImages({ filters }));
+}
+
+/** Removes the leftovers of killed builds. Must not be called during a build. */
+export async function removeBuildRemains(docker: Docker): Promise<readonly Removal[]> {
+  const containers = await docker.listContainers({ all: true, filters: labelFilter(BAKE_LABEL_VALUE) });
+  for (const { Id: id } of containers) await docker.getContainer(id).remove({ force: true, v: true });
+  return removeBuildStages(docker);
+}
+
+async function removeAll(docker: Docker, images: readonly Docker.ImageInfo[]): Promise<readonly Removal[]> {
+  const removals: Removal[] = [];
+  for (const image of images) {
+    const tags = tagsOf(image);
+    for (const reference of tags.length > 0 ? tags : [image.Id]) {
+      removals.push({ image: reference, reason: await removeOne(docker, reference) });
+    }
+  }
+  return removals;
+}
+
+async function removeOne(docker: Docker, reference: string): Promise<string | undefined> {
+  try {
+    await docker.getImage(reference).remove();
+    return undefined;
+  } catch (thrown) {
+    return httpStatusOf(thrown) === 404 ? undefined : asError(thrown).message;
+  }
+}
+
+function tagsOf(image: Docker.ImageInfo): readonly string[] {
+  return (image.RepoTags ?? []).filter((tag) => tag !== '<none>:<none>');
+}
+
+async function layersBytes(docker: Docker): Promise<number> {
+  const usage = (await docker.df()) as { readonly LayersSize: number };
+  return usage.LayersSize;
+}

@@ -1,0 +1,24 @@
+// All profiles, by name.
+import { unknownName } from '../../../util/suggest.ts';
+import type { Profile } from './profile.ts';
+import { RELEASE, releaseProfile, versionOfRelease } from './release.ts';
+import { v1_34_3 } from './v1.34.3.ts';
+
+export type { Profile } from './profile.ts';
+export { RELEASE, releaseProfile } from './release.ts';
+
+export const PROFILES: readonly Profile[] = [v1_34_3];
+/** For tests, for hosts with Kubernetes, and if no newer release is available. */
+export const DEFAULT_PROFILE: Profile = v1_34_3;
+
+/**
+ * Also accepts every release, as release-v1.31.4 or v1.31.4.
+ * @throws UsageError that lists the available profiles
+ */
+export function profileNamed(name: string): Profile {
+  const profile = PROFILES.find((one) => one.name === name);
+  if (profile) return profile;
+  const release = versionOfRelease(name);
+  if (release !== undefined) return releaseProfile(release);
+  throw unknownName('profile', name, [...PROFILES.map((one) => one.name), RELEASE]);
+}

@@ -1,0 +1,143 @@
+// Pulls finished images from a registry, so that they need not be built. Every release of holdfast publishes its own.
+import type Docker from 'dockerode';
+import { asError, UsageError } from '../../util/errors.ts';
+import { httpStatusOf } from '../../util/http-status.ts';
+import type { ProgressListener } from '../../util/progress.ts';
+import { ABOUT, type ImageRegistry } from '../../util/version.ts';
+import { NAME_LABEL } from '../providers/containers/labels.ts';
+import { followEngine, imageExists } from './engine.ts';
+import type { PlannedImage } from './plan.ts';
+
+/** Replaces the registry of the release. */
+const VARIABLE = 'HOLDFAST_IMAGE_REGISTRY';
+/** Its value for building all images. */
+const NO_REGISTRY = 'none';
+/** Without a network, the first build starts this much later. */
+const ANSWER_LIMIT_MS = 5_000;
+/** The engine reports progress several times a second, except while a busy disk catches up. */
+const SILENCE_LIMIT_MS = 60_000;
+
+/** What a cluster is made of, and the image with all Debian packages: with it, images of other Kubernetes releases are built sooner. */
+export const PUBLISHED_IMAGES: readonly string[] = ['host', 'observer', 'base'];
+
+/** @throws UsageError if the variable has an invalid value */
+export function imageRegistry(): ImageRegistry | undefined {
+  const chosen = process.env[VARIABLE];
+  if (!chosen) return ABOUT.hostImages;
+  return chosen === NO_REGISTRY ? undefined : { repository: repositoryFrom(chosen, VARIABLE) };
+}
+
+/** @throws UsageError */
+export function repositoryFrom(text: string, origin: string): string {
+  if (/^[a-z0-9][a-z0-9.-]*(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)+$/.test(text)) return text;
+  throw new UsageError(
+    `${origin} "${text}": not an image repository; expected a registry and a path in lower case, without a tag`,
+    { hint: 'for example registry.example.com/tools/holdfast' },
+  );
+}
+
+/** The tag of an image in the repository, such as host-0123456789ab. */
+export function publishedTag({ tag }: Pick<PlannedImage, 'tag'>): string {
+  return tag.replace('holdfast/', '').replace(':', '-');
+}
+
+export class ImageSource {
+  readonly #docker: Docker;
+  readonly #registry: ImageRegistry | undefined;
+  #answers = true;
+
+  constructor(docker: Docker, registry: ImageRegistry | undefined) {
+    this.#docker = docker;
+    this.#registry = registry;
+  }
+
+  /**
+   * Gives up on the registry after any problem but a missing image.
+   * @returns whether the engine now has the image
+   */
+  async pull(image: PlannedImage, progress: ProgressListener, signal: AbortSignal): Promise<boolean> {
+    const reference = this.#referenceOf(image);
+    if (reference === undefined || !this.#answers) return false;
+    const task = `image ${image.spec.name} from ${this.#registry?.repository}`;
+    const startedAtMs = performance.now();
+    progress.started(task);
+    try {
+      await pullUnlessSilent(this.#docker, reference, signal, (text) => progress.output(task, text));
+      // The engine has verified the digest, if there is one.
+      if (!this.#registry?.digests) await requireNamed(this.#docker, reference, image);
+      await rename(this.#docker, reference, image.tag);
+    } catch (thrown) {
+      if (signal.aborted) {
+        progress.failed(task, performance.now() - startedAtMs, asError(signal.reason));
+        signal.throwIfAborted();
+      }
+      // Another process may have pulled and renamed it at the same time.
+      if (!(await imageExists(this.#docker, image.tag))) {
+        const { message } = asError(thrown);
+        // The engine has the same status for both.
+        const isMissing = httpStatusOf(thrown) === 404 && !message.includes('denied');
+        this.#answers &&= isMissing;
+        const reason = isMissing ? 'not in the registry' : message.trim();
+        progress.finished(task, performance.now() - startedAtMs, `built instead: ${reason}`);
+        return false;
+      }
+    }
+    progress.finished(task, performance.now() - startedAtMs);
+    return true;
+  }
+
+  /** The engine verifies the digest. Without digests, the user has chosen the registry and trusts its tags. */
+  #referenceOf(image: PlannedImage): string | undefined {
+    if (!this.#registry || !PUBLISHED_IMAGES.includes(image.spec.name)) return undefined;
+    const { repository, digests } = this.#registry;
+    const tag = publishedTag(image);
+    if (!digests) return `${repository}:${tag}`;
+    const digest = digests[tag];
+    return digest === undefined ? undefined : `${repository}@${digest}`;
+  }
+}
+
+/** Under a tag, a registry can have any image. */
+async function requireNamed(docker: Docker, reference: string, { spec }: PlannedImage): Promise<void> {
+  const { Config: config } = await docker.getImage(reference).inspect();
+  // Not set in images without labels, despite its type.
+  const labels = config.Labels as Readonly<Record<string, string>> | null;
+  if (labels?.[NAME_LABEL] === spec.name) return;
+  await docker.getImage(reference).remove();
+  throw new Error(`${reference} is not the image ${spec.name} of holdfast`);
+}
+
+async function rename(docker: Docker, from: string, to: string): Promise<void> {
+  const [repo = '', tag = ''] = to.split(':');
+  await docker.getImage(from).tag({ repo, tag });
+  // Removes the name only. With it, `holdfast images remove` would leave the image behind.
+  await docker.getImage(from).remove();
+}
+
+async function pullUnlessSilent(
+  docker: Docker,
+  reference: string,
+  signal: AbortSignal,
+  onText: (text: string) => void,
+): Promise<void> {
+  const silence = new AbortController();
+  const expectAnswerIn = (limitMs: number): NodeJS.Timeout =>
+    setTimeout(() => silence.abort(new Error(`no answer for ${limitMs / 1000} s`)), limitMs);
+  let timer = expectAnswerIn(ANSWER_LIMIT_MS);
+  async function* heard(answer: AsyncIterable<string | Buffer>): AsyncGenerator<string | Buffer> {
+    for await (const chunk of answer) {
+      clearTimeout(timer);
+      timer = expectAnswerIn(SILENCE_LIMIT_MS);
+      yield chunk;
+    }
+  }
+  try {
+    const abortSignal = AbortSignal.any([signal, silence.signal]);
+    await followEngine(heard(await docker.pull(reference, { abortSignal })), onText);
+  } catch (thrown) {
+    silence.signal.throwIfAborted();
+    throw thrown;
+  } finally {
+    clearTimeout(timer);
+  }
+}

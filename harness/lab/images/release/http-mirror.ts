@@ -1,0 +1,102 @@
+// A release mirror at a base URL with the official layout. Interrupted downloads are resumed.
+import { asError, EnvironmentError } from '../../../util/errors.ts';
+import { fetchThroughProxy } from '../../../util/proxy.ts';
+import type { Mirror, MirrorFile } from './mirror.ts';
+
+const ANSWER_LIMIT_MS = 5_000;
+const IDLE_LIMIT_MS = 30_000;
+const HINT =
+  'check the network connection, or set another source with --kubernetes <version> --mirror <dir|url> ' +
+  '(see docs/release.md)';
+
+export class HttpMirror implements Mirror {
+  readonly #base: URL;
+  readonly #idleLimitMs: number;
+
+  constructor(base: URL, idleLimitMs = IDLE_LIMIT_MS) {
+    this.#base = new URL(base.href.endsWith('/') ? base : `${base.href}/`);
+    this.#idleLimitMs = idleLimitMs;
+  }
+
+  where(path: string): string {
+    return new URL(path, this.#base).href;
+  }
+
+  async open(path: string, fromByte: number, signal: AbortSignal): Promise<MirrorFile | undefined> {
+    const idleTimeout = new IdleTimeout(this.where(path), signal);
+    // Compressed downloads could not be resumed, and their length would differ from that of the file.
+    const headers = { 'accept-encoding': 'identity', ...(fromByte > 0 && { range: `bytes=${fromByte}-` }) };
+    const response = await idleTimeout.limit(ANSWER_LIMIT_MS, () =>
+      fetchThroughProxy(this.where(path), { headers, signal: idleTimeout.signal }),
+    );
+    const { status, body } = response;
+    if (!response.ok || !body) {
+      await body?.cancel();
+      if (status === 404 || status === 410) return undefined;
+      // The local part is already as long as the file, or belongs to another file: start again.
+      if (status === 416) return this.open(path, 0, signal);
+      throw new EnvironmentError(
+        `${this.where(path)}: the mirror returned ${status} ${response.statusText}`,
+        { hint: HINT },
+      );
+    }
+    const range = response.headers.get('content-range') ?? '';
+    const [, start, total] = /^bytes (\d+)-\d+\/(\d+)$/.exec(range) ?? [];
+    const length = status === 206 ? total : (response.headers.get('content-length') ?? undefined);
+    return {
+      startsAtByte: status === 206 ? Number(start ?? 0) : 0,
+      ...(length !== undefined && { totalBytes: Number(length) }),
+      // Starts to read now: Node.js cuts off an unread body when it garbage-collects the response.
+      bytes: limitEach((body as AsyncIterable<Uint8Array>)[Symbol.asyncIterator](), (next) =>
+        idleTimeout.limit(this.#idleLimitMs, next),
+      ),
+    };
+  }
+}
+
+/** Reads the chunks with a limit for each. The time that the reader takes does not count. */
+async function* limitEach<T>(
+  chunks: AsyncIterator<T>,
+  limit: <R>(work: () => Promise<R>) => Promise<R>,
+): AsyncGenerator<T> {
+  try {
+    for (;;) {
+      const next = await limit(() => chunks.next());
+      if (next.done === true) return;
+      yield next.value;
+    }
+  } finally {
+    // After an error, there is nothing to close.
+    await chunks.return?.().catch(() => undefined);
+  }
+}
+
+/** Aborts a connection that is idle for too long. The total duration is not limited. */
+class IdleTimeout {
+  readonly #where: string;
+  readonly #controller = new AbortController();
+  /** Aborts the connection: its limit, or the caller. */
+  readonly signal: AbortSignal;
+
+  constructor(where: string, parent: AbortSignal) {
+    this.#where = where;
+    this.signal = AbortSignal.any([parent, this.#controller.signal]);
+  }
+
+  async limit<T>(limitMs: number, work: () => Promise<T>): Promise<T> {
+    const timer = setTimeout(() => {
+      const problem = `no data from the mirror for ${limitMs / 1000} s`;
+      this.#controller.abort(new EnvironmentError(`${this.#where}: ${problem}`, { hint: HINT }));
+    }, limitMs);
+    try {
+      return await work();
+    } catch (thrown) {
+      this.signal.throwIfAborted();
+      const { message, cause } = asError(thrown);
+      const detail = cause instanceof Error ? `${message} (${cause.message})` : message;
+      throw new EnvironmentError(`${this.#where}: ${detail}`, { cause: asError(thrown), hint: HINT });
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}

@@ -1,0 +1,131 @@
+// Official Kubernetes binaries and images, from the official download site or a mirror.
+import { readdir } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { withLock } from '../../../hosts/leases.ts';
+import { stateDirectory } from '../../../hosts/state-directory.ts';
+import { UsageError } from '../../../util/errors.ts';
+import type { ProgressListener } from '../../../util/progress.ts';
+import { fetchRelease } from './fetch-release.ts';
+import { FolderMirror } from './folder-mirror.ts';
+import { HttpMirror } from './http-mirror.ts';
+import { NEWEST_VERSION } from './layout.ts';
+import { type Mirror, readText } from './mirror.ts';
+import { type ReleaseArtefacts, rememberedRelease } from './release-artefacts.ts';
+import { ArtefactStore } from './store.ts';
+
+export type { ReleaseArtefacts } from './release-artefacts.ts';
+
+const OFFICIAL_SITE = 'https://dl.k8s.io/release';
+const PACKAGE_SITE = 'https://conda.anaconda.org/conda-forge/linux-64/';
+/** Replaces the official site, like --mirror. */
+const MIRROR_VARIABLE = 'HOLDFAST_RELEASE_MIRROR';
+/** Without a network, every run waits at most this long. */
+const SITE_LIMIT_MS = 3_000;
+/** For a download by another process. */
+const DOWNLOAD_TIMEOUT_MS = 3_600_000;
+
+export interface EnsureReleaseOptions {
+  readonly version: string;
+  /** A folder or a base URL. Default: the release that was downloaded before, or the official site. */
+  readonly mirror: string | undefined;
+  /** Folder of the store. */
+  readonly folder: string;
+  readonly progress: ProgressListener;
+  readonly signal: AbortSignal;
+}
+
+/** Downloads a release unless it is in the store. A given mirror is always checked for changed files. */
+export async function ensureRelease(options: EnsureReleaseOptions): Promise<ReleaseArtefacts> {
+  const { folder, mirror, signal, version } = options;
+  const store = new ArtefactStore(folder);
+  const lock = { name: `Kubernetes ${version}`, holder: 'another holdfast process gets it', signal };
+  const ensure = async (): Promise<ReleaseArtefacts> =>
+    (mirror === undefined ? await rememberedRelease(store, version) : undefined) ??
+    fetchRelease({ ...options, mirror: mirrorFrom(mirror), store });
+  return withLock(folder, DOWNLOAD_TIMEOUT_MS, ensure, lock);
+}
+
+export interface EnsurePackagesOptions {
+  /** Package → SHA-256 digest. */
+  readonly packages: Readonly<Record<string, string>>;
+  /** Folder of the store. */
+  readonly folder: string;
+  readonly progress: ProgressListener;
+  readonly signal: AbortSignal;
+}
+
+/** Downloads packages of conda-forge unless they are in the store. @returns package → name in the store */
+export async function ensurePackages({
+  packages,
+  folder,
+  ...options
+}: EnsurePackagesOptions): Promise<Readonly<Record<string, string>>> {
+  const store = new ArtefactStore(folder);
+  const mirror = new HttpMirror(new URL(PACKAGE_SITE));
+  const obtain = async ([path, hex]: [string, string]): Promise<[string, string]> => [
+    path,
+    await store.obtain({ ...options, mirror, path, digest: { algorithm: 'sha256', hex } }),
+  ];
+  const lock = { name: 'packages', holder: 'another holdfast process gets them', signal: options.signal };
+  const obtainAll = async (): Promise<Readonly<Record<string, string>>> =>
+    Object.fromEntries(await Promise.all(Object.entries(packages).map(obtain)));
+  return withLock(folder, DOWNLOAD_TIMEOUT_MS, obtainAll, lock);
+}
+
+export interface AvailableReleases {
+  /** Where releases come from, such as dl.k8s.io. */
+  readonly site: string;
+  /** The newest release there; undefined if the site does not answer. */
+  readonly newest: string | undefined;
+  /** Complete releases on this machine. */
+  readonly stored: readonly string[];
+}
+
+export async function availableReleases(): Promise<AvailableReleases> {
+  const store = new ArtefactStore(releaseFolder());
+  const files = await readdir(store.pathOf('releases')).catch(() => []);
+  const versions = files.map((file) => file.replace(/\.json$/, ''));
+  const complete = await Promise.all(versions.map((version) => rememberedRelease(store, version)));
+  const site = mirrorFrom().where('');
+  return {
+    site: URL.canParse(site) ? new URL(site).host : site,
+    newest: await newestVersion(undefined, AbortSignal.timeout(SITE_LIMIT_MS)).catch(() => undefined),
+    stored: complete.flatMap((release) => release?.version ?? []),
+  };
+}
+
+/** Folder of the store of downloaded releases. */
+export function releaseFolder(): string {
+  return join(stateDirectory(), 'artefacts');
+}
+
+/**
+ * The newest stable version, such as v1.36.2.
+ * @param minor of this minor version; default: of all
+ * @throws UsageError if the mirror does not publish it
+ */
+export async function newestVersion(
+  place: string | undefined,
+  signal: AbortSignal = new AbortController().signal,
+  minor?: number,
+): Promise<string> {
+  const file = minor === undefined ? NEWEST_VERSION : `stable-1.${minor}.txt`;
+  const mirror = mirrorFrom(place);
+  const text = await readText(mirror, file, signal);
+  const version = /^v[\d.]+(?=\s*$)/.exec(text ?? '')?.[0];
+  if (version !== undefined) return version;
+  const problem = text === undefined ? 'file not found' : 'not a version';
+  throw new UsageError(`${mirror.where(file)}: ${problem}; it should name the newest release`, {
+    hint: 'name a version instead, for example --kubernetes v1.36.2',
+  });
+}
+
+/** @throws UsageError for unsupported URLs */
+export function mirrorFrom(place = process.env[MIRROR_VARIABLE] || OFFICIAL_SITE): Mirror {
+  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(place)) return new FolderMirror(resolve(place));
+  const url = URL.canParse(place) ? new URL(place) : undefined;
+  if (url && ['http:', 'https:'].includes(url.protocol)) return new HttpMirror(url);
+  throw new UsageError(`--mirror ${place}: unsupported address; expected a folder or an http(s) URL`, {
+    hint: 'for example --mirror ~/mirror, or the URL up to /v1.31.4/',
+  });
+}

@@ -1,0 +1,77 @@
+// Power control of a container. Off kills all processes at once, like a power cut, and keeps addresses and disks. Freezing
+// suspends the processes, while the kernel still serves the network namespace.
+import type Docker from 'dockerode';
+import { GuestPower, type PowerCommand } from '../../../hosts/guest-power.ts';
+import type { Host, PowerState } from '../../../hosts/host.ts';
+import { setOwnLimit } from '../../../hosts/own-limits.ts';
+import { API_PORT } from '../../../model/ports.ts';
+import { EnvironmentError } from '../../../util/errors.ts';
+import { httpStatusOf } from '../../../util/http-status.ts';
+
+export const BOOT_TIMEOUT_MS = 120_000;
+const SHUTDOWN_TIMEOUT_S = 60;
+
+/**
+ * A real machine boots with its own CPUs. In a lab, a control plane that starts would take them from the one that serves clients, whose
+ * requests then time out. So it has an eighth of its share until its apiserver is ready, or for a minute.
+ */
+const YIELD_WHILE_STARTING = `ls /etc/kubernetes/manifests/kube-apiserver* > /dev/null 2>&1 || exit 0
+mkdir /run/holdfast-starting || exit 0
+trap 'rmdir /run/holdfast-starting' EXIT
+file=/sys/fs/cgroup/cpu/cpu.shares
+[ -e $file ] || file=/sys/fs/cgroup/cpu.weight
+share=$(cat $file) || exit 0
+${setOwnLimit('$file', '$((share / 8 + 1))')} || exit 0
+end=$(($(date +%s) + 60))
+while [ "$(date +%s)" -lt "$end" ]; do
+  case $(curl -sk -m 1 -o /dev/null -w '%{http_code}' https://127.0.0.1:${API_PORT}/healthz) in 200 | 401) break ;; esac
+  sleep 1
+done
+${setOwnLimit('$file', '"$share"')}`;
+
+export class ContainerPower extends GuestPower {
+  protected readonly boot = { timeoutMs: BOOT_TIMEOUT_MS };
+  readonly #container: Docker.Container;
+
+  constructor(container: Docker.Container, host: Host) {
+    super(host);
+    this.#container = container;
+  }
+
+  override async on(signal?: AbortSignal): Promise<void> {
+    const wasOff = (await this.state()) === 'off';
+    await super.on(signal);
+    if (!wasOff) return;
+    // Detached, so that the share returns even if holdfast is killed.
+    const exec = await this.#container.exec({ Cmd: ['sh', '-c', YIELD_WHILE_STARTING] });
+    (await exec.start({ Detach: true })).resume();
+  }
+
+  /** systemd stops its units. After the timeout the engine kills the rest. */
+  shutDown(): Promise<void> {
+    return this.change('off', () => this.#container.stop({ t: SHUTDOWN_TIMEOUT_S }));
+  }
+
+  async state(): Promise<PowerState> {
+    try {
+      const { Running: isRunning, Paused: isPaused } = (await this.#container.inspect()).State;
+      if (!isRunning) return 'off';
+      return isPaused ? 'frozen' : 'on';
+    } catch (thrown) {
+      if (httpStatusOf(thrown) !== 404) throw thrown;
+      throw new EnvironmentError(
+        `host ${this.host.name} no longer exists (container ${this.#container.id})`,
+        {
+          cause: thrown,
+          hint: 'recreate the lab: holdfast down, then holdfast up',
+        },
+      );
+    }
+  }
+
+  protected control(command: PowerCommand): Promise<unknown> {
+    if (command === 'cut') return this.#container.kill({ signal: 'SIGKILL' });
+    if (command === 'start') return this.#container.start();
+    return command === 'pause' ? this.#container.pause() : this.#container.unpause();
+  }
+}

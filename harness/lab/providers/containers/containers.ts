@@ -1,0 +1,220 @@
+// The provider "containers": each host is a systemd container on the bridge network of its lab.
+import { createHash } from 'node:crypto';
+import type Docker from 'dockerode';
+import { DockerExecHost } from '../../../hosts/docker/docker-exec.ts';
+import type { Host, Power } from '../../../hosts/host.ts';
+import { hostNamed, removeAfterFailure } from '../../../hosts/lab-parts.ts';
+import type { Lab, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
+import { waitForSystemd } from '../../../hosts/systemd.ts';
+import { DetachedWatchdog, disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
+import type { LabDescriptor } from '../../../model/description.ts';
+import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
+import { runSteps, type Step } from '../../../util/steps.ts';
+import { missingCapabilities } from '../engine/capabilities.ts';
+import { withMachineLock } from '../engine/engine-machine.ts';
+import { isUnmet } from '../engine/finding.ts';
+import { findingsOfEngine } from '../engine/requirements.ts';
+import { BOOT_TIMEOUT_MS, ContainerPower } from './container-power.ts';
+import { type Address, hostContainer, type LabImage, observerContainer } from './host-container.ts';
+import type { startLabContainer } from './lab-container.ts';
+import { createLabNetwork, prepareMachine } from './lab-network.ts';
+import { removeLab } from './lab-remains.ts';
+import { containerName, descriptorOf, labelFilter } from './labels.ts';
+import { findSavedDisks, saveDisks } from './saved-disks.ts';
+
+export interface ContainersProviderOptions {
+  /** From `findEngine` or `ensureEngine`, so that testcontainers uses the same engine. */
+  readonly docker: Docker;
+  /** Tags of existing images. Only needed to provision. */
+  readonly images?: { readonly host: string; readonly observer: string };
+}
+
+const NETWORK_TIMEOUT_MS = 90_000;
+const DEFAULT_SOCKET = '/var/run/docker.sock';
+
+export class ContainersProvider implements Provider {
+  readonly name = 'containers';
+  readonly #docker: Docker;
+  readonly #images: ContainersProviderOptions['images'];
+
+  constructor(options: ContainersProviderOptions) {
+    this.#docker = options.docker;
+    this.#images = options.images;
+  }
+
+  async unavailable(): Promise<string | undefined> {
+    const [unmet] = (await findingsOfEngine(this.#docker)).filter(isUnmet);
+    return unmet?.detail;
+  }
+
+  async provision(options: ProvisionOptions): Promise<Lab> {
+    const reason = await this.unavailable();
+    if (reason !== undefined) {
+      throw new EnvironmentError(`cannot create a lab of containers on this machine: ${reason}`, {
+        hint: 'run holdfast doctor to see what is missing',
+      });
+    }
+    if (this.#images === undefined) throw new Error('the provider was opened without images');
+    const images = {
+      host: await this.#image(this.#images.host),
+      observer: await this.#image(this.#images.observer),
+    };
+    let descriptor: LabDescriptor | undefined;
+    const network: Step<void> = {
+      name: 'network',
+      needs: [],
+      timeoutMs: NETWORK_TIMEOUT_MS,
+      run: () =>
+        withMachineLock(async () => {
+          descriptor = await createLabNetwork(this.#docker, options);
+          await prepareMachine(this.#docker, images.observer.reference, options.runId);
+        }),
+    };
+    try {
+      await runSteps([network], undefined, options);
+      if (!descriptor) throw new Error('the lab has no network');
+      const topology = planIn(descriptor.topology);
+      const saved =
+        options.savedAs === undefined
+          ? undefined
+          : await findSavedDisks(this.#docker, this.#savedKey(options.savedAs, topology), topology);
+      await runSteps(this.#hostSteps(descriptor, images, saved), undefined, options);
+      return { ...this.#lab(descriptor), ...(saved && { isRestored: true }) };
+    } catch (thrown) {
+      const failure = asError(thrown);
+      // Without a network of its own, the run's label may belong to a lab of another process.
+      if (descriptor === undefined && failure.cause instanceof UsageError) throw failure.cause;
+      throw await removeAfterFailure(failure, () => this.destroy(options.runId));
+    }
+  }
+
+  save(lab: Lab, name: string): Promise<void> {
+    return saveDisks(this.#docker, lab, this.#savedKey(name, planIn(lab.descriptor.topology)));
+  }
+
+  /** Changes with everything that the disks depend on. */
+  #savedKey(name: string, topology: Plan): string {
+    const parts = JSON.stringify([name, topology, this.#images?.host]);
+    return createHash('sha256').update(parts).digest('hex').slice(0, 12);
+  }
+
+  async attach(descriptor: LabDescriptor): Promise<Lab> {
+    const { runId, topology } = descriptor;
+    const containers = await this.#docker.listContainers({ all: true, filters: labelFilter(runId) });
+    const names = new Set(containers.flatMap(({ Names }) => Names));
+    const absent = [...topology.hosts, topology.observer].filter(
+      ({ name }) => !names.has(`/${containerName(runId, name)}`),
+    );
+    if (absent.length > 0) {
+      const list = absent.map(({ name }) => name).join(', ');
+      throw new HoldfastError(`the lab of run ${runId} is incomplete: no container for ${list}`, {
+        hint: 'recreate the lab: holdfast down, then holdfast up',
+      });
+    }
+    return this.#lab(descriptor);
+  }
+
+  async list(): Promise<readonly LabDescriptor[]> {
+    const networks = await this.#docker.listNetworks({ filters: labelFilter() });
+    return networks.flatMap(({ Labels }) => descriptorOf(Labels) ?? []);
+  }
+
+  async destroy(runId?: string): Promise<readonly string[]> {
+    // Disarmed first, so that no watchdog starts a container during the removal.
+    await disarmAll(runId);
+    return removeLab(this.#docker, runId);
+  }
+
+  #hostSteps(
+    descriptor: LabDescriptor,
+    images: Record<'host' | 'observer', LabImage>,
+    saved: ReadonlyMap<string, string> = new Map(),
+  ): readonly Step<void>[] {
+    const { runId, topology } = descriptor;
+    const hosts = topology.hosts.map((plan): Step<void> => ({
+      name: `host ${plan.name}`,
+      needs: [],
+      timeoutMs: BOOT_TIMEOUT_MS,
+      run: async (_, signal) => {
+        const missing = await missingCapabilities();
+        const image = { ...images.host, reference: saved.get(plan.name) ?? images.host.reference };
+        await start(hostContainer(descriptor, plan, image, missing), () =>
+          waitForSystemd(this.#host(runId, plan), { timeoutMs: BOOT_TIMEOUT_MS, signal }),
+        );
+      },
+    }));
+    const observer: Step<void> = {
+      name: `observer ${topology.observer.name}`,
+      needs: [],
+      timeoutMs: BOOT_TIMEOUT_MS,
+      run: async (_, signal) => {
+        await start(observerContainer(descriptor, topology.observer, images.observer), () =>
+          this.#host(runId, topology.observer).run(['true'], { signal }),
+        );
+      },
+    };
+    return [...hosts, observer];
+  }
+
+  async #image(reference: string): Promise<LabImage> {
+    try {
+      const { Config: config } = await this.#docker.getImage(reference).inspect();
+      // Cmd is null if the image has none, unlike its type says.
+      return {
+        reference,
+        command: [config.Entrypoint, config.Cmd as string[] | null].flatMap((words) => words ?? []),
+      };
+    } catch (thrown) {
+      throw new EnvironmentError(`image ${reference} is not in the Docker Engine`, {
+        cause: asError(thrown),
+        hint: 'build the images: holdfast images build',
+      });
+    }
+  }
+
+  #lab(descriptor: LabDescriptor): Lab {
+    const { topology, runId } = descriptor;
+    const hosts = topology.hosts.map((plan) => this.#host(runId, plan));
+    const observer = this.#host(runId, topology.observer);
+    const host = (name: string): Host => hostNamed(name, hosts, observer);
+    const power = (name: string): Power =>
+      new ContainerPower(this.#docker.getContainer(containerName(runId, name)), host(name));
+    // Without an explicit setting, socketPath is a function that searches for the socket.
+    const { socketPath: configured } = this.#docker.modem as { readonly socketPath?: unknown };
+    const socketPath = typeof configured === 'string' && configured !== '' ? configured : DEFAULT_SOCKET;
+    const watchdog = new DetachedWatchdog({
+      runId,
+      switchesOf: (names) => ({
+        kind: 'engine',
+        socketPath,
+        containers: names.map((name) => containerName(runId, name)),
+      }),
+    });
+    const cpuSeconds = async (): Promise<ReadonlyMap<string, number>> => {
+      const used = [...hosts, observer].map(({ name }) => this.#cpuSeconds(runId, name));
+      return new Map((await Promise.all(used)).flat());
+    };
+    return { descriptor, hosts, observer, host, power, watchdog, cpuSeconds };
+  }
+
+  /** Empty if the container is stopped or deleted. */
+  async #cpuSeconds(runId: string, name: string): Promise<readonly (readonly [string, number])[]> {
+    try {
+      // Without one-shot the engine waits a second for a second reading.
+      const options = { stream: false, 'one-shot': true } as const;
+      const stats = await this.#docker.getContainer(containerName(runId, name)).stats(options);
+      const seconds = stats.cpu_stats.cpu_usage.total_usage / 1e9;
+      return seconds > 0 ? [[name, seconds]] : [];
+    } catch {
+      return [];
+    }
+  }
+
+  #host(runId: string, { name, address }: Address): DockerExecHost {
+    return new DockerExecHost({ docker: this.#docker, name, address, container: containerName(runId, name) });
+  }
+}
+
+const start: typeof startLabContainer = async (options, ready) =>
+  (await import('./lab-container.ts')).startLabContainer(options, ready);

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { TOPOLOGY } from '../../../../fixtures/runs/good-run-plan.ts';
+import { hostContainer } from './host-container.ts';
+
+const [plan] = TOPOLOGY.hosts;
+const privilegesWithout = (...missing: readonly string[]): object | undefined =>
+  plan &&
+  hostContainer(
+    { runId: 'r', topology: TOPOLOGY, provider: 'containers', instance: 0, createdAt: '' },
+    plan,
+    { reference: 'host', command: [] },
+    missing,
+  ).HostConfig;
+
+test('a host is privileged', () => {
+  expect(privilegesWithout()).toMatchObject({ Privileged: true });
+});
+
+test('without a capability of the machine, a host gets the others that every engine knows', () => {
+  const host = privilegesWithout('SYS_RESOURCE', 'AUDIT_WRITE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE');
+  expect(host).toMatchObject({
+    CapAdd: expect.arrayContaining(['SYS_ADMIN', 'NET_ADMIN']) as string[],
+    CapDrop: ['AUDIT_WRITE'],
+  });
+  expect(host).not.toHaveProperty('Privileged');
+  expect(JSON.stringify(host)).not.toMatch(/PERFMON|ALL|SYS_RESOURCE/);
+});

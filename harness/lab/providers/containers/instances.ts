@@ -1,0 +1,85 @@
+// Addresses of labs on the same machine: instance n adds n to the second octet of every address.
+import ipaddr from 'ipaddr.js';
+import type { Plan } from '../../../model/topology/topology.ts';
+import { UsageError } from '../../../util/errors.ts';
+
+/** A network that is already used on this machine. */
+export interface TakenNetwork {
+  readonly cidr: string;
+  /** For messages: "the Docker network holdfast-x of run x", "a route of this machine (eth0)". */
+  readonly holder: string;
+}
+
+/**
+ * Adds the instance to the second octet of every address of the lab network. Pod and service networks are unchanged: they exist
+ * only inside the hosts. @throws UsageError when an octet would exceed 255
+ */
+export function shiftTopology(topology: Plan, instance: number): Plan {
+  const shift = (address: string): string => shiftAddress(address, instance);
+  const [networkAddress = '', prefixLength = ''] = topology.network.split('/');
+  return {
+    ...topology,
+    network: `${shift(networkAddress)}/${prefixLength}`,
+    vip: { ...topology.vip, address: shift(topology.vip.address) },
+    hosts: topology.hosts.map((host) => ({ ...host, address: shift(host.address) })),
+    observer: { ...topology.observer, address: shift(topology.observer.address) },
+  };
+}
+
+function shiftAddress(address: string, instance: number): string {
+  const octets = ipaddr.IPv4.parse(address).octets;
+  const second = (octets[1] ?? 0) + instance;
+  if (!Number.isInteger(instance) || instance < 0 || second > 255) {
+    throw new UsageError(
+      `instance ${instance} is out of range: the second octet of ${address} would become ${second}`,
+      { hint: `valid instances: 0 to ${255 - (octets[1] ?? 0)}` },
+    );
+  }
+  return octets.with(1, second).join('.');
+}
+
+export function networksOverlap(one: string, other: string): boolean {
+  const [a, aLength] = ipaddr.IPv4.parseCIDR(one);
+  const [b, bLength] = ipaddr.IPv4.parseCIDR(other);
+  return a.match(b, Math.min(aLength, bLength));
+}
+
+/** The last usable address of an IPv4 network, which no host of the reference design uses. */
+export function gatewayOf(cidr: string): string {
+  const octets = ipaddr.IPv4.broadcastAddressFromCIDR(cidr).octets;
+  return octets.with(3, (octets[3] ?? 0) - 1).join('.');
+}
+
+/**
+ * Instances to try, in order: only the fixed one, or all whose network is free.
+ * @throws UsageError when none is free
+ */
+export function instancesToTry(
+  topology: Plan,
+  taken: readonly TakenNetwork[],
+  fixed: number | undefined,
+): readonly number[] {
+  const [address] = ipaddr.IPv4.parseCIDR(topology.network);
+  const count = 256 - (address.octets[1] ?? 0);
+  const candidates = fixed === undefined ? Array.from({ length: count }, (_, n) => n) : [fixed];
+  const holderOf = (instance: number): TakenNetwork | undefined => {
+    const { network } = shiftTopology(topology, instance);
+    return taken.find(({ cidr }) => networksOverlap(network, cidr));
+  };
+  const free = candidates.filter((instance) => holderOf(instance) === undefined);
+  const [first = 0] = candidates;
+  const holder = holderOf(first);
+  if (free.length === 0 && holder) throw takenError(shiftTopology(topology, first).network, fixed, holder);
+  return free;
+}
+
+function takenError(network: string, fixed: number | undefined, { cidr, holder }: TakenNetwork): UsageError {
+  return fixed === undefined
+    ? new UsageError(
+        `no free address range for the lab network: ${network} overlaps ${cidr}, used by ${holder}`,
+        { hint: 'set another network in the topology' },
+      )
+    : new UsageError(`instance ${fixed} needs ${network}, which overlaps ${cidr}, used by ${holder}`, {
+        hint: 'leave out --instance to use the first free address range, or free this network',
+      });
+}

@@ -1,0 +1,49 @@
+// Names and labels of a lab's containers and networks, by which other processes find them.
+import { createHash } from 'node:crypto';
+import type { LabDescriptor } from '../../../model/description.ts';
+import { upgradedLab } from '../../../record/upgrade.ts';
+
+export const LAB_LABEL = 'holdfast=lab';
+export const RUN_LABEL = 'holdfast.run';
+const DESCRIPTOR_LABEL = 'holdfast.lab';
+
+/** The label of all images, and of temporary images and containers. */
+export const LABEL = 'holdfast';
+export const IMAGE_LABEL_VALUE = 'image';
+export const NAME_LABEL = 'holdfast.image';
+
+export type Labels = Readonly<Record<string, string>>;
+
+export function imageLabels(name: string): Labels {
+  return { [LABEL]: IMAGE_LABEL_VALUE, [NAME_LABEL]: name };
+}
+
+export function runLabels(runId: string): Labels {
+  return { holdfast: 'lab', [RUN_LABEL]: runId };
+}
+
+export function networkLabels(descriptor: LabDescriptor): Labels {
+  return { ...runLabels(descriptor.runId), [DESCRIPTOR_LABEL]: JSON.stringify(descriptor) };
+}
+
+export function descriptorOf(labels: Labels | undefined): LabDescriptor | undefined {
+  const json = labels?.[DESCRIPTOR_LABEL];
+  return json === undefined ? undefined : upgradedLab(JSON.parse(json) as LabDescriptor);
+}
+
+export function networkName(runId: string): string {
+  return `holdfast-${runId}`;
+}
+
+export function containerName(runId: string, hostName: string): string {
+  return `holdfast-${runId}-${hostName}`;
+}
+
+/** Interface names are limited to 15 characters. */
+export function bridgeName(runId: string): string {
+  return `hf-${createHash('sha256').update(runId).digest('hex').slice(0, 12)}`;
+}
+
+export function labelFilter(runId?: string): { readonly label: string[] } {
+  return { label: runId === undefined ? [LAB_LABEL] : [LAB_LABEL, `${RUN_LABEL}=${runId}`] };
+}

@@ -1,0 +1,92 @@
+// Saves the disks of a finished cluster as images, from which the hosts of later clusters boot.
+import type Docker from 'dockerode';
+import type { Lab } from '../../../hosts/provider.ts';
+import { hostsWithRole } from '../../../model/description.ts';
+import type { Plan } from '../../../model/topology/topology.ts';
+import { containerName, imageLabels, NAME_LABEL } from './labels.ts';
+import { SAVED_VAR } from './var-disk.ts';
+
+const REPOSITORY = 'holdfast/saved-host';
+const NAME = 'saved-host';
+const KEY_LABEL = 'holdfast.saved';
+/** Clusters whose disks are kept. They take a third of a gigabyte each, those of v1.4.5 three. */
+const MOST = 6;
+/** Certificates of a cluster are valid for a year. */
+const LONGEST_MS = 30 * 24 * 3_600_000;
+const TIMEOUT_MS = 30_000;
+
+/**
+ * Shell: packs /var into the image that the container will become. An archive keeps what an image cannot contain: Docker's storage has files
+ * that mean "deleted". Pods and their containers are left out: kubelet creates them again, as after the loss of a disk. tar exits with 1 if a
+ * file changes meanwhile.
+ */
+const PACK_VAR = `tar -C /var --one-file-system --xattrs --xattrs-include='*' --exclude=./log --exclude=./lost+found \\
+  --exclude=./lib/containerd --exclude=./lib/docker/containers --exclude=./lib/dockershim --exclude=./lib/kubelet/pods \\
+  --exclude='./lib/kubelet/*_state' --exclude='./lib/kubelet/plugins*' -cf ${SAVED_VAR} . || [ $? = 1 ]`;
+
+/** If holdfast dies meanwhile, etcd goes on by itself. */
+const PAUSE_ETCD = `pkill -STOP -x etcd
+setsid sh -c 'sleep ${TIMEOUT_MS / 1000}; pkill -CONT -x etcd' > /dev/null 2>&1 < /dev/null &`;
+const RESUME_ETCD = 'pkill -CONT -x etcd';
+
+/** Tags of the saved disks by host; undefined unless there are all. */
+export async function findSavedDisks(
+  docker: Docker,
+  key: string,
+  { hosts }: Plan,
+): Promise<ReadonlyMap<string, string> | undefined> {
+  const images = await docker.listImages({ filters: { label: [`${KEY_LABEL}=${key}`] } });
+  const young = images.filter(({ Created: createdS }) => Date.now() - createdS * 1000 < LONGEST_MS);
+  const tags = young.flatMap(({ RepoTags }) => RepoTags ?? []);
+  const wanted = hosts.map(({ name }) => [name, tagOf(key, name)] as const);
+  return wanted.every(([, tag]) => tags.includes(tag)) ? new Map(wanted) : undefined;
+}
+
+/**
+ * etcd must not acknowledge anything that the disk of another member lacks, so no member goes on before all are copied. Each is then like
+ * after a power cut.
+ */
+export async function saveDisks(docker: Docker, lab: Lab, key: string): Promise<void> {
+  const { runId, topology } = lab.descriptor;
+  const onMembers = (script: string): Promise<unknown> =>
+    Promise.all(hostsWithRole(topology, 'etcd').map(({ name }) => shell(lab, name, script)));
+  try {
+    await onMembers(PAUSE_ETCD);
+    await Promise.all(topology.hosts.map(({ name }) => shell(lab, name, PACK_VAR)));
+  } finally {
+    await onMembers(RESUME_ETCD);
+  }
+  for (const { name } of topology.hosts) {
+    const labels = { ...imageLabels(NAME), [KEY_LABEL]: key };
+    await docker.getContainer(containerName(runId, name)).commit({
+      repo: REPOSITORY,
+      tag: tagOf(key, name).split(':')[1],
+      pause: false,
+      changes: Object.entries(labels).map(([label, value]) => `LABEL ${label}=${value}`),
+    });
+  }
+  await removeOldest(docker);
+}
+
+async function removeOldest(docker: Docker): Promise<void> {
+  const images = await docker.listImages({ filters: { label: [`${NAME_LABEL}=${NAME}`] } });
+  const newestFirst = images.toSorted((one, other) => other.Created - one.Created);
+  const keys = [...new Set(newestFirst.map(({ Labels }) => Labels[KEY_LABEL]))];
+  const old = keys.slice(MOST);
+  for (const { Id } of newestFirst.filter((image) => old.includes(image.Labels[KEY_LABEL]))) {
+    // A cluster may still use it.
+    await docker
+      .getImage(Id)
+      .remove()
+      .catch(() => undefined);
+  }
+}
+
+async function shell(lab: Lab, host: string, script: string): Promise<void> {
+  await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
+}
+
+/** Tags may not contain every character of a host's name. */
+function tagOf(key: string, host: string): string {
+  return `${REPOSITORY}:${key}-${host.replaceAll(/[^\w.-]/g, '-')}`;
+}

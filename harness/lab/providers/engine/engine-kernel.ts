@@ -1,0 +1,119 @@
+// Removes what a Docker Engine leaves in the kernel: docker0, Docker's firewall chains and the rules that jump to them, the
+// FORWARD policy and IP forwarding. Other rules are not changed.
+import { runLocal } from '../../../hosts/local.ts';
+
+const FAMILIES = ['iptables', 'ip6tables'] as const;
+const FORWARDING = '/proc/sys/net/ipv4/ip_forward';
+const BRIDGE = 'docker0';
+
+export interface KernelState {
+  readonly hadBridge: boolean;
+  readonly ipForward: string;
+  /** Output of iptables-save and ip6tables-save; empty where the tool is absent. */
+  readonly rules: Readonly<Record<(typeof FAMILIES)[number], string>>;
+}
+
+/** @param prefix of every command, such as `nsenter --net=<path>` */
+export async function readKernelState(prefix: readonly string[]): Promise<KernelState> {
+  const [iptables, ip6tables] = await Promise.all(FAMILIES.map((family) => saveRules(prefix, family)));
+  return {
+    hadBridge: await hasBridge(prefix),
+    ipForward: (await runLocal([...prefix, 'cat', FORWARDING])).stdout.trim(),
+    rules: { iptables: iptables ?? '', ip6tables: ip6tables ?? '' },
+  };
+}
+
+/** Reverts the changes of the engine. Idempotent. */
+export async function restoreKernel(before: KernelState, prefix: readonly string[]): Promise<void> {
+  for (const family of FAMILIES) {
+    const script = undoDockerRules(before.rules[family], await saveRules(prefix, family));
+    if (script !== '')
+      await runLocal([...prefix, `${family}-restore`, '--noflush', '--wait', '10'], { stdin: script });
+  }
+  if (!before.hadBridge && (await hasBridge(prefix)))
+    await runLocal([...prefix, 'ip', 'link', 'delete', BRIDGE]);
+  await runLocal([...prefix, 'tee', FORWARDING], { stdin: `${before.ipForward}\n` });
+}
+
+async function saveRules(prefix: readonly string[], family: string): Promise<string> {
+  try {
+    return (await runLocal([...prefix, `${family}-save`])).stdout;
+  } catch {
+    return '';
+  }
+}
+
+async function hasBridge(prefix: readonly string[]): Promise<boolean> {
+  const argv = [...prefix, 'ip', 'link', 'show', 'dev', BRIDGE];
+  return (await runLocal(argv, { acceptExitCodes: [0, 1] })).exitCode === 0;
+}
+
+interface Table {
+  /** Chain to policy; "-" for chains that are not built in. */
+  readonly policies: Map<string, string>;
+  readonly rules: string[];
+}
+
+/**
+ * Compares two outputs of iptables-save and returns the input of iptables-restore --noflush that removes Docker's rules; empty
+ * if there are none. Keeps chains that existed before, and a DOCKER-USER chain with user-defined rules.
+ */
+export function undoDockerRules(before: string, after: string): string {
+  const formerTables = parseSave(before);
+  return [...parseSave(after)]
+    .map(([name, table]) => {
+      const lines = undoTable(formerTables.get(name) ?? { policies: new Map(), rules: [] }, table);
+      return lines.length === 0 ? '' : [`*${name}`, ...lines, 'COMMIT', ''].join('\n');
+    })
+    .join('');
+}
+
+function undoTable(former: Table, table: Table): readonly string[] {
+  const chains = [...table.policies.keys()].filter(
+    (chain) => isDockerChain(chain) && !former.policies.has(chain) && !holdsForeignRules(chain, table),
+  );
+  const rules = table.rules.filter((rule) => isDockerRule(rule, chains) && !former.rules.includes(rule));
+  const policy = former.policies.get('FORWARD') ?? 'ACCEPT';
+  return [
+    ...((table.policies.get('FORWARD') ?? policy) === policy ? [] : [`:FORWARD ${policy} [0:0]`]),
+    ...rules.map((rule) => rule.replace(/^-A /, '-D ')),
+    ...chains.map((chain) => `-F ${chain}`),
+    ...chains.map((chain) => `-X ${chain}`),
+  ];
+}
+
+function isDockerChain(chain: string): boolean {
+  return /^DOCKER(-|$)/.test(chain);
+}
+
+function holdsForeignRules(chain: string, table: Table): boolean {
+  const ownRule = `-A ${chain} -j RETURN`;
+  return (
+    chain === 'DOCKER-USER' && table.rules.some((rule) => rule.startsWith(`-A ${chain} `) && rule !== ownRule)
+  );
+}
+
+/** A rule outside of Docker's chains that jumps to a removed chain or refers to the bridge. */
+function isDockerRule(rule: string, leavingChains: readonly string[]): boolean {
+  const chain = rule.split(' ')[1] ?? '';
+  if (isDockerChain(chain)) return false;
+  const target = /(?:^| )-j (\S+)/.exec(rule)?.[1] ?? '';
+  return leavingChains.includes(target) || new RegExp(`-[io] ${BRIDGE}( |$)`).test(rule);
+}
+
+function parseSave(text: string): Map<string, Table> {
+  const tables = new Map<string, Table>();
+  let table: Table = { policies: new Map(), rules: [] };
+  for (const line of text.split('\n')) {
+    if (line.startsWith('*')) {
+      table = { policies: new Map(), rules: [] };
+      tables.set(line.slice(1), table);
+    } else if (line.startsWith(':')) {
+      const [chain = '', policy = ''] = line.slice(1).split(' ');
+      table.policies.set(chain, policy);
+    } else if (line.startsWith('-A ')) {
+      table.rules.push(line);
+    }
+  }
+  return tables;
+}

@@ -1,0 +1,191 @@
+// Finds the running Docker Engine, or installs and starts one, which is stopped again after its last use.
+import { accessSync, constants, existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type Docker from 'dockerode';
+import { returnLease, takeLease, withLock } from '../../../hosts/leases.ts';
+import { hasProgram, runLocal } from '../../../hosts/local.ts';
+import { stateDirectory } from '../../../hosts/state-directory.ts';
+import { asError, EnvironmentError } from '../../../util/errors.ts';
+import type { ProgressListener } from '../../../util/progress.ts';
+import { proxyVariables } from '../../../util/proxy.ts';
+import { waitFor } from '../../../util/wait.ts';
+import { engineFolder, type EngineMachine, hasDaemon, startDaemon, stopDaemon } from './engine-daemon.ts';
+
+interface EnsureEngineOptions {
+  readonly progress: ProgressListener;
+  readonly signal?: AbortSignal;
+}
+
+const ENGINE_HINT = 'as root: apt-get install docker.io && systemctl start docker (or run dockerd)';
+const DEFAULT_SOCKET = '/var/run/docker.sock';
+const TASK = 'Docker Engine';
+const LOCK_TIMEOUT_MS = 600_000;
+const PING_TIMEOUT_MS = 10_000;
+const APT_TIMEOUT_MS = 600_000;
+const SYSTEMD_START_TIMEOUT_MS = 60_000;
+
+function thisMachine(): EngineMachine {
+  return { stateDirectory: stateDirectory(), find: findEngine, commandPrefix: [], daemonArguments: [] };
+}
+
+/** The running engine, from DOCKER_HOST or at one of the usual sockets. */
+export async function findEngine(signal?: AbortSignal): Promise<Docker | undefined> {
+  // Imported on demand: loading takes half a second, which `holdfast --help` should not pay for.
+  const { getContainerRuntimeClient } = await import('testcontainers');
+  try {
+    // If the engine of DOCKER_HOST does not respond, testcontainers would silently use a local one.
+    if (process.env.DOCKER_HOST) await pingNamedEngine(signal);
+    const docker = (await getContainerRuntimeClient()).container.dockerode;
+    // The client is cached, but the engine may have stopped in the meantime.
+    await docker.ping();
+    return docker;
+  } catch {
+    return undefined;
+  }
+}
+
+async function pingNamedEngine(signal?: AbortSignal): Promise<void> {
+  const { default: Client } = await import('dockerode');
+  const abortSignal = AbortSignal.any([AbortSignal.timeout(PING_TIMEOUT_MS), ...(signal ? [signal] : [])]);
+  const client = new Client();
+  // The option is missing in the types.
+  const ping: (options: { readonly abortSignal: AbortSignal }) => Promise<unknown> = client.ping.bind(client);
+  await ping({ abortSignal });
+}
+
+/**
+ * Returns the running engine. On Debian and Ubuntu, root can also install and start one. The caller holds a lease until
+ * `releaseEngine` or the end of its process. @throws EnvironmentError with instructions for the user
+ */
+export async function ensureEngine(options: EnsureEngineOptions, machine = thisMachine()): Promise<Docker> {
+  const startedAt = performance.now();
+  options.progress.started(TASK);
+  try {
+    const docker = await withLock(engineFolder(machine), LOCK_TIMEOUT_MS, async () => {
+      await takeLease(leaseFolder(machine));
+      return (await machine.find(options.signal)) ?? (await bringUp(options, machine));
+    });
+    options.progress.finished(TASK, performance.now() - startedAt);
+    return docker;
+  } catch (thrown) {
+    options.progress.failed(TASK, performance.now() - startedAt, asError(thrown));
+    throw thrown;
+  }
+}
+
+/**
+ * Releases the lease. With the last lease, an engine that holdfast started is stopped, unless it has containers.
+ * @returns whether it was stopped
+ */
+export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
+  if (!existsSync(engineFolder(machine))) return false;
+  return withLock(engineFolder(machine), LOCK_TIMEOUT_MS, async () => {
+    const holders = await returnLease(leaseFolder(machine));
+    if (holders.length > 0 || !hasDaemon(machine)) return false;
+    return (await hasContainers(machine)) ? false : stopDaemon(machine);
+  });
+}
+
+async function hasContainers(machine: EngineMachine): Promise<boolean> {
+  try {
+    const containers = await (await machine.find())?.listContainers({ all: true });
+    return containers !== undefined && containers.length > 0;
+  } catch (thrown) {
+    // The engine may have died since it was found.
+    if (await machine.find()) throw thrown;
+    return false;
+  }
+}
+
+async function bringUp(options: EnsureEngineOptions, machine: EngineMachine): Promise<Docker> {
+  options.signal?.throwIfAborted();
+  const error = await absentEngineError();
+  if (error) throw error;
+  if (!(await isInstalled())) await install(options);
+  if (await isSystemd()) {
+    await runLocal(['systemctl', 'start', 'docker'], { timeoutMs: SYSTEMD_START_TIMEOUT_MS });
+  } else {
+    await startDaemon(machine, options.signal);
+  }
+  return waitFor('the Docker Engine', { timeoutMs: SYSTEMD_START_TIMEOUT_MS }, async () => {
+    const docker = await machine.find();
+    return docker ? { done: docker } : { missing: 'no answer' };
+  });
+}
+
+/** Why holdfast cannot get an engine, if none answers; undefined if it can start one. */
+export async function absentEngineError(): Promise<EnvironmentError | undefined> {
+  if (process.env.DOCKER_HOST) return noEngineError();
+  if (process.getuid?.() !== 0) return withoutRootError();
+  const release = await readFile('/etc/os-release', 'utf8').catch(() => '');
+  if (/^ID(_LIKE)?=.*(debian|ubuntu)/m.test(release) || (await isInstalled())) return undefined;
+  return new EnvironmentError(
+    'no Docker Engine is running, and holdfast can install one only on Debian and Ubuntu',
+    { hint: 'install the Docker Engine with the package manager of your distribution, then start it' },
+  );
+}
+
+async function isInstalled(): Promise<boolean> {
+  return (await Promise.all(['dockerd', 'iptables', 'ip'].map(hasProgram))).every(Boolean);
+}
+
+function withoutRootError(): EnvironmentError {
+  try {
+    accessSync(DEFAULT_SOCKET, constants.W_OK);
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'EACCES') {
+      return new EnvironmentError(`no permission to use the Docker Engine at ${DEFAULT_SOCKET}`, {
+        hint: 'as root: usermod -aG docker <user>, then log in again',
+      });
+    }
+  }
+  return new EnvironmentError('no Docker Engine is running, and only root can start one', {
+    hint: ENGINE_HINT,
+  });
+}
+
+export function noEngineError(): EnvironmentError {
+  const named = process.env.DOCKER_HOST;
+  return named
+    ? new EnvironmentError(`the Docker Engine at DOCKER_HOST=${named} does not respond`, {
+        hint: 'correct DOCKER_HOST, or unset it to use the local engine',
+      })
+    : new EnvironmentError('no Docker Engine is running', { hint: ENGINE_HINT });
+}
+
+async function install({ progress, signal }: EnsureEngineOptions): Promise<void> {
+  // Not aborted by the signal: killing the package manager would leave the machine half-configured.
+  const apt = (...words: readonly string[]): Promise<unknown> =>
+    runLocal(['apt-get', '-q', '-y', ...words], {
+      timeoutMs: APT_TIMEOUT_MS,
+      // Without systemd, runlevel 1 prevents invoke-rc.d from starting a daemon that would never be stopped.
+      env: { ...proxyVariables(), DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
+      onLine: (line) => {
+        progress.output(TASK, line);
+      },
+    });
+  const packages = ['install', '--no-install-recommends', 'docker.io', 'iptables', 'iproute2'];
+  try {
+    // Fails if the package lists are missing or outdated.
+    await apt(...packages);
+  } catch {
+    signal?.throwIfAborted();
+    await apt('update');
+    await apt(...packages).catch((thrown: unknown) => {
+      throw new EnvironmentError('the Docker Engine could not be installed', {
+        cause: thrown,
+        hint: ENGINE_HINT,
+      });
+    });
+  }
+  signal?.throwIfAborted();
+}
+
+async function isSystemd(): Promise<boolean> {
+  return (await readFile('/proc/1/comm', 'utf8')).trim() === 'systemd';
+}
+
+function leaseFolder(machine: EngineMachine): string {
+  return join(engineFolder(machine), 'leases');
+}

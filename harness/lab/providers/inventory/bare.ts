@@ -1,0 +1,147 @@
+// Prepares existing hosts for a cluster and restores them afterwards. The work is done by shell scripts on the host (look.sh,
+// keep.sh, restore.sh), so that a host can also be restored without holdfast.
+import { readFile } from 'node:fs/promises';
+import { ANY_EXIT_CODE, type Host, shellQuote } from '../../../hosts/host.ts';
+import type { ClusterNeeds } from '../../../hosts/provider.ts';
+import type { HostPlan } from '../../../model/description.ts';
+import type { Plan } from '../../../model/topology/topology.ts';
+import { HoldfastError } from '../../../util/errors.ts';
+
+const TIMEOUT_MS = 60_000;
+const RESTORE_TIMEOUT_MS = 180_000;
+const RESTORE_SCRIPT = '/var/lib/holdfast/before/restore.sh';
+
+/** What holdfast neither copies nor installs. */
+const PROGRAMS_OF_ANY_SYSTEM = 'systemctl ip tar';
+/** Programs that the observer needs besides the prober. */
+const OBSERVER_PROGRAMS = 'curl ip tcpdump';
+const OLDEST_NODE = 18;
+
+/** Files that cluster creation or the cluster writes. They are restored or deleted afterwards. */
+const WRITTEN = [
+  '/etc/cni/net.d',
+  '/etc/default/kubelet',
+  '/etc/default/etcd',
+  '/etc/default/keepalived',
+  '/etc/default/holdfast-guard',
+  '/etc/keepalived/keepalived.conf',
+  '/etc/rsyslog.d/10-keepalived.conf',
+  '/etc/systemd/system/holdfast-pod-routes.service',
+  '/etc/systemd/system/holdfast-guard.service',
+  '/etc/systemd/system/holdfast-undo.service',
+  '/etc/systemd/system.control',
+  '/usr/local/sbin/holdfast-guard',
+  '/usr/local/lib/holdfast',
+  '/usr/libexec/kubernetes',
+  '/etc/kubernetes',
+  '/etc/holdfast',
+  '/root/.kube',
+  '/root/kubeadm-init.log',
+  '/var/lib/kubelet',
+  '/var/lib/cni',
+  '/var/log/pods',
+  '/var/log/containers',
+  '/var/log/keepalived.log',
+];
+const UNITS = ['kubelet', 'etcd', 'keepalived', 'rsyslog', 'containerd'];
+/** Under /proc/sys. Loaded kernel modules are not unloaded. */
+const SETTINGS = [
+  'net/ipv4/ip_forward',
+  'net/ipv4/conf/all/route_localnet',
+  'net/bridge/bridge-nf-call-iptables',
+  'net/bridge/bridge-nf-call-ip6tables',
+  'vm/overcommit_memory',
+  'vm/panic_on_oom',
+  'kernel/panic',
+  'kernel/panic_on_oops',
+  'kernel/keys/root_maxkeys',
+  'kernel/keys/root_maxbytes',
+];
+
+/**
+ * Lists the unmet requirements of a host, one sentence each.
+ * @param needs undefined if holdfast installs Kubernetes itself
+ * @param lacks "programs and images" if holdfast has to add them
+ */
+export async function unmetRequirements(
+  host: Host,
+  plan: HostPlan,
+  { vip }: Plan,
+  needs: ClusterNeeds | undefined,
+  lacks = '',
+): Promise<readonly string[]> {
+  const variables = {
+    name: plan.name,
+    address: plan.address,
+    etcd_data: plan.etcdDataDir ?? '',
+    // v1.4.5 is installed with curl.
+    programs: `${PROGRAMS_OF_ANY_SYSTEM}${needs ? '' : ' curl'}`,
+    lacks,
+    version: needs?.kubernetesVersion ?? '',
+    // Without needs, holdfast installs v1.4.5.
+    cgroup_v1: !needs || needs.needsCgroupV1 ? 'needed' : '',
+    vip: plan.roles.includes('master') ? vip.address : '',
+  };
+  const stdin = await script('look.sh', variables);
+  const { stdout } = await host.run(['sh', '-s'], { stdin, timeoutMs: TIMEOUT_MS });
+  return linesOf(stdout);
+}
+
+/** Lists the unmet requirements of the observer. */
+export async function unmetObserverRequirements(observer: Host): Promise<readonly string[]> {
+  const look = `missing=; for program in ${OBSERVER_PROGRAMS}; do
+  command -v $program > /dev/null || missing="$missing $program"; done
+[ -z "$missing" ] || echo "these programs are missing:$missing"
+version=$(node --version 2> /dev/null) || { echo 'Node.js is missing, which the probes need'; exit 0; }
+major=\${version#v}; [ "\${major%%.*}" -ge ${OLDEST_NODE} ] || echo "its Node is $version, expected ${OLDEST_NODE} or newer"
+# Exit code 1: capturing is not permitted; 124: timeout, so capturing works.
+! command -v tcpdump > /dev/null || { timeout 1 tcpdump -n -i lo -c 1 > /dev/null 2>&1; [ $? != 1 ]; } ||
+  echo "$(id -un) cannot capture packets: setcap cap_net_raw=ep $(command -v tcpdump), or set ssh: { sudo: true }"
+exit 0`;
+  const { stdout } = await observer.run(['sh', '-c', look], { timeoutMs: TIMEOUT_MS });
+  return linesOf(stdout);
+}
+
+/** Backs up what cluster creation overwrites. Idempotent: an existing backup is kept. */
+export async function backUpHost(
+  host: Host,
+  plan: HostPlan,
+  { vip, podNetwork, serviceNetwork }: Plan,
+): Promise<void> {
+  const stdin = await script('keep.sh', {
+    written: WRITTEN.join(' '),
+    units: UNITS.join(' '),
+    settings: SETTINGS.join(' '),
+    vip: vip.address,
+    pod_network: podNetwork,
+    service_network: serviceNetwork,
+    etcd_data: plan.etcdDataDir ?? '',
+  });
+  await host.run(['sh', '-s'], { stdin, timeoutMs: TIMEOUT_MS });
+  await host.upload(RESTORE_SCRIPT, await shell('restore.sh'), { mode: 0o700 });
+}
+
+/**
+ * Removes the cluster from a host and restores the backup. Idempotent; does nothing on a host without a backup.
+ */
+export async function restoreHost(host: Host): Promise<void> {
+  const { exitCode, stderr } = await host.run(['sh', '-s'], {
+    stdin: await shell('restore.sh'),
+    timeoutMs: RESTORE_TIMEOUT_MS,
+    acceptExitCodes: ANY_EXIT_CODE,
+  });
+  if (exitCode !== 0) throw new HoldfastError(`${host.name}: cleanup failed: ${stderr.trim()}`);
+}
+
+function shell(file: string): Promise<string> {
+  return readFile(new URL(file, import.meta.url), 'utf8');
+}
+
+export async function script(file: string, variables: Readonly<Record<string, string>>): Promise<string> {
+  const lines = Object.entries(variables).map(([name, value]) => `${name}=${shellQuote([value])}`);
+  return `${lines.join('\n')}\n${await shell(file)}`;
+}
+
+export function linesOf(stdout: string): readonly string[] {
+  return stdout.split('\n').filter((line) => line !== '');
+}

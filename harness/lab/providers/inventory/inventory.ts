@@ -1,0 +1,186 @@
+// The provider "inventory": existing hosts, reached over SSH.
+import { join } from 'node:path';
+import type { Host } from '../../../hosts/host.ts';
+import { removeAccess } from '../../../hosts/pod-access/host-access.ts';
+import type { Lab, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
+import { stateDirectory } from '../../../hosts/state-directory.ts';
+import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
+import type { LabDescriptor } from '../../../model/description.ts';
+import { isLab } from '../../../model/facts.ts';
+import { asError, EnvironmentError, UsageError } from '../../../util/errors.ts';
+import { runSteps, type Step } from '../../../util/steps.ts';
+import { LabNotes } from '../lab-notes.ts';
+import { backUpHost, restoreHost } from './bare.ts';
+import { CommandPower } from './command-power.ts';
+import { requireFit } from './fitness.ts';
+import { type MissingFiles, openMissing } from './missing.ts';
+import { reach, type SshLab, sshLab } from './reach.ts';
+
+const BACKUP_TIMEOUT_MS = 90_000;
+const TIDY_TIMEOUT_MS = 10_000;
+
+export class InventoryProvider implements Provider {
+  readonly name = 'inventory';
+  readonly #notes: LabNotes;
+
+  constructor(notes = new LabNotes(join(stateDirectory(), 'inventory'))) {
+    this.#notes = notes;
+  }
+
+  unavailable(): Promise<string | undefined> {
+    return Promise.resolve(undefined);
+  }
+
+  /**
+   * Checks all hosts, then backs up what the cluster will overwrite.
+   * @throws UsageError that lists all unmet requirements, before any host is changed
+   */
+  async provision(options: ProvisionOptions): Promise<Lab> {
+    const { topology, runId } = options;
+    if (options.instance !== undefined && options.instance !== 0) {
+      throw new UsageError('--instance does not apply to existing hosts: their addresses are fixed', {
+        hint: 'run the command without --instance',
+      });
+    }
+    const taken = (await this.#notes.list()).find((note) => sharesHosts(note, topology.hosts));
+    if (taken) {
+      throw new UsageError(
+        `these hosts are in use by the lab of run ${taken.runId} (${taken.topology.name})`,
+        { hint: `remove that lab first: holdfast down --cluster ${taken.runId}` },
+      );
+    }
+    const descriptor: LabDescriptor = {
+      provider: this.name,
+      runId,
+      instance: 0,
+      createdAt: new Date().toISOString(),
+      topology,
+    };
+    const lab = this.#lab(descriptor);
+    let missing: MissingFiles;
+    try {
+      missing = await openMissing(await requireFit(lab, options), 'host', options);
+    } catch (thrown) {
+      lab.close();
+      throw thrown;
+    }
+    try {
+      await this.#notes.write(descriptor);
+      const backups = topology.hosts.map((plan): Step<SshLab> => ({
+        name: `original state of ${plan.name} saved`,
+        needs: [],
+        timeoutMs: BACKUP_TIMEOUT_MS,
+        run: () => backUpHost(lab.host(plan.name), plan, topology),
+      }));
+      await runSteps(backups, lab, options);
+      await runSteps(missing.steps, lab, options);
+      return lab;
+    } catch (thrown) {
+      throw await this.#undo(runId, asError(thrown));
+    } finally {
+      await missing.close();
+    }
+  }
+
+  async #undo(runId: string, failure: Error): Promise<Error> {
+    try {
+      await this.destroy(runId);
+      return failure;
+    } catch (thrown) {
+      return new EnvironmentError(`${failure.message}; ${asError(thrown).message}`, {
+        cause: failure,
+        hint: `retry the cleanup: holdfast down --cluster ${runId}`,
+      });
+    }
+  }
+
+  /** Records an attached cluster as a lab. Its hosts are not changed. */
+  async adopt(descriptor: LabDescriptor): Promise<Lab> {
+    await this.#notes.write(descriptor);
+    return this.#lab(descriptor);
+  }
+
+  attach(descriptor: LabDescriptor): Promise<Lab> {
+    return Promise.resolve(this.#lab(descriptor));
+  }
+
+  list(): Promise<readonly LabDescriptor[]> {
+    return this.#notes.list();
+  }
+
+  unreadable(): Promise<readonly string[]> {
+    return this.#notes.unreadable(
+      () => 'delete the file, and register the cluster again with holdfast attach',
+    );
+  }
+
+  /** Removes clusters that holdfast created and restores their hosts. Attached clusters are only forgotten. */
+  async destroy(runId?: string): Promise<readonly string[]> {
+    const removed: string[] = [];
+    for (const note of await this.#notes.list()) {
+      if (runId !== undefined && note.runId !== runId) continue;
+      const { topology } = note;
+      // Watchdogs of an attached cluster keep running: they may still have to switch hosts on.
+      if (isLab(topology)) await this.#removeCluster(note);
+      else await this.#forget(note);
+      await this.#notes.remove(note.runId);
+      removed.push(`${isLab(topology) ? 'the cluster on the hosts of' : 'the record of'} ${topology.name}`);
+    }
+    return removed;
+  }
+
+  /**
+   * Removes holdfast's empty folders from the hosts, and the access that it got through pods. Unreachable hosts are ignored.
+   * @throws HoldfastError if they have such an access. The record is forgotten all the same: its key no longer exists
+   */
+  async #forget(descriptor: LabDescriptor): Promise<void> {
+    const lab = this.#lab(descriptor);
+    const tidy =
+      // Earlier versions left that lock.
+      'rmdir /var/lib/holdfast/undo /var/lib/holdfast 2> /dev/null; [ -e /var/lib/holdfast ] || rm -f /run/holdfast-undo.lock';
+    const tidied = lab.hosts.map((host) => host.run(['sh', '-c', tidy], { timeoutMs: TIDY_TIMEOUT_MS }));
+    await Promise.allSettled([
+      ...tidied,
+      lab.observer.run(['rm', '-rf', lab.places.programs], { timeoutMs: TIDY_TIMEOUT_MS }),
+    ]);
+    try {
+      await removeAccess(descriptor.topology, lab.hosts);
+    } finally {
+      lab.close();
+      await this.#notes.remove(descriptor.runId);
+    }
+  }
+
+  async #removeCluster(descriptor: LabDescriptor): Promise<void> {
+    const lab = this.#lab(descriptor);
+    const { topology, runId } = descriptor;
+    const cleanups = [
+      ...lab.hosts.map((host) => restoreHost(host)),
+      lab.observer.run(['rm', '-rf', lab.places.programs], { timeoutMs: TIDY_TIMEOUT_MS }),
+    ];
+    const outcomes = await Promise.allSettled(cleanups);
+    lab.close();
+    const failures = outcomes.flatMap((outcome) =>
+      outcome.status === 'rejected' ? [asError(outcome.reason)] : [],
+    );
+    // Only now: until the cleanup has succeeded, a watchdog may still have to switch a host on.
+    if (failures.length === 0) return disarmAll(runId);
+    const what = `cleanup failed on some hosts of ${topology.name}`;
+    throw new EnvironmentError([what, ...failures.map(({ message }) => message)].join('\n'), {
+      cause: failures[0],
+      hint: `retry with holdfast down --cluster ${runId}; if the hosts are gone for good, delete ${this.#notes.pathOf(runId)}`,
+    });
+  }
+
+  #lab(descriptor: LabDescriptor): SshLab {
+    const { topology, runId } = descriptor;
+    const commands = (name: string) => topology.hosts.find((plan) => plan.name === name)?.power;
+    const powerOf = (host: Host) => new CommandPower(host, commands(host.name));
+    return sshLab(descriptor, reach(topology), this.#notes.folderOf(runId), powerOf);
+  }
+}
+
+function sharesHosts(note: LabDescriptor, hosts: readonly { readonly address: string }[]): boolean {
+  const taken = new Set(note.topology.hosts.map(({ address }) => address));
+  return hosts.some(({ address }) => taken.has(address));
+}

@@ -1,0 +1,88 @@
+// Copies programs and container images to hosts that lack them.
+import type { Host } from '../../../hosts/host.ts';
+import type { HostFiles, Lab, ProvisionOptions } from '../../../hosts/provider.ts';
+import { runSteps, type Step } from '../../../util/steps.ts';
+import { linesOf, script } from './bare.ts';
+import { OBSERVER_PROGRAMS, programsOf, USEFUL_PROGRAMS } from './programs.ts';
+
+const LOOK_TIMEOUT_MS = 60_000;
+/** Enough for a gigabyte at 5 Mbit/s. */
+const COPY_TIMEOUT_MS = 1_800_000;
+const MIB = 1024 * 1024;
+
+/** In the output of lacks.sh. */
+const IMAGES = 'images';
+
+export interface LackingHost {
+  readonly host: Host;
+  readonly programs: readonly string[];
+  readonly lacksImages: boolean;
+}
+
+export interface MissingFiles {
+  /** Copies them to the hosts. */
+  readonly steps: readonly Step<Lab>[];
+  readonly close: () => Promise<void>;
+}
+
+/** @returns undefined if the host has what it needs */
+export async function whatIsMissing(
+  host: Host,
+  { topology, needs }: Pick<ProvisionOptions, 'topology' | 'needs'>,
+): Promise<LackingHost | undefined> {
+  // holdfast installs v1.4.5 itself.
+  if (!needs) return undefined;
+  const plan = topology.hosts.find(({ name }) => name === host.name);
+  const stdin = await script('lacks.sh', {
+    needed: (plan ? programsOf(plan) : OBSERVER_PROGRAMS).join(' '),
+    useful: plan ? USEFUL_PROGRAMS.join(' ') : '',
+    images: plan ? needs.images.join(' ') : '',
+  });
+  const { stdout } = await host.run(['sh', '-s'], { stdin, timeoutMs: LOOK_TIMEOUT_MS });
+  const lacks = linesOf(stdout);
+  if (lacks.length === 0) return undefined;
+  return { host, programs: lacks.filter((name) => name !== IMAGES), lacksImages: lacks.includes(IMAGES) };
+}
+
+/** Changes no host. */
+export async function openMissing(
+  hosts: readonly LackingHost[],
+  receiver: 'host' | 'observer',
+  { needs, progress, signal }: ProvisionOptions,
+): Promise<MissingFiles> {
+  if (!needs || hosts.length === 0) return { steps: [], close: () => Promise.resolve() };
+  const files = await needs.openFiles(receiver, { progress, signal });
+  return { steps: hosts.map((one) => copyStep(one, files)), close: () => files.close() };
+}
+
+/** Copies what the machines of a new lab lack. */
+export async function addMissing(lab: Lab, options: ProvisionOptions): Promise<void> {
+  const add = async (hosts: readonly Host[], receiver: 'host' | 'observer'): Promise<void> => {
+    const looks = await Promise.all(hosts.map((host) => whatIsMissing(host, options)));
+    const lacking = looks.filter((one) => one !== undefined);
+    const missing = await openMissing(lacking, receiver, options);
+    await runSteps(missing.steps, lab, options).finally(missing.close);
+  };
+  await add(lab.hosts, 'host');
+  // Nothing is copied to this machine.
+  if (!lab.descriptor.topology.observer.local) await add([lab.observer], 'observer');
+}
+
+/** "programs and images" */
+export function missingParts({ programs, lacksImages }: LackingHost): string {
+  return [...(programs.length > 0 ? ['programs'] : []), ...(lacksImages ? ['images'] : [])].join(' and ');
+}
+
+function copyStep(lacking: LackingHost, files: HostFiles): Step<Lab> {
+  const { host, programs, lacksImages } = lacking;
+  return {
+    name: `missing ${missingParts(lacking)} copied to ${host.name} (${Math.ceil(files.bytes / MIB)} MiB)`,
+    needs: [],
+    timeoutMs: COPY_TIMEOUT_MS,
+    run: async (_, signal) => {
+      const variables = { programs: programs.join(' '), images: lacksImages ? IMAGES : '' };
+      const argv = ['sh', '-c', await script('add.sh', variables)];
+      await host.run(argv, { stdin: await files.open(), timeoutMs: COPY_TIMEOUT_MS, signal });
+    },
+  };
+}

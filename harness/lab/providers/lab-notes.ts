@@ -1,0 +1,78 @@
+// Records of labs on this machine, for providers that cannot list their labs otherwise.
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { LabDescriptor } from '../../model/description.ts';
+import { upgradedLab } from '../../record/upgrade.ts';
+import { asError } from '../../util/errors.ts';
+
+const EXTENSION = '.json';
+
+export class LabNotes {
+  readonly #folder: string;
+
+  /** @param folder one per provider */
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  async write(descriptor: LabDescriptor): Promise<void> {
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    const path = this.pathOf(descriptor.runId);
+    await writeFile(`${path}.new`, `${JSON.stringify(descriptor, undefined, 2)}\n`, { mode: 0o600 });
+    await rename(`${path}.new`, path);
+  }
+
+  /** Oldest first, without the unreadable ones. */
+  async list(): Promise<readonly LabDescriptor[]> {
+    const records = await Promise.all((await this.runIds()).map((runId) => this.#read(runId)));
+    return records.flatMap((record) => (record instanceof Error ? [] : [record]));
+  }
+
+  /** Of all labs, oldest first. */
+  async runIds(): Promise<readonly string[]> {
+    const names = await readdir(this.#folder).catch(() => []);
+    return names
+      .filter((name) => name.endsWith(EXTENSION))
+      .map((name) => name.slice(0, -EXTENSION.length))
+      .toSorted();
+  }
+
+  /** @param advice what to do about a record. @returns a note for the user about each unreadable record */
+  async unreadable(advice: (runId: string) => string): Promise<readonly string[]> {
+    const notes = (await this.runIds()).map(async (runId) => {
+      const record = await this.#read(runId);
+      if (!(record instanceof Error)) return [];
+      return [
+        `${this.pathOf(runId)} is damaged, ignoring this cluster: ${record.message}\n→ ${advice(runId)}`,
+      ];
+    });
+    return (await Promise.all(notes)).flat();
+  }
+
+  async #read(runId: string): Promise<LabDescriptor | Error> {
+    try {
+      const record = JSON.parse(await readFile(this.pathOf(runId), 'utf8')) as Partial<LabDescriptor> | null;
+      if (record?.runId === runId && Array.isArray(record.topology?.hosts)) {
+        return upgradedLab(record as LabDescriptor);
+      }
+      return new Error('it does not describe a cluster');
+    } catch (thrown) {
+      return asError(thrown);
+    }
+  }
+
+  /** Also removes the records of runs on the lab. */
+  async remove(runId: string): Promise<void> {
+    await rm(this.folderOf(runId), { recursive: true, force: true });
+    await rm(this.pathOf(runId), { force: true });
+  }
+
+  /** A folder for further files of a lab. */
+  folderOf(runId: string): string {
+    return join(this.#folder, runId);
+  }
+
+  pathOf(runId: string): string {
+    return join(this.#folder, `${runId}${EXTENSION}`);
+  }
+}

@@ -1,0 +1,61 @@
+// All providers. To add one, add an entry here.
+import type { Provider } from '../../hosts/provider.ts';
+import { unknownName } from '../../util/suggest.ts';
+import { ContainersProvider, type ContainersProviderOptions } from './containers/containers.ts';
+import { findEngine, noEngineError } from './engine/engine.ts';
+import { InventoryProvider } from './inventory/inventory.ts';
+import { VagrantProvider } from './vagrant/vagrant.ts';
+
+export interface ProviderKind {
+  readonly name: string;
+  /** One sentence; printed by `holdfast list`. */
+  readonly summary: string;
+  /** Whether hosts are containers of the local Docker Engine. */
+  readonly needsImages: boolean;
+  /** Whether the hosts use the CPU and memory of this machine. */
+  readonly isLocal: boolean;
+  /**
+   * Without images, the provider can list, attach to and destroy labs, but not create them. Installs and starts nothing.
+   * @param box path of the box for virtual machines
+   * @throws EnvironmentError when the Docker Engine does not respond
+   */
+  open(images?: ContainersProviderOptions['images'], box?: string): Promise<Provider>;
+}
+
+export const PROVIDERS: readonly ProviderKind[] = [
+  {
+    name: 'containers',
+    summary: 'privileged systemd containers on an internal network of the local Docker Engine',
+    needsImages: true,
+    isLocal: true,
+    open: async (images?: ContainersProviderOptions['images']): Promise<Provider> => {
+      const docker = await findEngine();
+      if (!docker) throw noEngineError();
+      return new ContainersProvider({ docker, ...(images && { images }) });
+    },
+  },
+  {
+    name: 'inventory',
+    summary: 'existing hosts, reached over SSH (ssh: in the topology, for all hosts or for each one)',
+    needsImages: false,
+    isLocal: false,
+    open: () => Promise.resolve(new InventoryProvider()),
+  },
+  {
+    name: 'vagrant',
+    summary: 'virtual machines that Vagrant creates from a box, with libvirt or VirtualBox',
+    needsImages: false,
+    isLocal: true,
+    open: (_, box) => Promise.resolve(new VagrantProvider({ box })),
+  },
+];
+
+export function providerKind(name: string): ProviderKind {
+  const kind = PROVIDERS.find((one) => one.name === name);
+  if (kind) return kind;
+  throw unknownName(
+    'provider',
+    name,
+    PROVIDERS.map((one) => one.name),
+  );
+}

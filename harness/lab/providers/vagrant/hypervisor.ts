@@ -1,0 +1,34 @@
+// Hypervisor operations that Vagrant does not support, such as power cuts and unplugged cables.
+import type { PowerCommand } from '../../../hosts/guest-power.ts';
+import type { PowerState } from '../../../hosts/host.ts';
+import { EnvironmentError } from '../../../util/errors.ts';
+import type { HypervisorName } from './settings.ts';
+
+/** Machines are identified by their names in the hypervisor. */
+export interface Hypervisor {
+  readonly name: HypervisorName;
+  /** The reason why it cannot be used on this machine; undefined if it can. */
+  unavailable(): Promise<string | undefined>;
+  state(machine: string): Promise<PowerState>;
+  /** May fail if the machine is already in that state. */
+  control(machine: string, command: PowerCommand): Promise<void>;
+  /** Plugs or unplugs the cable of the machine's interface on a network. */
+  plug(machine: string, network: string, link: 'up' | 'down'): Promise<void>;
+  /** Saves memory and disk. Replaces a snapshot with the same label. */
+  snapshot(machine: string, label: string): Promise<void>;
+  restore(machine: string, label: string): Promise<void>;
+  /** An idempotent shell command that starts or resumes a machine. */
+  startCommand(machine: string): string;
+  /**
+   * Removes what Vagrant left of a lab. Names of machines and other networks begin with that of the lab network and a dash.
+   * @returns descriptions of what was removed
+   */
+  sweep(network: string): Promise<readonly string[]>;
+}
+
+export function goneError(machine: string, cause: unknown): EnvironmentError {
+  return new EnvironmentError(`machine ${machine} no longer exists`, {
+    cause,
+    hint: 'recreate the lab: holdfast down, then holdfast up',
+  });
+}

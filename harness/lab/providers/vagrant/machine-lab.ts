@@ -1,0 +1,89 @@
+// A lab of virtual machines, reached over SSH and controlled through the hypervisor.
+import { join } from 'node:path';
+import type { Host } from '../../../hosts/host.ts';
+import type { Lab } from '../../../hosts/provider.ts';
+import type { LabDescriptor, SshSettings } from '../../../model/description.ts';
+import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import { waitFor } from '../../../util/wait.ts';
+import { networkName } from '../containers/labels.ts';
+import { CommandPower } from '../inventory/command-power.ts';
+import { reach, sshLab } from '../inventory/reach.ts';
+import type { Hypervisor } from './hypervisor.ts';
+import { MachinePower } from './machine-power.ts';
+
+/** Adds operations that containers do not support. */
+export interface MachineLab extends Lab {
+  /** The hosts, and the observer unless that is this machine. */
+  readonly machines: readonly Host[];
+  /** Plugs or unplugs the cable of a host's interface on the lab network. */
+  plug(host: string, link: 'up' | 'down'): Promise<void>;
+  /** Saves memory and disk of all machines while they are paused. Replaces a snapshot with the same label. */
+  snapshot(label: string): Promise<void>;
+  /** Restores all machines from a snapshot. They continue to run without a boot. */
+  restore(label: string): Promise<void>;
+}
+
+/** The output of `vagrant ssh-config`, in the folder of the lab. */
+export const SSH_CONFIG = 'ssh_config';
+
+/** @param folder of the lab, on this machine */
+export function machineLab(descriptor: LabDescriptor, hypervisor: Hypervisor, folder: string): MachineLab {
+  const { topology, runId } = descriptor;
+  const isLocal = topology.observer.local === true;
+  const machineOf = ({ name }: Host): string => `${networkName(runId)}-${name}`;
+  // The records are not on the machines, because restoring a snapshot would revert them.
+  const lab = sshLab(
+    descriptor,
+    reach(overSsh(planIn(topology), join(folder, SSH_CONFIG))),
+    join(folder, 'notes'),
+    (host) =>
+      isLocal && host.name === topology.observer.name
+        ? new CommandPower(host, undefined)
+        : new MachinePower(hypervisor, machineOf(host), host),
+  );
+  const machines = isLocal ? lab.hosts : [...lab.hosts, lab.observer];
+  const onAll = async (operation: (host: Host) => Promise<void>): Promise<void> => {
+    await Promise.all(machines.map(operation));
+  };
+  return {
+    ...lab,
+    machines,
+    plug: (name, link) => hypervisor.plug(machineOf(lab.host(name)), networkName(runId), link),
+    snapshot: async (label) => {
+      await onAll(({ name }) => lab.power(name).freeze());
+      try {
+        await onAll((host) => hypervisor.snapshot(machineOf(host), label));
+      } finally {
+        await onAll(({ name }) => lab.power(name).thaw());
+      }
+    },
+    restore: async (label) => {
+      await onAll((host) => hypervisor.restore(machineOf(host), label));
+      // Connections made after the snapshot are lost, and the clocks are wrong.
+      lab.close();
+      await onAll(setClock);
+    },
+  };
+}
+
+/** Adds the SSH settings from Vagrant to a topology. */
+export function overSsh(topology: Plan, config: string): Plan {
+  const ssh: SshSettings = { config, sudo: true };
+  return {
+    ...topology,
+    hosts: topology.hosts.map((plan) => ({ ...plan, ssh })),
+    observer: { ...topology.observer, ssh },
+  };
+}
+
+const CLOCK_TIMEOUT_MS = 60_000;
+const ANSWER_TIMEOUT_MS = 10_000;
+
+/** Waits first: a restored machine is not reachable immediately. */
+async function setClock(host: Host): Promise<void> {
+  await waitFor(`${host.name} to respond`, { timeoutMs: CLOCK_TIMEOUT_MS, intervalMs: 200 }, async () => ({
+    done: await host.run(['true'], { timeoutMs: ANSWER_TIMEOUT_MS }),
+  }));
+  const seconds = (Date.now() / 1000).toFixed(3);
+  await host.run(['date', '--utc', '--set', `@${seconds}`], { timeoutMs: CLOCK_TIMEOUT_MS });
+}

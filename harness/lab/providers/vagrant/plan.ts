@@ -1,0 +1,100 @@
+// The input of vagrant/Vagrantfile: all settings of the machines of a lab, as JSON.
+import ipaddr from 'ipaddr.js';
+import type { LabDescriptor } from '../../../model/description.ts';
+import { planIn } from '../../../model/topology/topology.ts';
+import { HoldfastError } from '../../../util/errors.ts';
+import { networksOverlap } from '../containers/instances.ts';
+import { networkName } from '../containers/labels.ts';
+import type { HypervisorName, LibvirtDriver, VagrantSettings } from './settings.ts';
+
+export interface MachinePlan {
+  readonly hypervisor: HypervisorName;
+  readonly box: string;
+  readonly boxUrl?: string;
+  readonly memoryMiB: number;
+  readonly cpus: number;
+  readonly bootTimeoutS: number;
+  /** Prefix of the machine names in the hypervisor. */
+  readonly prefix: string;
+  /** The isolated lab network. */
+  readonly network: {
+    readonly name: string;
+    readonly netmask: string;
+    /** This machine's address on it, if it is the observer. */
+    readonly hostAddress?: string;
+  };
+  readonly libvirt: {
+    readonly driver: LibvirtDriver;
+    readonly cpuMode: 'host-passthrough' | 'custom';
+    /** Only with the mode "custom". */
+    readonly cpuModel?: string;
+    /** The network through which Vagrant reaches the machines. */
+    readonly managementNetwork: string;
+    readonly managementAddress: string;
+  };
+  /** The cluster's hosts and the observer, unless that is this machine. */
+  readonly machines: readonly { readonly name: string; readonly address: string }[];
+}
+
+interface PlanChoices extends Pick<MachinePlan, 'hypervisor'> {
+  readonly driver: LibvirtDriver;
+  /** CIDR of a free network. */
+  readonly managementAddress: string;
+}
+
+/** Networks through which Vagrant can reach the machines. */
+const CANDIDATES = Array.from({ length: 50 }, (_, index) => `192.168.${200 + index}.0/24`);
+
+/** Emulated machines boot much more slowly. */
+const BOOT_TIMEOUT_S = { kvm: 300, qemu: 900 } as const;
+
+/**
+ * It can run every distribution, but does not announce fast string operations (erms), as QEMU's "max" does. With them, kernels clear and
+ * copy memory byte by byte, which takes QEMU 7.2 20 µs a page instead of 1 µs.
+ */
+const EMULATED_CPU = { cpuMode: 'custom', cpuModel: 'EPYC' } as const;
+
+export function machinePlan(
+  { runId, topology }: Pick<LabDescriptor, 'runId' | 'topology'>,
+  settings: VagrantSettings,
+  { hypervisor, driver, managementAddress }: PlanChoices,
+): MachinePlan {
+  const { box, boxUrl, memoryMiB, cpus } = settings;
+  const [, prefixLength = ''] = planIn(topology).network.split('/');
+  const { observer } = topology;
+  return {
+    hypervisor,
+    box,
+    ...(boxUrl !== undefined && { boxUrl }),
+    memoryMiB,
+    cpus,
+    bootTimeoutS: BOOT_TIMEOUT_S[driver],
+    prefix: `${networkName(runId)}-`,
+    network: {
+      name: networkName(runId),
+      // Vagrant's default is /24, which does not contain all hosts.
+      netmask: ipaddr.IPv4.subnetMaskFromPrefixLength(Number(prefixLength)).toString(),
+      ...(observer.local && { hostAddress: observer.address }),
+    },
+    libvirt: {
+      driver,
+      ...(driver === 'qemu' ? EMULATED_CPU : { cpuMode: 'host-passthrough' }),
+      managementNetwork: `${networkName(runId)}-management`,
+      managementAddress,
+    },
+    machines: [...topology.hosts, ...(observer.local ? [] : [observer])].map(({ name, address }) => ({
+      name,
+      address,
+    })),
+  };
+}
+
+/** @param taken CIDRs of the routes of this machine */
+export function freeManagementNetwork(taken: readonly string[]): string {
+  const free = CANDIDATES.find((candidate) => !taken.some((cidr) => networksOverlap(candidate, cidr)));
+  if (free !== undefined) return free;
+  throw new HoldfastError(
+    `no free management network for Vagrant: ${CANDIDATES[0] ?? ''} to ${CANDIDATES.at(-1) ?? ''} are all in use`,
+    { hint: 'remove labs that you no longer need with holdfast down' },
+  );
+}

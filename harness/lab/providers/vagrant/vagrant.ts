@@ -1,0 +1,241 @@
+// The provider "vagrant": each host is a virtual machine, created by Vagrant with libvirt or VirtualBox.
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { type Host, shellQuote } from '../../../hosts/host.ts';
+import { removeAfterFailure } from '../../../hosts/lab-parts.ts';
+import type { Provider, ProvisionOptions } from '../../../hosts/provider.ts';
+import { stateDirectory } from '../../../hosts/state-directory.ts';
+import { waitForSystemd } from '../../../hosts/systemd.ts';
+import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
+import type { LabDescriptor } from '../../../model/description.ts';
+import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
+import type { ProgressListener } from '../../../util/progress.ts';
+import { runSteps, type Step } from '../../../util/steps.ts';
+import { instancesToTry, shiftTopology } from '../containers/instances.ts';
+import { routedNetworks } from '../containers/lab-network.ts';
+import { addMissing } from '../inventory/missing.ts';
+import { LabNotes } from '../lab-notes.ts';
+import { chooseHypervisor, libvirtDriver, type Surroundings, thisMachine } from './available.ts';
+import { vagrant } from './command.ts';
+import type { Hypervisor } from './hypervisor.ts';
+import { machineLab, type MachineLab, SSH_CONFIG } from './machine-lab.ts';
+import { BOOT_TIMEOUT_MS } from './machine-power.ts';
+import { freeManagementNetwork, machinePlan, type MachinePlan } from './plan.ts';
+import { BOX_VARIABLE, vagrantSettings } from './settings.ts';
+
+const VAGRANTFILE = fileURLToPath(new URL('../../../../vagrant/Vagrantfile', import.meta.url));
+const UP = 'vagrant up';
+const UP_TIMEOUT_MS = 1_800_000;
+const DESTROY_TIMEOUT_MS = 300_000;
+const SSH_CONFIG_TIMEOUT_MS = 120_000;
+const NAMES_TIMEOUT_MS = 120_000;
+
+export interface VagrantOptions {
+  /** Replaced in tests. */
+  readonly surroundings?: Surroundings;
+  readonly notes?: LabNotes;
+  /** Path of the box that holdfast has made. Default: the one that the user has set. */
+  readonly box?: string | undefined;
+}
+
+export class VagrantProvider implements Provider {
+  readonly name = 'vagrant';
+  readonly #surroundings: Surroundings;
+  readonly #notes: LabNotes;
+  readonly #box: string | undefined;
+
+  constructor({ surroundings, notes, box }: VagrantOptions = {}) {
+    this.#surroundings = surroundings ?? thisMachine();
+    this.#notes = notes ?? new LabNotes(join(stateDirectory(), 'vagrant'));
+    this.#box = box;
+  }
+
+  /** VirtualBox needs boxes in another format. */
+  async needsBox(): Promise<boolean> {
+    if (process.env[BOX_VARIABLE]) return false;
+    const choice = await chooseHypervisor(vagrantSettings().hypervisor, this.#surroundings);
+    return 'hypervisor' in choice && choice.hypervisor.name === 'libvirt';
+  }
+
+  async unavailable(): Promise<string | undefined> {
+    const choice = await chooseHypervisor(vagrantSettings().hypervisor, this.#surroundings);
+    return 'reason' in choice ? choice.reason : undefined;
+  }
+
+  async provision(options: ProvisionOptions): Promise<MachineLab> {
+    const { runId, topology } = options;
+    const choice = await chooseHypervisor(vagrantSettings().hypervisor, this.#surroundings);
+    if ('reason' in choice) {
+      throw new EnvironmentError(
+        `cannot create a lab of virtual machines on this machine: ${choice.reason}`,
+        { hint: 'run holdfast doctor to see what is missing; docs/vagrant.md lists the requirements' },
+      );
+    }
+    if ((await this.#notes.list()).some((note) => note.runId === runId)) {
+      throw new UsageError(`run ${runId} already has a lab`, {
+        hint: `remove it first: holdfast down --cluster ${runId}`,
+      });
+    }
+    if (topology.observer.local && choice.hypervisor.name !== 'libvirt') {
+      throw new UsageError(
+        'observer.local requires libvirt: with VirtualBox, this machine has no address on the lab network',
+        {
+          hint: 'remove local: true from the topology, and the observer is a machine of its own',
+        },
+      );
+    }
+    const instance = await firstInstance(options);
+    const descriptor: LabDescriptor = {
+      provider: this.name,
+      runId,
+      instance,
+      createdAt: new Date().toISOString(),
+      topology: shiftTopology(topology, instance),
+    };
+    // Recorded first, so that the machines can be removed even if this process is killed.
+    await this.#notes.write(descriptor);
+    try {
+      await this.#writePlan(descriptor, choice.hypervisor);
+      await runSteps([this.#up(runId, choice.hypervisor, options.progress)], undefined, options);
+      const lab = machineLab(descriptor, choice.hypervisor, this.#folder(runId));
+      await runSteps(lab.machines.map(bootStep(planIn(descriptor.topology))), undefined, options);
+      // holdfast's own box has everything.
+      if (this.#box === undefined) await addMissing(lab, options);
+      return lab;
+    } catch (thrown) {
+      throw await removeAfterFailure(asError(thrown), () => this.destroy(runId));
+    }
+  }
+
+  async attach(descriptor: LabDescriptor): Promise<MachineLab> {
+    const { hypervisor } = await this.#plan(descriptor.runId);
+    return machineLab(descriptor, this.#surroundings.hypervisors[hypervisor], this.#folder(descriptor.runId));
+  }
+
+  list(): Promise<readonly LabDescriptor[]> {
+    return this.#notes.list();
+  }
+
+  unreadable(): Promise<readonly string[]> {
+    return this.#notes.unreadable((runId) => `remove its machines with holdfast down --cluster ${runId}`);
+  }
+
+  async destroy(runId?: string): Promise<readonly string[]> {
+    const removed: string[] = [];
+    for (const noted of await this.#notes.runIds()) {
+      if (runId === undefined || noted === runId) removed.push(...(await this.#remove(noted)));
+    }
+    return removed;
+  }
+
+  /** Creates all machines in parallel with libvirt, and one after the other with VirtualBox. */
+  #up(runId: string, { name }: Hypervisor, progress: ProgressListener): Step<void> {
+    const folder = this.#folder(runId);
+    return {
+      name: UP,
+      needs: [],
+      timeoutMs: UP_TIMEOUT_MS,
+      run: async (_, signal) => {
+        await vagrant(folder, ['up', '--provider', name, '--parallel', '--no-provision'], {
+          timeoutMs: UP_TIMEOUT_MS,
+          signal,
+          onLine: (line) => progress.output(UP, line),
+        });
+        const config = await vagrant(folder, ['ssh-config'], { timeoutMs: SSH_CONFIG_TIMEOUT_MS, signal });
+        await writeFile(join(folder, SSH_CONFIG), config, { mode: 0o600 });
+      },
+    };
+  }
+
+  async #writePlan(descriptor: LabDescriptor, { name }: Hypervisor): Promise<void> {
+    const folder = this.#folder(descriptor.runId);
+    const settings = vagrantSettings({ ...process.env, ...(this.#box && { [BOX_VARIABLE]: this.#box }) });
+    const plan = machinePlan(descriptor, settings, {
+      hypervisor: name,
+      driver: settings.driver ?? (name === 'libvirt' ? await libvirtDriver() : 'kvm'),
+      managementAddress: freeManagementNetwork((await routedNetworks()).map(({ cidr }) => cidr)),
+    });
+    await mkdir(folder, { recursive: true });
+    await copyFile(VAGRANTFILE, join(folder, 'Vagrantfile'));
+    await writeFile(join(folder, 'plan.json'), `${JSON.stringify(plan, undefined, 2)}\n`);
+  }
+
+  async #plan(runId: string): Promise<MachinePlan> {
+    const path = join(this.#folder(runId), 'plan.json');
+    try {
+      return JSON.parse(await readFile(path, 'utf8')) as MachinePlan;
+    } catch (thrown) {
+      throw new HoldfastError(`the lab of run ${runId} is incomplete: ${path} cannot be read`, {
+        cause: thrown,
+        hint: 'recreate the lab: holdfast down, then holdfast up',
+      });
+    }
+  }
+
+  /** Removes a lab with Vagrant, then searches by name for incomplete machines that Vagrant does not know. */
+  async #remove(runId: string): Promise<readonly string[]> {
+    // Disarmed first, so that no watchdog starts a machine during the removal.
+    await disarmAll(runId);
+    // Without a plan no machines were created.
+    const plan = await this.#plan(runId).catch(() => undefined);
+    const swept = plan ? await this.#removeMachines(runId, plan) : [];
+    await this.#notes.remove(runId);
+    return [...swept, `the lab of run ${runId}`];
+  }
+
+  async #removeMachines(runId: string, plan: MachinePlan): Promise<readonly string[]> {
+    const options = { timeoutMs: DESTROY_TIMEOUT_MS };
+    const refusal = await vagrant(this.#folder(runId), ['destroy', '--force', '--parallel'], options).then(
+      () => undefined,
+      asError,
+    );
+    try {
+      const hypervisor = this.#surroundings.hypervisors[plan.hypervisor];
+      const swept = await hypervisor.sweep(plan.network.name);
+      return [...plan.machines.map(({ name }) => `machine ${plan.prefix}${name}`), ...swept];
+    } catch (thrown) {
+      throw new EnvironmentError(`the machines of run ${runId} could not be removed`, {
+        cause: refusal ? new AggregateError([refusal, asError(thrown)], refusal.message) : thrown,
+        hint: 'run holdfast down again',
+      });
+    }
+  }
+
+  #folder(runId: string): string {
+    return this.#notes.folderOf(runId);
+  }
+}
+
+/** Lab networks are isolated, so all labs can use the same addresses, unless this machine is the observer and has one of them. */
+async function firstInstance({ topology, instance }: ProvisionOptions): Promise<number> {
+  if (!topology.observer.local) return instance ?? 0;
+  const [free = 0] = instancesToTry(topology, await routedNetworks(), instance);
+  return free;
+}
+
+/** Names a new machine and waits until it has booted. */
+function bootStep(topology: Plan): (host: Host) => Step<void> {
+  return (host) => ({
+    name: `host ${host.name}`,
+    needs: [],
+    timeoutMs: BOOT_TIMEOUT_MS,
+    run: async (_, signal) => {
+      await configureNames(host, topology, signal);
+      await waitForSystemd(host, { timeoutMs: BOOT_TIMEOUT_MS, signal, accepts: 'degraded' });
+    },
+  });
+}
+
+/** Not done by Vagrant, because it would map the host name to a loopback address, which breaks clusters. */
+async function configureNames(host: Host, topology: Plan, signal: AbortSignal): Promise<void> {
+  const everyone = [...topology.hosts, topology.observer];
+  const hosts = ['127.0.0.1 localhost', ...everyone.map(({ name, address }) => `${address} ${name}`), ''];
+  // Synced, so that the files survive an immediate power cut.
+  const script = `hostnamectl set-hostname ${shellQuote([host.name])}
+cat > /etc/hosts <<'END_OF_FILE'
+${hosts.join('\n')}END_OF_FILE
+sync`;
+  await host.run(['sh', '-eu', '-s'], { stdin: script, timeoutMs: NAMES_TIMEOUT_MS, signal });
+}

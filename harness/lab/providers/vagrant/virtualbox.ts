@@ -1,0 +1,109 @@
+// VirtualBox through VBoxManage. Written from its manual and not tested with a real VirtualBox.
+import type { PowerCommand } from '../../../hosts/guest-power.ts';
+import { type PowerState, shellQuote } from '../../../hosts/host.ts';
+import { hasProgram, type LocalRunOptions, runLocal } from '../../../hosts/local.ts';
+import { CommandError, EnvironmentError } from '../../../util/errors.ts';
+import { goneError, type Hypervisor } from './hypervisor.ts';
+
+const SNAPSHOT_TIMEOUT_MS = 180_000;
+/** The adapter on the lab network. Vagrant uses the first one. */
+const LAB_ADAPTER = 2;
+
+const STATES: Readonly<Record<string, PowerState>> = {
+  running: 'on',
+  starting: 'on',
+  stopping: 'on',
+  restoring: 'on',
+  paused: 'frozen',
+  poweroff: 'off',
+  aborted: 'off',
+  saved: 'off',
+};
+
+const COMMANDS: Readonly<Record<PowerCommand, (machine: string) => readonly string[]>> = {
+  cut: (machine) => ['controlvm', machine, 'poweroff'],
+  start: (machine) => ['startvm', machine, '--type', 'headless'],
+  pause: (machine) => ['controlvm', machine, 'pause'],
+  resume: (machine) => ['controlvm', machine, 'resume'],
+};
+
+export const virtualbox: Hypervisor = {
+  name: 'virtualbox',
+
+  async unavailable() {
+    if (!(await hasProgram('VBoxManage'))) return 'VirtualBox is not installed (no VBoxManage)';
+    try {
+      // Without its kernel modules it prints a warning but exits with 0.
+      const output = await manage(['--version'], { timeoutMs: 15_000 });
+      const warning = output.split('\n').find((line) => line.startsWith('WARNING:'));
+      return warning === undefined ? undefined : `VirtualBox does not work: ${warning.slice(9)}`;
+    } catch (thrown) {
+      if (thrown instanceof CommandError) return `VirtualBox does not respond: ${thrown.message}`;
+      throw thrown;
+    }
+  },
+
+  async state(machine) {
+    const info = await manage(['showvminfo', machine, '--machinereadable']);
+    const reported = /^VMState="([^"]+)"$/m.exec(info)?.[1] ?? 'nothing';
+    const state = STATES[reported];
+    if (state) return state;
+    throw new EnvironmentError(`VirtualBox reports an unknown state of machine ${machine}: "${reported}"`);
+  },
+
+  async control(machine, command) {
+    await manage(COMMANDS[command](machine));
+  },
+
+  async plug(machine, network, link) {
+    const info = await manage(['showvminfo', machine, '--machinereadable']);
+    if (!info.includes(`intnet${LAB_ADAPTER}="${network}"`)) {
+      throw new EnvironmentError(`machine ${machine} has no interface on network ${network}`);
+    }
+    await manage(['controlvm', machine, `setlinkstate${LAB_ADAPTER}`, link === 'up' ? 'on' : 'off']);
+  },
+
+  async snapshot(machine, label) {
+    const list = await manage(['snapshot', machine, 'list', '--machinereadable'], {
+      acceptExitCodes: [0, 1],
+    });
+    if (list.includes(`="${label}"`)) await manage(['snapshot', machine, 'delete', label]);
+    await manage(['snapshot', machine, 'take', label, '--live'], { timeoutMs: SNAPSHOT_TIMEOUT_MS });
+  },
+
+  /** Snapshots can only be restored while the machine is off. It then starts with the saved memory. */
+  async restore(machine, label) {
+    if ((await virtualbox.state(machine)) !== 'off') await virtualbox.control(machine, 'cut');
+    await manage(['snapshot', machine, 'restore', label], { timeoutMs: SNAPSHOT_TIMEOUT_MS });
+    await virtualbox.control(machine, 'start');
+  },
+
+  startCommand(machine) {
+    const ask = (argv: readonly string[]): string => shellQuote(['VBoxManage', ...argv]);
+    const isOn = `${ask(['showvminfo', machine, '--machinereadable'])} | grep -q '^VMState="running"'`;
+    return `${isOn} || ${ask(COMMANDS.resume(machine))} || ${ask(COMMANDS.start(machine))}`;
+  },
+
+  /** VirtualBox removes internal networks with their last machine. */
+  async sweep(network) {
+    const list = await manage(['list', 'vms']);
+    const machines = [...list.matchAll(/^"([^"]+)"/gm)].flatMap(([, name = '']) =>
+      name.startsWith(`${network}-`) ? [name] : [],
+    );
+    for (const machine of machines) {
+      if ((await virtualbox.state(machine)) !== 'off') await virtualbox.control(machine, 'cut');
+      await manage(['unregistervm', machine, '--delete']);
+    }
+    return machines.map((machine) => `machine ${machine}`);
+  },
+};
+
+async function manage(argv: readonly string[], options: LocalRunOptions = {}): Promise<string> {
+  try {
+    return (await runLocal(['VBoxManage', ...argv], options)).stdout;
+  } catch (thrown) {
+    const isGone =
+      thrown instanceof CommandError && thrown.failure.stderr.includes('VBOX_E_OBJECT_NOT_FOUND');
+    throw isGone ? goneError(argv[1] ?? '', thrown) : thrown;
+  }
+}

@@ -1,0 +1,61 @@
+// bundle.lock.json: the checksums of a bundle that was verified before.
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { asError, UsageError } from '../../../util/errors.ts';
+import { VERSION } from '../plan/names.ts';
+import { type BundleFile, LOCK_FILE } from './contents.ts';
+
+const schema = z.strictObject({
+  schemaVersion: z.literal(1),
+  profile: z.string(),
+  files: z.array(
+    z.strictObject({
+      path: z.string().min(1),
+      sizeBytes: z.int().nonnegative(),
+      sha256: z.string().regex(/^[0-9a-f]{64}$/, 'expected 64 hex digits'),
+    }),
+  ),
+});
+
+export type BundleLock = z.infer<typeof schema>;
+
+/** Returns undefined when there is none. @throws UsageError when it is invalid */
+export async function readLock(folder: string): Promise<BundleLock | undefined> {
+  const path = join(folder, LOCK_FILE);
+  try {
+    return schema.parse(JSON.parse(await readFile(path, 'utf8')));
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    const [issue] = thrown instanceof z.ZodError ? thrown.issues : [];
+    const found = issue ? `${issue.path.join('.')}: ${issue.message}` : asError(thrown).message;
+    throw new UsageError(`invalid lock file ${path}: ${found}`, {
+      cause: asError(thrown),
+      hint: 'copy it again from the source of the bundle, or, if you trust the files, write a new one: holdfast bundle lock --replace',
+    });
+  }
+}
+
+/** Replaces the file atomically. */
+export async function writeLock(folder: string, files: readonly BundleFile[]): Promise<string> {
+  const lock: BundleLock = { schemaVersion: 1, profile: VERSION, files: [...files] };
+  const path = join(folder, LOCK_FILE);
+  await writeFile(`${path}.new`, `${JSON.stringify(lock, null, 2)}\n`);
+  await rename(`${path}.new`, path);
+  return path;
+}
+
+/** One text for each file that differs from the lock. */
+export function deviationsFromLock(files: readonly BundleFile[], lock: BundleLock): string[] {
+  const now = new Map(files.map((file) => [file.path, file]));
+  const then = new Set(lock.files.map(({ path }) => path));
+  const changed = lock.files.flatMap(({ path, sizeBytes, sha256 }) => {
+    const file = now.get(path);
+    if (!file) return [`${path} is missing`];
+    if (file.sha256 === sha256) return [];
+    return [
+      `${path} has changed: sha256 ${file.sha256} (${file.sizeBytes} bytes), expected ${sha256} (${sizeBytes} bytes)`,
+    ];
+  });
+  return [...changed, ...files.filter(({ path }) => !then.has(path)).map(({ path }) => `${path} is new`)];
+}

@@ -1,0 +1,80 @@
+// Finds the files that the plan needs in the bundle folder. `holdfast bundle verify` checks their content.
+import { createHash } from 'node:crypto';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { join, sep } from 'node:path';
+import { asError, UsageError } from '../../../util/errors.ts';
+import type { SeedPlan } from '../plan/plan.ts';
+
+export interface BundleFolder {
+  readonly path: string;
+  /** Relative paths, sorted. */
+  readonly files: readonly string[];
+  /** The content of files that holdfast adds. */
+  readonly added?: ReadonlyMap<string, Buffer>;
+}
+
+/** @throws UsageError when it cannot be read */
+export async function openBundle(path: string): Promise<BundleFolder> {
+  try {
+    const entries = await readdir(path, { recursive: true, withFileTypes: true });
+    const files = entries
+      .filter((entry) => entry.isFile())
+      .map((entry) => join(entry.parentPath, entry.name).slice(join(path, sep).length));
+    return { path, files: files.toSorted() };
+  } catch (thrown) {
+    throw new UsageError(`cannot read the bundle ${path}: ${asError(thrown).message}`, {
+      cause: thrown,
+      hint: 'pass the directory with the files listed in docs/seed-v1.4.5.md',
+    });
+  }
+}
+
+/** @param pattern a path in the bundle; * matches any part of a file name */
+export function matchingFiles({ files }: BundleFolder, pattern: string): readonly string[] {
+  const parts = pattern.split('*').map((part) => part.replaceAll(/[.+?^${}()|[\]\\]/g, '\\$&'));
+  const expression = new RegExp(`^${parts.join('[^/]*')}$`);
+  return files.filter((file) => expression.test(file));
+}
+
+export async function readBundleFile({ path, added }: BundleFolder, file: string): Promise<Buffer> {
+  return added?.get(file) ?? readFile(join(path, file));
+}
+
+/** @param images archives by the name of their image */
+export function withImages(bundle: BundleFolder, images: ReadonlyMap<string, Buffer>): BundleFolder {
+  // "holdfast/logapi:v1"
+  const added = new Map(
+    [...images].map(([name, archive]) => [`${name.replace(/^.*\//, '').replace(':', '/')}.tar`, archive]),
+  );
+  return { ...bundle, files: [...bundle.files, ...added.keys()], added };
+}
+
+/** Changes with the files. Their content can be gigabytes, so only that of added ones is read. */
+export async function versionOf({ path, files, added }: BundleFolder): Promise<string> {
+  const hash = createHash('sha256');
+  for (const file of files) {
+    hash.update(`${file}\n`);
+    const content = added?.get(file);
+    if (content) {
+      hash.update(content);
+      continue;
+    }
+    const { size, mtimeMs } = await stat(join(path, file));
+    hash.update(`${size} ${mtimeMs}\n`);
+  }
+  return hash.digest('hex');
+}
+
+/** @throws UsageError that lists all missing files */
+export function requireAllFiles(bundle: BundleFolder, plan: SeedPlan): void {
+  const wanted = plan.rows.flatMap(({ hosts }) => hosts.flatMap(({ actions }) => actions));
+  const missing = wanted.flatMap((action) =>
+    action.kind === 'bring' && !action.optional && matchingFiles(bundle, action.files).length === 0
+      ? action.files
+      : [],
+  );
+  if (missing.length === 0) return;
+  throw new UsageError(`files missing in the bundle ${bundle.path}: ${[...new Set(missing)].join(', ')}`, {
+    hint: 'see docs/seed-v1.4.5.md for the files of the bundle',
+  });
+}

@@ -1,0 +1,99 @@
+// Performs one action of the plan on one host.
+import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
+import { preferredHolder } from '../../../model/facts.ts';
+import { HoldfastError, UsageError } from '../../../util/errors.ts';
+import { waitFor } from '../../../util/wait.ts';
+import { edited } from '../plan/edits.ts';
+import { INIT_LOG } from '../plan/names.ts';
+import { type PlannedAction, type PlannedCommand, tokenIn, withToken } from '../plan/plan.ts';
+import { matchingFiles, readBundleFile } from './bundle-folder.ts';
+import { isDone } from './shell.ts';
+import { type ActionContext, runWatched } from './supervised.ts';
+
+const BRING_TIMEOUT_MS = 1_200_000;
+const COMMAND_TIMEOUT_MS = 60_000;
+/** Large files are sent through a command, because uploads are limited to small files. */
+const BRING = 'mkdir -p "$(dirname "$1")" && cat > "$1.part" && mv "$1.part" "$1"';
+
+export async function perform(action: PlannedAction, context: ActionContext): Promise<void> {
+  const host = context.lab.host(context.host);
+  switch (action.kind) {
+    case 'command':
+      await performCommand(action, host, context);
+      return;
+    case 'write':
+      await host.upload(action.path, action.content);
+      return;
+    case 'edit': {
+      const before = (await host.download(action.path)).toString('utf8');
+      const after = edited(action.edit, before);
+      if (after !== before) await host.upload(action.path, after);
+      return;
+    }
+    case 'bring':
+      for (const file of matchingFiles(context.bundle, action.files)) {
+        await bring(await readBundleFile(context.bundle, file), `${action.to}/${file}`, host, context.signal);
+      }
+      return;
+    case 'hand-over': {
+      const content = await context.lab.host(action.from).download(action.path);
+      await host.upload(action.path, content, { mode: 0o600 });
+    }
+  }
+}
+
+async function performCommand(action: PlannedCommand, host: Host, context: ActionContext): Promise<void> {
+  const { signal } = context;
+  if (await isDone(action, host, signal)) return;
+  const command = action.command.includes('{{token}}')
+    ? withToken(action.command, await knownToken(context))
+    : action.command;
+  const timeoutMs = actionLimitMs(action);
+  if (action.repeated) {
+    await waitFor(
+      `the expected output of "${command}" on ${host.name}`,
+      { timeoutMs, signal, intervalMs: 500 },
+      async () => {
+        const output = await runWatched({ ...action, command, timeoutMs: COMMAND_TIMEOUT_MS }, host, context);
+        return isAsExpected(action, output) ? { done: undefined } : { missing: `it printed\n${output}` };
+      },
+    );
+    return;
+  }
+  const output = await runWatched({ ...action, command, timeoutMs }, host, context);
+  if (action.keepIn !== undefined) await host.upload(action.keepIn, output, { mode: 0o600 });
+  if (!isAsExpected(action, output)) {
+    throw new HoldfastError(
+      `${host.name}: ${command}\nexited with 0, but its output differs from the design document:\n${output}`,
+      { hint: `the output should match /${action.expect ?? ''}/` },
+    );
+  }
+}
+
+function isAsExpected({ expect }: PlannedCommand, output: string): boolean {
+  return expect === undefined || new RegExp(expect, 'm').test(output);
+}
+
+/** Reads the token from the log on the first master, so that an interrupted installation can continue. */
+async function knownToken({ token, lab }: ActionContext): Promise<string> {
+  if (token.value !== undefined) return token.value;
+  const first = lab.host(preferredHolder(lab.descriptor.topology).name);
+  const log = (await first.download(INIT_LOG)).toString('utf8');
+  token.value = tokenIn(log);
+  if (token.value !== undefined) return token.value;
+  throw new UsageError(`${first.name}: no token found in ${INIT_LOG}, the output of kubeadm init`);
+}
+
+/** Skips files that exist with the same size, because the archives are large. */
+async function bring(content: Buffer, path: string, host: Host, signal: AbortSignal): Promise<void> {
+  const sameSize = 'test "$(stat -c %s "$1" 2> /dev/null)" = "$2"';
+  const isThere = ['sh', '-c', sameSize, 'sh', path, String(content.length)];
+  const { exitCode } = await host.run(isThere, { signal, acceptExitCodes: ANY_EXIT_CODE });
+  if (exitCode === 0) return;
+  await host.run(['sh', '-c', BRING, 'sh', path], { stdin: content, timeoutMs: BRING_TIMEOUT_MS, signal });
+}
+
+export function actionLimitMs(action: PlannedAction): number {
+  if (action.kind === 'bring') return BRING_TIMEOUT_MS;
+  return action.kind === 'command' && action.timeoutS ? action.timeoutS * 1000 : COMMAND_TIMEOUT_MS;
+}

@@ -1,0 +1,99 @@
+// Applies the design document's repairs, each at most once: if an error occurs again, the repair does not work.
+import type { Lab } from '../../../hosts/provider.ts';
+import { HoldfastError } from '../../../util/errors.ts';
+import type { ProgressListener } from '../../../util/progress.ts';
+import type { PlannedRow, SeedPlan } from '../plan/plan.ts';
+import { bashArgv, isDone } from './shell.ts';
+
+/** An error that occurred, and its repair. */
+export interface RepairDone {
+  /** Id of the plan's row with the repair. */
+  readonly row: string;
+  readonly chapter: string;
+  /** The first host where it occurred, and the line of output with the error. */
+  readonly host: string;
+  readonly said: string;
+  /** "<host>: <command>", in order. */
+  readonly commands: readonly string[];
+}
+
+interface Occasion {
+  readonly line: string;
+  readonly host: string;
+  readonly step: string;
+  readonly progress: ProgressListener;
+  readonly signal: AbortSignal;
+}
+
+interface RepairsOptions {
+  readonly lab: Lab;
+  readonly plan: SeedPlan;
+  /** Time during which a retrying program may still print the error; kubeadm retries every five seconds. */
+  readonly lingeringMs?: number;
+}
+
+export class Repairs {
+  readonly done: RepairDone[] = [];
+  readonly plan: SeedPlan;
+  readonly #lab: Lab;
+  readonly #lingeringMs: number;
+  readonly #begun = new Map<PlannedRow, { readonly work: Promise<void>; endedAt?: number }>();
+
+  constructor({ lab, plan, lingeringMs = 20_000 }: RepairsOptions) {
+    this.#lab = lab;
+    this.plan = plan;
+    this.#lingeringMs = lingeringMs;
+  }
+
+  /** @throws HoldfastError when the error persists, or when the repair would destroy data on this host */
+  async repair(planned: PlannedRow, occasion: Occasion): Promise<void> {
+    const { row } = planned;
+    const known = this.#begun.get(planned);
+    if (known?.endedAt !== undefined) {
+      if (row.error?.isRetried && performance.now() - known.endedAt < this.#lingeringMs) return;
+      throw new HoldfastError(
+        `${occasion.host}: the repair from chapter ${row.chapter} of the design document did not help: ${occasion.line.trim()}`,
+        { hint: `the repair was: ${row.seed.join('; ')}` },
+      );
+    }
+    const begun = known ?? { work: this.#repair(planned, occasion) };
+    this.#begun.set(planned, begun);
+    await begun.work;
+    begun.endedAt ??= performance.now();
+  }
+
+  async #repair({ row, hosts }: PlannedRow, { line, host, step, progress, signal }: Occasion): Promise<void> {
+    const said = line.trim();
+    const { hosts: all } = this.#lab.descriptor.topology;
+    const harmed = hosts.find(({ name }) =>
+      all.some((one) => one.name === name && one.roles.includes('etcd')),
+    );
+    if (row.error?.deletesEtcdData && harmed) {
+      throw new HoldfastError(
+        `${host}: ${said}, but the repair "${row.seed.join('; ')}" would delete the data of the etcd member on ${harmed.name}`,
+        {
+          hint: 'do not run etcd on masters, or set another etcdDataDir in the topology (design document, 3.2)',
+        },
+      );
+    }
+    const commands: string[] = [];
+    this.done.push({ row: row.id, chapter: row.chapter, host, said, commands });
+    progress.output(
+      step,
+      `${host}: ${said}; applying the repair from chapter ${row.chapter} of the design document`,
+    );
+    for (const { name, actions } of hosts) {
+      const target = this.#lab.host(name);
+      for (const action of actions) {
+        if (action.kind !== 'command') throw new Error(`row ${row.id}: a repair is made of commands`);
+        if (await isDone(action, target, signal)) continue;
+        commands.push(`${name}: ${action.command}`);
+        progress.output(step, `${name}: ${action.command}`);
+        await target.run(bashArgv(action.command), {
+          signal,
+          acceptExitCodes: action.acceptExitCodes ?? [0],
+        });
+      }
+    }
+  }
+}

@@ -1,0 +1,85 @@
+// Runs a command and watches its output for the design document's known errors. These are repaired while the command
+// retries, or the command is run again.
+import { type Host, shellQuote } from '../../../hosts/host.ts';
+import type { Lab } from '../../../hosts/provider.ts';
+import { CommandError, type CommandFailure, HoldfastError } from '../../../util/errors.ts';
+import type { ProgressListener } from '../../../util/progress.ts';
+import { withLimit } from '../../../util/wait.ts';
+import { unlessCrashing } from '../../build/crash-monitor.ts';
+import { type PlannedCommand, repairsFor } from '../plan/plan.ts';
+import type { BundleFolder } from './bundle-folder.ts';
+import type { Repairs } from './repairs.ts';
+import { bashArgv } from './shell.ts';
+
+export interface InstallContext {
+  readonly lab: Lab;
+  readonly bundle: BundleFolder;
+  readonly repairs: Repairs;
+  readonly progress: ProgressListener;
+  /** Known after kubeadm init has printed it, in this run or an earlier one. */
+  readonly token: { value: string | undefined };
+}
+
+/** The context of one action: its row and its host. */
+export interface ActionContext extends InstallContext {
+  readonly row: string;
+  /** Step name in the progress output. */
+  readonly step: string;
+  readonly host: string;
+  readonly signal: AbortSignal;
+}
+
+type WatchedCommand = Pick<PlannedCommand, 'command' | 'acceptExitCodes'> & { readonly timeoutMs: number };
+
+/** @returns stdout and stderr, combined in order */
+export async function runWatched(
+  action: WatchedCommand,
+  host: Host,
+  context: ActionContext,
+): Promise<string> {
+  // Each error is repaired at most once, which limits the number of attempts.
+  for (let attempt = 0; attempt <= context.repairs.plan.repairs.length; attempt += 1) {
+    const { repaired, ...ending } = await withLimit(action.timeoutMs, context.signal, (limited) => {
+      const run = (signal: AbortSignal) => runOnce(action.command, host, { ...context, signal });
+      return action.command.startsWith('kubeadm ') ? unlessCrashing(host, limited, run) : run(limited);
+    });
+    if ((action.acceptExitCodes ?? [0]).includes(ending.exitCode ?? -1)) return ending.stdout;
+    if (repaired === 0) throw new CommandError(ending);
+  }
+  throw new HoldfastError(`${host.name}: ${action.command}: still fails after all repairs`);
+}
+
+/** `repaired`: number of errors that were repaired while it ran. */
+async function runOnce(
+  command: string,
+  host: Host,
+  context: ActionContext,
+): Promise<CommandFailure & { readonly repaired: number }> {
+  const startedAt = performance.now();
+  const argv = bashArgv(command);
+  const stream = await host.stream(argv, { signal: context.signal });
+  const lines: string[] = [];
+  const repairs: Promise<void>[] = [];
+  for await (const line of stream.lines) {
+    lines.push(line);
+    context.progress.output(context.step, `${host.name}: ${line}`);
+    for (const planned of repairsFor(context.repairs.plan, context.row, line)) {
+      const repair = context.repairs.repair(planned, { ...context, line });
+      repair.catch(() => void stream.close());
+      repairs.push(repair);
+    }
+  }
+  await Promise.all(repairs);
+  const { exitCode, reason } = await stream.done;
+  context.signal.throwIfAborted();
+  return {
+    host: host.name,
+    commandLine: shellQuote(argv),
+    exitCode,
+    stdout: lines.map((line) => `${line}\n`).join(''),
+    stderr: '',
+    durationMs: performance.now() - startedAt,
+    ...(reason !== undefined && { reason }),
+    repaired: repairs.length,
+  };
+}

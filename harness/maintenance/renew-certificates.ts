@@ -1,0 +1,81 @@
+// Renews the certificates of a control-plane node with kubeadm, and restarts the programs that use them.
+//
+// kubeadm's page restarts them by moving their manifests away for 20 s. Here they are ended instead, so that a node never stays without its
+// manifests, whatever happens meanwhile.
+import type { Cluster } from '../cluster/cluster.ts';
+import { restartStaticPods, staticPodPids } from '../config/static-pods.ts';
+import type { Host } from '../hosts/host.ts';
+import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
+import type { ProcessName } from '../model/description.ts';
+import { apiPort } from '../model/facts.ts';
+import type { Evidence } from '../record/events.ts';
+import { waitFor } from '../util/wait.ts';
+import { type Operation, restarting, stackedEtcd } from './operation.ts';
+
+/** Without the API, kubeadm first waits for its configuration. */
+const RENEW_TIMEOUT_MS = 150_000;
+/** kubelet may wait before it starts a pod again. */
+const BACK_TIMEOUT_MS = 120_000;
+
+const STORED = 'openssl x509 -noout -serial -in /etc/kubernetes/pki/apiserver.crt';
+/** Prints the serial number of the apiserver's certificate: of the one on the disk, and of the one that clients get. $1: its address. */
+const SERIALS = `${STORED}
+openssl s_client -connect "$1" < /dev/null 2> /dev/null | openssl x509 -noout -serial
+curl -fsSk -m 2 "https://$1/readyz" > /dev/null`;
+
+export function renewCertificates({ lab, topology }: Cluster, name: string): Operation {
+  const host = lab.host(name);
+  const address = `${host.address}:${apiPort(topology)}`;
+  // They read their certificates only when they start.
+  const programs = [...CONTROL_PLANE, ...stackedEtcd(topology, name)];
+  let former = '';
+  let pids: readonly string[] = [];
+  return {
+    kind: 'renew-certificates',
+    host: name,
+    effect: restarting(name, programs),
+    changes: [],
+    begin: async () => {
+      former = (await host.run(STORED.split(' '), { timeoutMs: 10_000 })).stdout.trim();
+      await host.run(['kubeadm', 'certs', 'renew', 'all'], { timeoutMs: RENEW_TIMEOUT_MS });
+      pids = await pidsOn(host, programs);
+      const fromNs = process.hrtime.bigint();
+      await host.run(['sh', '-c', restartStaticPods(programs)], { timeoutMs: 10_000 });
+      return { fromNs, toNs: process.hrtime.bigint() };
+    },
+    finish: async () => {
+      const served = await servedCertificate(host, address, former);
+      // The apiserver serves a new certificate without a restart too.
+      const left = (await pidsOn(host, programs)).filter((pid) => pids.includes(pid)).length;
+      const detail = `${pids.length - left} of ${pids.length} processes of ${programs.join(', ')} have ended`;
+      return [served, { witness: `kernel of ${name}`, holds: pids.length > 0 && left === 0, detail }];
+    },
+  };
+}
+
+async function pidsOn(host: Host, programs: readonly ProcessName[]): Promise<readonly string[]> {
+  const script = programs.map((one) => `{ ${staticPodPids(one)}; } || true`).join('\n');
+  return (await host.run(['sh', '-c', script], { timeoutMs: 10_000 })).stdout.split('\n').filter(Boolean);
+}
+
+async function servedCertificate(host: Host, address: string, former: string): Promise<Evidence> {
+  const limit = { timeoutMs: BACK_TIMEOUT_MS, intervalMs: 500 };
+  const served = await waitFor(`the new certificate of ${host.name}`, limit, async () => {
+    const { stored, served } = await serialsOf(host, address);
+    return served === stored && served !== former ? { done: served } : { missing: `it serves ${served}` };
+  });
+  return {
+    witness: `TLS handshake with ${address}`,
+    holds: true,
+    detail: `${former} was replaced by ${served}`,
+  };
+}
+
+async function serialsOf(
+  host: Host,
+  address: string,
+): Promise<{ readonly stored: string; readonly served: string }> {
+  const { stdout } = await host.run(['sh', '-euc', SERIALS, 'sh', address], { timeoutMs: 10_000 });
+  const [stored = '', served = ''] = stdout.trim().split('\n');
+  return { stored, served };
+}

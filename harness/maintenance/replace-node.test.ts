@@ -1,0 +1,42 @@
+// test/clusters/attach.test.ts replaces a node of a real cluster.
+import { expect, test } from 'vitest';
+import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { loadTopology } from '../config/read-topology.ts';
+import { replaceNode } from './replace-node.ts';
+
+function clusterOf(name?: string): { readonly cluster: Cluster; readonly lab: FakeLab } {
+  const { topology } = loadTopology(name);
+  const request = (): Promise<object> => Promise.resolve({ status: 200, body: '{}' });
+  const lab = fakeLab(topology);
+  return { lab, cluster: { lab, topology, request } as unknown as Cluster };
+}
+
+test.each([
+  ['reference', 'node', 'is not a control-plane node'],
+  ['single', 'master', 'is the only control-plane node'],
+] as const)('in the topology %s, a %s is left alone', async (name, role, reason) => {
+  const { cluster, lab } = clusterOf(name);
+  const host = cluster.topology.hosts.find(({ roles }) => roles.includes(role))?.name ?? '';
+  await expect(replaceNode(cluster, host).begin()).rejects.toThrow(`${host} ${reason}`);
+  expect(lab.host(host).commands).toEqual([]);
+});
+
+test.each(['failed', 'dead'])('a replacement whose unit is %s is not started again', async (state) => {
+  const { cluster, lab } = clusterOf();
+  const host = lab.host('10-10-102-91.master');
+  host.when('sh -c', { stdout: `${state}\nleaving\n` }).when('tail', { stdout: 'cannot join\n' });
+  await expect(replaceNode(cluster, host.name).finish()).rejects.toMatchObject({
+    message: `the replacement of ${host.name} failed: cannot join`,
+    hint: 'the script and its log are on that host, in /var/lib/holdfast/replaced-node',
+  });
+});
+
+test('a node without the key of its authority is left alone', async () => {
+  const { cluster, lab } = clusterOf();
+  const host = lab.host('10-10-102-91.master').when('sh -c', { stdout: '/etc/kubernetes/pki/ca.key\n' });
+  await expect(replaceNode(cluster, host.name).begin()).rejects.toThrow(
+    'it has no /etc/kubernetes/pki/ca.key',
+  );
+  expect([host.commands.length, host.files.size]).toEqual([1, 0]);
+});

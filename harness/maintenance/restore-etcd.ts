@@ -1,0 +1,171 @@
+// Restores etcd from a snapshot, as after the loss of all members.
+//
+// Each member gets new data from the same file, so it forgets everything written afterwards. Kubernetes clients rely on revisions that
+// only grow: the restored ones continue far above those that were given out, and older ones count as compacted, so that every watch
+// starts again (etcd.io, "Disaster recovery", "Restoring with revision bump").
+import type { Cluster } from '../cluster/cluster.ts';
+import { staticPodPids } from '../config/static-pods.ts';
+import { type Host, shellQuote } from '../hosts/host.ts';
+import { type HostPlan, hostsWithRole } from '../model/description.ts';
+import { etcdctlFlags, etcdShell } from '../model/etcd-shell.ts';
+import type { Evidence } from '../record/events.ts';
+import { EnvironmentError } from '../util/errors.ts';
+import type { Operation } from './operation.ts';
+
+/** On every member, for the snapshot and the programs of etcd. */
+const FOLDER = '/var/lib/holdfast/etcd-restore';
+const SNAPSHOT = `${FOLDER}/snapshot.db`;
+/** In the data directory of every member. */
+const FORMER_DATA = 'member.before-restore';
+const TIMEOUT_MS = 120_000;
+/** More than a cluster writes between two snapshots. The documentation of etcd has the same number. */
+const REVISION_BUMP = 1_000_000_000;
+
+/** Takes the programs from the container of etcd, which have its version, else from the host. Prints what is missing. */
+const COPY_PROGRAMS = `rm -rf ${FOLDER}
+mkdir -p -m 700 ${FOLDER}
+etcd=$({ ${staticPodPids('etcd')}; } | head -n 1)
+for name in etcdctl etcdutl; do
+  for path in /proc/$etcd/root/usr/local/bin/$name $(command -v $name || true); do
+    [ ! -e $path ] || [ -e ${FOLDER}/$name ] || cp -L $path ${FOLDER}/$name
+  done
+  [ -e ${FOLDER}/$name ] || { echo "$name is missing"; exit; }
+done
+${FOLDER}/etcdutl snapshot restore --help | grep -q -e --bump-revision || echo "etcdutl has no --bump-revision"`;
+
+interface Member {
+  readonly name: string;
+  readonly peerURLs: readonly string[];
+}
+
+export interface EtcdSnapshot {
+  /** The last one that it contains. */
+  readonly revision: number;
+  /** As etcd lists them. */
+  readonly members: readonly Member[];
+}
+
+/**
+ * Saves the data of the first member on the hosts of all members. `clearEtcdSnapshot` removes it.
+ * @throws EnvironmentError if it could not be restored; then the cluster is unchanged
+ */
+export async function saveEtcd({ lab, topology }: Cluster): Promise<EtcdSnapshot> {
+  const plans = hostsWithRole(topology, 'etcd');
+  const hosts = plans.map(({ name }) => lab.host(name));
+  const [first, ...others] = hosts;
+  if (!first) throw new EnvironmentError('no host of this cluster runs etcd');
+  await Promise.all(hosts.map(copyPrograms));
+  const listing = `${etcdShell(topology, first.name)}\netcd cluster/member/list '{}'`;
+  const { members = [] } = await lastLineOf<Partial<EtcdSnapshot>>(first, listing);
+  const [listed, known] = [members.map(({ name }) => name), plans.map(memberName)].map((names) =>
+    names.toSorted().join(', '),
+  );
+  if (listed !== known) {
+    throw new EnvironmentError(
+      `etcd has the members ${listed}, but the hosts of the inventory run ${known}`,
+      {
+        hint: 'add the hosts of all members to the inventory, and attach the cluster again',
+      },
+    );
+  }
+  const { revision } = await lastLineOf<Status>(
+    first,
+    `ETCDCTL_API=3 ${FOLDER}/etcdctl ${etcdctlFlags(topology, first.name)} snapshot save ${SNAPSHOT} > /dev/null
+${FOLDER}/etcdutl snapshot status ${SNAPSHOT} --write-out json`,
+  );
+  const snapshot = await first.download(SNAPSHOT);
+  await Promise.all(others.map((host) => host.upload(SNAPSHOT, snapshot, { mode: 0o600 })));
+  return { revision, members };
+}
+
+async function copyPrograms(host: Host): Promise<void> {
+  const { stdout } = await host.run(['sh', '-euc', COPY_PROGRAMS], { timeoutMs: TIMEOUT_MS });
+  if (stdout.trim() === '') return;
+  throw new EnvironmentError(`cannot restore etcd on ${host.name}: ${stdout.trim()}`, {
+    hint: 'install etcdctl and etcdutl of version 3.5.10 or newer there',
+  });
+}
+
+/** Idempotent. The snapshot contains all Secrets of the cluster. */
+export async function clearEtcdSnapshot({ lab, topology }: Cluster): Promise<void> {
+  const clear = (plan: HostPlan): Promise<unknown> =>
+    lab.host(plan.name).run(['rm', '-rf', FOLDER, restoredData(plan)]);
+  await Promise.all(hostsWithRole(topology, 'etcd').map(clear));
+}
+
+/** Replaces the data of all members, whose etcd must be stopped, with the snapshot. */
+export function restoreEtcd({ lab, topology }: Cluster, { revision, members }: EtcdSnapshot): Operation {
+  const plans = hostsWithRole(topology, 'etcd');
+  let evidence: readonly Evidence[] = [];
+  return {
+    kind: 'restore-etcd',
+    host: plans.map(({ name }) => name),
+    effect: { etcdRestoredTo: revision },
+    changes: [],
+    begin: async () => {
+      // Members with data of different origin cannot form a cluster, so all have it ready before the first one uses it.
+      await Promise.all(
+        plans.map((plan) =>
+          lab.host(plan.name).run(['sh', '-euc', unpacking(plan, members)], { timeoutMs: TIMEOUT_MS }),
+        ),
+      );
+      const fromNs = process.hrtime.bigint();
+      evidence = await Promise.all(plans.map((plan) => replaceData(lab.host(plan.name), plan, revision)));
+      return { fromNs, toNs: process.hrtime.bigint() };
+    },
+    finish: () => Promise.resolve(evidence),
+  };
+}
+
+/** Shell. Changes nothing that etcd uses. */
+function unpacking(plan: HostPlan, members: readonly Member[]): string {
+  const name = memberName(plan);
+  const own = members.find((member) => member.name === name)?.peerURLs ?? [];
+  const all = members.flatMap((member) => member.peerURLs.map((url) => `${member.name}=${url}`));
+  const [data, restored] = [plan.etcdDataDir ?? '', restoredData(plan)].map((path) => shellQuote([path]));
+  const flags = [
+    '--name',
+    name,
+    '--initial-cluster',
+    all.join(),
+    '--initial-advertise-peer-urls',
+    own.join(),
+  ];
+  return `if { ${staticPodPids('etcd')}; } > /dev/null; then echo "etcd is running" >&2; exit 1; fi
+rm -rf ${restored}
+${FOLDER}/etcdutl snapshot restore ${SNAPSHOT} --data-dir ${restored} ${shellQuote(flags)} \\
+  --bump-revision ${REVISION_BUMP} --mark-compacted 2>&1
+chown -R --reference=${data} ${restored}`;
+}
+
+/** The data directory itself stays, because it is often a disk of its own. */
+async function replaceData(host: Host, plan: HostPlan, wanted: number): Promise<Evidence> {
+  const { revision } = await lastLineOf<Status>(
+    host,
+    `cd ${shellQuote([plan.etcdDataDir ?? ''])}
+rm -rf ${FORMER_DATA}
+mv member ${FORMER_DATA}
+mv ${shellQuote([`${restoredData(plan)}/member`])} member
+${FOLDER}/etcdutl snapshot status member/snap/db --write-out json`,
+  );
+  return {
+    witness: `data of etcd on ${host.name}`,
+    holds: revision >= wanted + REVISION_BUMP,
+    detail: `restored to revision ${wanted}, continues after ${revision}`,
+  };
+}
+
+type Status = Pick<EtcdSnapshot, 'revision'>;
+
+async function lastLineOf<Json>(host: Host, script: string): Promise<Json> {
+  const { stdout } = await host.run(['sh', '-euc', script], { timeoutMs: TIMEOUT_MS });
+  return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as Json;
+}
+
+function memberName({ name, etcdName = name }: HostPlan): string {
+  return etcdName;
+}
+
+function restoredData({ etcdDataDir = '' }: HostPlan): string {
+  return `${etcdDataDir}/holdfast-restored`;
+}

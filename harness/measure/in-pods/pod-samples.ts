@@ -1,0 +1,106 @@
+// Brings the samples of all probe pods into the journal, now or when the API answers again.
+import type { V1Pod } from '@kubernetes/client-node';
+import type { Api } from '../../kube/client.ts';
+import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
+import type { RunClock } from '../../util/clock.ts';
+import { asError } from '../../util/errors.ts';
+import { letTimePass } from '../../util/wait.ts';
+import { PodLog } from './pod-log.ts';
+import { probePodsIn } from './probe-pods.ts';
+
+/** The first readings measure the clocks of the nodes. */
+const FIRST_INTERVAL_MS = 200;
+const FIRST_READINGS = 15;
+const INTERVAL_MS = 2_000;
+/** For the last samples, in case the API or a node does not answer at the end. */
+const LAST_TIMEOUT_MS = 30_000;
+
+export interface PodSamplesOptions {
+  readonly api: Api;
+  readonly namespace: string;
+  readonly definitions: readonly ProbeDefinition[];
+  readonly journal: JournalWriter;
+  readonly clock: RunClock;
+}
+
+export class PodSamples {
+  readonly #options: PodSamplesOptions;
+  readonly #fromMs: number;
+  /** By name of the pod. */
+  readonly #logs = new Map<string, PodLog>();
+  readonly #ending = new AbortController();
+  readonly #work: Promise<void>;
+  #problem: string | undefined;
+
+  constructor(options: PodSamplesOptions) {
+    this.#options = options;
+    this.#fromMs = options.clock.now();
+    this.#work = this.#readOn();
+  }
+
+  /** Resolves when all samples until now are in the journal, or a note about what is missing. */
+  async stop(): Promise<void> {
+    const { journal, clock } = this.#options;
+    const untilMs = clock.now();
+    this.#ending.abort();
+    await this.#work;
+    const isMissing = ({ readUntilMs }: PodLog): boolean => readUntilMs < untilMs;
+    const logs = (): readonly PodLog[] => [...this.#logs.values()];
+    while (clock.now() < untilMs + LAST_TIMEOUT_MS) {
+      await this.#read();
+      if (this.#problem === undefined && !logs().some(isMissing)) break;
+      await letTimePass(FIRST_INTERVAL_MS);
+    }
+    for (const log of logs()) {
+      const why = log.problem ?? this.#problem ?? 'its log has none';
+      const text = `the last samples from ${log.node} could not be read: ${why}`;
+      if (isMissing(log)) journal.append({ type: 'note', atMs: clock.now(), text });
+      log.end(untilMs);
+    }
+  }
+
+  async #readOn(): Promise<void> {
+    const { signal } = this.#ending;
+    for (let readings = 0; !signal.aborted; readings += 1) {
+      await this.#read();
+      // Pods write at regular intervals. Readings at the same moments in them would not narrow the offset of the clocks.
+      const intervalMs =
+        (readings < FIRST_READINGS ? FIRST_INTERVAL_MS : INTERVAL_MS) * (0.9 + Math.random() / 5);
+      await letTimePass(intervalMs, signal).catch(() => undefined);
+    }
+  }
+
+  /** Never rejects. */
+  async #read(): Promise<void> {
+    const { api, namespace } = this.#options;
+    try {
+      const pods = await probePodsIn(api, namespace);
+      for (const pod of pods) this.#know(pod);
+      for (const [name, log] of this.#logs) {
+        if (pods.some(({ metadata }) => metadata?.name === name)) continue;
+        this.#logs.delete(name);
+        log.end(log.readUntilMs, 'its pod was deleted');
+      }
+      await Promise.all([...this.#logs.values()].map((log) => log.read()));
+      this.#problem = undefined;
+    } catch (thrown) {
+      this.#problem = asError(thrown).message;
+    }
+  }
+
+  #know({ metadata, spec, status }: V1Pod): void {
+    const name = metadata?.name ?? '';
+    const hasStarted = status?.containerStatuses?.some(
+      ({ state, restartCount }) => state?.running ?? restartCount > 0,
+    );
+    const node = spec?.nodeName;
+    if (!hasStarted || node === undefined || this.#logs.has(name)) return;
+    const { api, namespace, definitions, journal, clock } = this.#options;
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
+    const own = definitions.filter(({ from }) => from === node);
+    this.#logs.set(
+      name,
+      new PodLog({ api, path, node, definitions: own, journal, clock, fromMs: this.#fromMs }),
+    );
+  }
+}

@@ -1,0 +1,42 @@
+// Starts the clients of --load on the observer, where clients of the cluster would be.
+import { posix } from 'node:path';
+import type { Lab } from '../../hosts/provider.ts';
+import { bundleProgram } from '../../util/processes/bundle.ts';
+import type { LoadConfig, LoadReport } from './levels.ts';
+
+const CLIENTS = new URL('./clients/main.ts', import.meta.url);
+const PROGRAMS = '/usr/local/lib/holdfast';
+
+export interface Clients {
+  /** Resolves with the reason when the clients end by themselves. */
+  readonly ended: Promise<string>;
+  /** Idempotent. */
+  stop(): Promise<void>;
+}
+
+export async function startClients(
+  { observer, places }: Pick<Lab, 'observer' | 'places'>,
+  config: LoadConfig,
+  onReport: (report: LoadReport) => void,
+): Promise<Clients> {
+  const path = posix.join(places?.programs ?? PROGRAMS, 'load.mjs');
+  await observer.upload(path, await bundleProgram(CLIENTS));
+  const stream = await observer.stream(['node', path]);
+  stream.write(`${JSON.stringify(config)}\n`);
+  const read = async (): Promise<string> => {
+    for await (const line of stream.lines) {
+      if (line.startsWith('{')) onReport(JSON.parse(line) as LoadReport);
+    }
+    const { reason, exitCode, stderr } = await stream.done;
+    return `${reason ?? `exit code ${exitCode ?? 'unknown'}`} ${stderr.trim().slice(-500)}`.trim();
+  };
+  const ended = read();
+  ended.catch(() => undefined);
+  return {
+    ended,
+    stop: async () => {
+      await stream.close();
+      await ended.catch(() => undefined);
+    },
+  };
+}

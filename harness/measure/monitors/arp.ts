@@ -1,0 +1,71 @@
+// Watches the observer's own ARP entry for the VIP, which decides where its packets to the VIP go. The kernel reports every
+// change of an entry's link address and its deletion (net/core/neighbour.c, __neigh_update), about 50 µs after the gratuitous
+// ARP that caused it. A new entry is reported only once it is resolved.
+import type { Host } from '../../hosts/host.ts';
+import type { ArpEntry } from '../../record/events.ts';
+import { monitorCommand, type MonitorUpdate, MonitorView } from './monitor-view.ts';
+import { startStreamWatch, type Watch, type VipWatchOptions, type WatchedStream } from './stream.ts';
+
+export interface ArpWatchOptions extends VipWatchOptions {
+  /** The host with the ARP entry. */
+  readonly host: Host;
+  /** By IP address and by link-layer address, lower case with colons. */
+  readonly owners: ReadonlyMap<string, { readonly host: string }>;
+}
+
+/**
+ * Resolves when the first snapshot is recorded.
+ * @throws HoldfastError on timeout, with the last error of the host
+ */
+export function startArpWatch(options: ArpWatchOptions): Promise<Watch> {
+  const { host, vip, owners, journal } = options;
+  const argv = monitorCommand('neigh', '-o', '-4', 'neigh', 'show', 'to', vip);
+  const open: WatchedStream['open'] = (stamp) => {
+    const view = arpView(vip);
+    return {
+      read: (line) => {
+        for (const { epochMs, ...change } of view.read(line)) {
+          const owner = owners.get(change.linkAddress ?? '');
+          journal.append({ type: 'arp.entry', ...stamp(epochMs), ...change, ...owner });
+        }
+        return view.hasSnapshot;
+      },
+      finish: (atMs, end) => {
+        journal.append({ type: 'arp.entry', atMs, source: 'lost' });
+        if (end) journal.append({ type: 'note', atMs, text: end.text });
+      },
+    };
+  };
+  return startStreamWatch(`first snapshot of the ARP entry of ${host.name}`, options, [
+    { host, what: 'ARP monitor', argv, open },
+  ]);
+}
+
+type Entry = Pick<ArpEntry, 'linkAddress' | 'state'>;
+export type ArpChange = Entry & Pick<MonitorUpdate, 'epochMs' | 'source'>;
+
+// iproute2 6.1, ipneigh.c: "10.10.102.21 dev eth0 lladdr 02:42:0a:0a:66:5b STALE", "Deleted 10.10.102.21 dev eth0 FAILED".
+const ENTRY =
+  /^(Deleted )?(\S+) dev \S+ .*?(?:lladdr ([0-9a-f:]{17}) .*?)?\b(NONE|INCOMPLETE|REACHABLE|STALE|DELAY|PROBE|FAILED|NOARP|PERMANENT)\b/;
+/** States without a usable link address (all except NUD_VALID in neighbour.h). */
+const UNRESOLVED: readonly string[] = ['NONE', 'INCOMPLETE', 'FAILED'];
+
+export function arpView(vip: string): MonitorView<ArpChange> {
+  let known: Entry | undefined;
+  return new MonitorView(({ epochMs, entries, source }) => {
+    const found = entries.flatMap((line) => parseEntry(line, vip) ?? []).at(-1);
+    if (source === 'event') {
+      const isKnown = found?.linkAddress === known?.linkAddress && found?.state === known?.state;
+      if (!found || isKnown) return undefined;
+    }
+    known = found ?? {};
+    return { epochMs, ...known, source };
+  });
+}
+
+function parseEntry(line: string, vip: string): Entry | undefined {
+  const [, deleted, address, linkAddress, state] = ENTRY.exec(line) ?? [];
+  if (state === undefined || address !== vip) return undefined;
+  if (deleted !== undefined) return {};
+  return { state, ...(linkAddress !== undefined && !UNRESOLVED.includes(state) && { linkAddress }) };
+}

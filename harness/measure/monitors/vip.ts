@@ -1,0 +1,74 @@
+// Watches which host holds the VIP, from the address events of the kernels of all control-plane nodes. A host that goes down is
+// recorded as lost and watched again, starting with a new snapshot, as soon as it answers.
+import type { Host } from '../../hosts/host.ts';
+import { monitorCommand, type MonitorUpdate, MonitorView } from './monitor-view.ts';
+import { startStreamWatch, type Watch, type VipWatchOptions, type WatchedStream } from './stream.ts';
+
+/**
+ * Resolves when the first snapshot of every host is recorded.
+ * @param options with the hosts that may hold the VIP, and what to do when one answers again
+ * @throws HoldfastError on timeout, with the last error of each host
+ */
+export function startVipWatch(
+  options: VipWatchOptions & { readonly hosts: readonly Host[]; readonly onReturn?: (host: Host) => void },
+): Promise<Watch> {
+  const { hosts, vip, journal, onReturn } = options;
+  const lost = new Set<Host>();
+  const argv = monitorCommand('address', '-o', '-4', 'address', 'show');
+  const watched = (host: Host): WatchedStream => ({
+    host,
+    what: 'address monitor',
+    argv,
+    open: (stamp) => {
+      if (lost.delete(host)) onReturn?.(host);
+      const view = addressView(vip);
+      return {
+        read: (line) => {
+          for (const { epochMs, ...change } of view.read(line)) {
+            journal.append({ type: 'vip.address', ...stamp(epochMs), host: host.name, ...change });
+          }
+          return view.hasSnapshot;
+        },
+        finish: (atMs, end) => {
+          if (!end) return;
+          if (end.exitCode === undefined) {
+            lost.add(host);
+            journal.append({ type: 'vip.address', atMs, host: host.name, present: false, source: 'lost' });
+          } else {
+            // The host is still up and may hold the VIP; the next snapshot will show.
+            journal.append({ type: 'note', atMs, text: end.text });
+          }
+        },
+      };
+    },
+  });
+  const names = hosts.map(({ name }) => name).join(', ');
+  return startStreamWatch(`first snapshot of the addresses of ${names}`, options, hosts.map(watched));
+}
+
+type AddressChange = Pick<MonitorUpdate, 'epochMs' | 'source'> & { readonly present: boolean };
+
+// "Deleted 3: eth0    inet 10.10.102.21/24 scope global eth0\ …"
+const ENTRY = /^(Deleted )?(\d+: \S+ +inet (\S+))/;
+
+/**
+ * Adding an existing address is not a change.
+ * @param vip without prefix length
+ */
+export function addressView(vip: string): MonitorView<AddressChange> {
+  /** Interface and address, because an address can be on two interfaces or have two prefix lengths. */
+  const places = new Set<string>();
+  let wasPresent: boolean | undefined;
+  return new MonitorView(({ epochMs, entries, source }) => {
+    for (const entry of entries) {
+      const [, deleted, place, address] = ENTRY.exec(entry) ?? [];
+      if (place === undefined || address?.split('/')[0] !== vip) continue;
+      if (deleted === undefined) places.add(place);
+      else places.delete(place);
+    }
+    const present = places.size > 0;
+    if (present === wasPresent) return undefined;
+    wasPresent = present;
+    return { epochMs, present, source };
+  });
+}

@@ -1,0 +1,69 @@
+// Captures the VRRP adverts and gratuitous ARP of the VIP's hosts on the observer's interface. Missing packets mean something
+// only while the capture runs, so its start and end are recorded too.
+import type { ArpWatchOptions } from './arp.ts';
+import { startStreamWatch, type Watch, type WatchedStream } from './stream.ts';
+import { parseWireLine, wireFilter } from './wire-lines.ts';
+
+/** Number of other tcpdump messages to keep, for the error if it ends. */
+const REMARKS_KEPT = 3;
+/** Missing permissions or a missing tcpdump, where retrying is pointless. */
+const FORBIDDEN = /operation not permitted|don't have permission|tcpdump: not found/i;
+
+/**
+ * tcpdump reports dropped packets when it is terminated, so a background process waits for input and then terminates it.
+ * tcpdump replaces the shell's process, and the background process checks that this is still the case. Its standard error is
+ * needed to detect that it is listening. Without immediate mode, the kernel delays packets by a second.
+ */
+const CAPTURE_SCRIPT = `
+device=$(ip -o route get "$1" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')
+exec 3<&0
+( read -r _ <&3; [ "$(cat /proc/$$/comm)" = tcpdump ] && kill $$ ) >/dev/null 2>&1 &
+exec tcpdump -n -l -e -tt --immediate-mode -s 256 -i "$device" "$2" 2>&1 </dev/null 3<&-
+`;
+
+/**
+ * Resolves when the capture is running.
+ * @throws HoldfastError with the messages of tcpdump if it fails to start
+ */
+export function startWireWatch(options: ArpWatchOptions): Promise<Watch> {
+  const { host, vip, owners, journal, clock } = options;
+  const argv = ['sh', '-c', CAPTURE_SCRIPT, 'sh', vip, wireFilter(vip)];
+  const open: WatchedStream['open'] = (stamp) => {
+    let remarks: string[] = [];
+    let dropped: number | undefined;
+    let isListening = false;
+    return {
+      read: (line) => {
+        const parsed = parseWireLine(line, vip);
+        if (!parsed) {
+          remarks = [...remarks, line].slice(-REMARKS_KEPT);
+        } else if (parsed.kind === 'dropped') {
+          dropped = parsed.packets;
+        } else if (parsed.kind === 'listening') {
+          isListening = true;
+          journal.append({ type: 'capture', atMs: clock.now(), state: 'started' });
+        } else if (parsed.kind === 'advert') {
+          const { epochMs, advert } = parsed;
+          const sender = owners.get(advert.source);
+          journal.append({ type: 'vrrp.advert', ...stamp(epochMs), ...advert, ...sender });
+        } else {
+          const { epochMs, linkAddress } = parsed;
+          const sender = owners.get(linkAddress);
+          journal.append({ type: 'arp.gratuitous', ...stamp(epochMs), linkAddress, ...sender });
+        }
+        return isListening;
+      },
+      finish: (atMs, end) =>
+        journal.append({
+          type: 'capture',
+          atMs,
+          state: 'stopped',
+          ...(dropped !== undefined && { dropped }),
+          ...(end && { detail: [end.text, ...remarks].join('; ') }),
+        }),
+    };
+  };
+  return startStreamWatch(`capture on ${host.name}`, options, [
+    { host, what: 'capture', argv, open, endsWithSummary: true, permanentErrors: FORBIDDEN },
+  ]);
+}

@@ -1,0 +1,61 @@
+// The prober: a client on the lab network that sends requests at fixed intervals and prints the results. It runs on the
+// observer as a single file without dependencies (Node ≥ 18) and ends with its standard input.
+import { once } from 'node:events';
+import { constants, setPriority } from 'node:os';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClientIdentity } from '../../kube/client.ts';
+import type { ProbesStopped } from '../../record/events.ts';
+import type { Mark, ProberConfig } from '../probes/protocol.ts';
+import { LineWriter } from './line-writer.ts';
+import { startProbing } from './probe.ts';
+import { WATCH_ONLY, watchCluster } from './watch-process.ts';
+
+/** Time limit for the last lines if the output is not read. */
+const LAST_LINES_TIMEOUT_MS = 1000;
+
+async function main(): Promise<void> {
+  raisePriority();
+  const stopping = new AbortController();
+  const stop = (reason: string, ordered = false): void => stopping.abort({ reason, ordered });
+  process.once('SIGTERM', () => stop('SIGTERM'));
+
+  const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+  const config = JSON.parse(String((await input.next()).value)) as ProberConfig;
+  const { maxDurationMs } = config;
+  const limit = setTimeout(() => stop(`maximum duration of ${maxDurationMs} ms reached`), maxDurationMs);
+  const output = new LineWriter(1, () => stop('standard output closed'));
+  const probing = await startProbing(config, output);
+  const obey = async (): Promise<void> => {
+    for await (const line of input) {
+      const [, order, argument = ''] = /^(\w+) ?(.*)$/.exec(line) ?? [];
+      if (order === 'client') probing.renew(JSON.parse(argument) as ClientIdentity);
+      else if (order === 'mark') {
+        limit.refresh();
+        void probing.mark(JSON.parse(argument) as Mark);
+      } else stop('stopped by the harness', true);
+    }
+    stop('standard input closed');
+  };
+  void obey();
+  if (!stopping.signal.aborted) await once(stopping.signal, 'abort');
+  await probing.stop();
+  const end = stopping.signal.reason as Pick<ProbesStopped, 'reason' | 'ordered'>;
+  output.write({ t: String(process.hrtime.bigint()), type: 'probes.stopped', ...end });
+  await Promise.race([output.end(), sleep(LAST_LINES_TIMEOUT_MS)]);
+  // Open handles must not keep this process running.
+  process.exit(0);
+}
+
+/** Waiting for the CPU would distort the samples. Without permission, the noise measurement shows that. */
+function raisePriority(): void {
+  try {
+    setPriority(constants.priority.PRIORITY_HIGHEST);
+  } catch {
+    // Not permitted.
+  }
+}
+
+// Ctrl-C also reaches this process if holdfast started it on the same terminal. holdfast decides when it ends.
+process.on('SIGINT', () => undefined);
+await (process.argv.includes(WATCH_ONLY) ? watchCluster() : main());

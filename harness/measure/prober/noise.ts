@@ -1,0 +1,91 @@
+// Measures the prober's own disturbances per time window, which shows how far its samples can be trusted.
+import { readFileSync } from 'node:fs';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import type { ProberLine } from '../probes/protocol.ts';
+
+const EVENT_LOOP_RESOLUTION_MS = 20;
+
+export class NoiseMeter {
+  readonly #eventLoopDelay = monitorEventLoopDelay({ resolution: EVENT_LOOP_RESOLUTION_MS });
+  #last = readCounters();
+  #latenessMs: number[] = [];
+  #lost = 0;
+
+  constructor() {
+    this.#eventLoopDelay.enable();
+  }
+
+  observe(lateMs: number, lost: number): void {
+    this.#latenessMs.push(lateMs);
+    this.#lost += lost;
+  }
+
+  /** Returns the window since the last call and starts the next one. */
+  take(): ProberLine {
+    const [from, to] = [this.#last, readCounters()];
+    const windowMs = to.monotonicMs - from.monotonicMs;
+    const lateness = this.#latenessMs.sort((a, b) => a - b);
+    const line: ProberLine = {
+      t: String(to.atNs),
+      type: 'noise',
+      windowMs: round(windowMs),
+      latenessMsP99: round(lateness[Math.ceil(lateness.length * 0.99) - 1] ?? 0),
+      latenessMsMax: round(lateness.at(-1) ?? 0),
+      // The measured delays include the sampling interval of the monitor.
+      eventLoopStallMsMax: round(Math.max(0, this.#eventLoopDelay.max / 1e6 - EVENT_LOOP_RESOLUTION_MS)),
+      lost: this.#lost,
+      proberCpuShare: round((to.cpuMs - from.cpuMs) / windowMs),
+      stealShare: round(to.ticks > from.ticks ? (to.stolen - from.stolen) / (to.ticks - from.ticks) : 0),
+      wallClockStepMs: wallClockStepMs(from, to),
+      residentMiB: round(process.memoryUsage.rss() / 2 ** 20),
+    };
+    this.#eventLoopDelay.reset();
+    this.#last = to;
+    this.#latenessMs = [];
+    this.#lost = 0;
+    return line;
+  }
+}
+
+export function round(value: number): number {
+  return Math.round(value * 1000) / 1000;
+}
+
+/** Both clocks at the same moment, in ms. */
+export interface ClockReading {
+  readonly wallMs: number;
+  readonly monotonicMs: number;
+}
+
+/** Step of the wall clock between two readings, in whole ms. Ignores a difference of 1 ms, the resolution of Date.now(). */
+export function wallClockStepMs(from: ClockReading, to: ClockReading): number {
+  const stepMs = to.wallMs - from.wallMs - (to.monotonicMs - from.monotonicMs);
+  return Math.abs(stepMs) <= 1 ? 0 : Math.round(stepMs);
+}
+
+interface Counters extends ClockReading {
+  readonly atNs: bigint;
+  readonly cpuMs: number;
+  /** Clock ticks of all cores. */
+  readonly ticks: number;
+  readonly stolen: number;
+}
+
+function readCounters(): Counters {
+  const { user, system } = process.cpuUsage();
+  const atNs = process.hrtime.bigint();
+  const clocks = { atNs, wallMs: Date.now(), monotonicMs: Number(atNs) / 1e6 };
+  return { ...clocks, cpuMs: (user + system) / 1000, ...machineTicks() };
+}
+
+/** From the first line of /proc/stat (proc(5)); zeros if that file does not exist. */
+function machineTicks(): Pick<Counters, 'ticks' | 'stolen'> {
+  try {
+    const [line = ''] = readFileSync('/proc/stat', 'latin1').split('\n', 1);
+    // user nice system idle iowait irq softirq steal; the remaining fields (guest) are already included in user.
+    const ticks = line.trim().split(/\s+/).slice(1, 9).map(Number);
+    return { ticks: ticks.reduce((sum, one) => sum + one, 0), stolen: ticks[7] ?? 0 };
+  } catch {
+    return { ticks: 0, stolen: 0 };
+  }
+}

@@ -1,0 +1,41 @@
+// The program of a probe pod (measure/in-pods/probe-pods.ts). It has no connection to holdfast: its configuration is a file, and its samples are
+// in the log of its container until holdfast reads them, so an outage of the API loses none.
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { ClientIdentity } from '../../kube/client.ts';
+import type { ProberConfig } from '../probes/protocol.ts';
+import { LineWriter } from './line-writer.ts';
+import { batches } from './pod-batches.ts';
+import { startProbing } from './probe.ts';
+
+const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** The kubelet replaces the token long before it expires. */
+const RENEWAL_MS = 60_000;
+/** Of the Service to which all probe pods belong. */
+const PORT = 8080;
+
+/** Health endpoints of the API can require a login; every service account has the right to read them. */
+function identity(): ClientIdentity {
+  return { headers: { Authorization: `Bearer ${readFileSync(`${SERVICE_ACCOUNT}/token`, 'utf8').trim()}` } };
+}
+
+/** With the DNS server of the pod, and the domain of the cluster, which can be another one than cluster.local. */
+function asInPod(url: string): string {
+  const settings = readFileSync('/etc/resolv.conf', 'utf8');
+  const [, server = ''] = /^nameserver\s+(\S+)/m.exec(settings) ?? [];
+  const [, domain = 'svc.cluster.local'] = /^search\s.*?\b(svc\.\S+)/m.exec(settings) ?? [];
+  const address = server.includes(':') ? `[${server}]` : server;
+  return url.replace('//resolv.conf:', `//${address}:`).replace(/svc\.cluster\.local$/, domain);
+}
+
+createServer((_, response) => void response.end('ok')).listen(PORT);
+const config = JSON.parse(readFileSync(new URL('config.json', import.meta.url), 'utf8')) as ProberConfig;
+const probes = config.probes
+  .filter(({ from }) => from === process.env.NODE)
+  .map((one) => ({ ...one, url: asInPod(one.url) }));
+const output = new LineWriter(1, () => process.exit(1), batches());
+const caPem = readFileSync(`${SERVICE_ACCOUNT}/ca.crt`, 'utf8');
+const probing = await startProbing({ ...config, probes, caPem, client: identity() }, output);
+setInterval(() => probing.renew(identity()), RENEWAL_MS);
+// As the first process of its container, it would ignore this signal.
+process.once('SIGTERM', () => process.exit(0));

@@ -1,0 +1,39 @@
+// A series is run by a program that takes one sample per tick of its schedule.
+import type { ProbeDefinition, Sample } from '../../record/events.ts';
+import type { Stamp } from '../../util/clock.ts';
+import type { ProberConfig, SeenEvent } from '../probes/protocol.ts';
+import type { Tick } from './cadence.ts';
+import type { TlsMaterial } from './tls-material.ts';
+
+/** The result of one request. The sample made of it gets its series, start and delay from the tick. */
+export interface Reading extends Omit<Sample, keyof Stamp | 'type' | 'probe' | 'ok' | 'lateMs'> {
+  /** Whether a part of the request may have reached the server. Not recorded. */
+  readonly sent?: boolean;
+  /** The response body, if the target has `keepsBody`. Not recorded. */
+  readonly body?: string;
+}
+
+export interface SeriesProgram {
+  /**
+   * Takes one sample, with a timeout that starts at `tick.startNs`. Never rejects, and resolves soon after the timeout at the
+   * latest. Called at every tick, even while earlier samples are running. Returns undefined if there was nothing to measure.
+   */
+  take(tick: Tick): Promise<Reading | undefined>;
+  /** Called once before the first tick, so that loading code does not delay a sample. Default: `take`. */
+  warmUp?(): Promise<unknown>;
+  /** Called after the last tick, to end samples that would only wait for another one. */
+  finish?(): void;
+  /** Called after the last sample to release resources. */
+  stop?(): Promise<void> | void;
+}
+
+/** Outputs an event that is not a sample. `atNs` is CLOCK_MONOTONIC; default: now. */
+export type Say = (seen: SeenEvent, atNs?: bigint) => void;
+
+/** The inputs for creating the program of a series. */
+export interface SeriesSetting {
+  readonly definition: ProbeDefinition;
+  readonly config: ProberConfig;
+  readonly tls: TlsMaterial;
+  readonly say: Say;
+}

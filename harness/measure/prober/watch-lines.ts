@@ -1,0 +1,86 @@
+// Parses the stream of a Kubernetes watch: one JSON object per line, split into chunks at any position.
+
+import type { RenewedObject } from '../../model/heartbeats.ts';
+
+export interface WatchEvent {
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
+  readonly object: WatchedObject;
+}
+
+/** The fields that are used here, of objects of all kinds. */
+export interface WatchedObject {
+  readonly metadata: {
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly name?: string;
+    readonly namespace?: string;
+    readonly resourceVersion?: string;
+    readonly deletionTimestamp?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+  };
+  readonly spec?: NonNullable<RenewedObject['spec']> & {
+    readonly nodeName?: string;
+    readonly unschedulable?: boolean;
+    readonly containers?: readonly { readonly image?: string }[];
+  };
+  readonly status?: {
+    readonly phase?: string;
+    readonly nodeInfo?: { readonly kubeletVersion?: string; readonly bootID?: string };
+    readonly containerStatuses?: readonly {
+      readonly state?: { readonly running?: { readonly startedAt?: string } };
+    }[];
+    readonly conditions?: readonly {
+      readonly type: string;
+      readonly status: 'True' | 'False' | 'Unknown';
+      readonly reason?: string;
+    }[];
+  };
+  /** Only in the Status object of an ERROR event (410: the requested version has expired). */
+  readonly code?: number;
+  readonly message?: string;
+}
+
+export class WatchLines {
+  #rest = '';
+
+  /**
+   * @returns the events that this chunk completes
+   * @throws SyntaxError for invalid JSON, after which the stream is unusable
+   */
+  push(chunk: string): WatchEvent[] {
+    const lines = (this.#rest + chunk).split('\n');
+    this.#rest = lines.pop() ?? '';
+    return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as WatchEvent);
+  }
+}
+
+/** kubelet adds it to the pods that represent its static pods. */
+export const MIRROR = 'kubernetes.io/config.mirror';
+
+/** Keeps only the fields that are used. Most of a node or pod are its images, containers and managed fields. */
+export function slim({ metadata, spec, status }: WatchedObject): WatchedObject {
+  // Elections have no status, and in old releases they are annotations.
+  if (!status) return { metadata, ...(spec && { spec }) };
+  const { name, namespace, resourceVersion, deletionTimestamp, annotations } = metadata;
+  const conditions = status.conditions?.filter(({ type }) => type === 'Ready');
+  const { kubeletVersion, bootID } = status.nodeInfo ?? {};
+  const isStatic = annotations?.[MIRROR] !== undefined;
+  return {
+    metadata: defined({
+      ...{ name, namespace, resourceVersion, deletionTimestamp },
+      annotations: isStatic ? { [MIRROR]: '' } : undefined,
+    }),
+    spec: defined({
+      ...{ nodeName: spec?.nodeName, unschedulable: spec?.unschedulable },
+      containers: isStatic ? spec?.containers?.slice(0, 1).map(({ image = '' }) => ({ image })) : undefined,
+    }),
+    status: defined({
+      ...{ phase: status.phase, conditions },
+      nodeInfo: status.nodeInfo && defined({ kubeletVersion, bootID }),
+      containerStatuses: isStatic ? status.containerStatuses?.slice(0, 1) : undefined,
+    }),
+  };
+}
+
+function defined<T extends object>(fields: T): { [Key in keyof T]: NonNullable<T[Key]> } {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
+}

@@ -1,0 +1,23 @@
+// The series that workers sample themselves (node-probes.ts), if their kubelets have a way of their own to the API.
+import type { Description, KubeletAccess } from '../../model/description.ts';
+import { releaseOf } from '../../model/facts.ts';
+import type { ProbeDefinition } from '../../record/events.ts';
+
+type SeriesRequest = Omit<ProbeDefinition, 'name' | 'intervalMs' | 'timeoutMs'>;
+
+/** All workers of a cluster are set up alike. */
+const MOST_NODES = 3;
+
+export function fromNodes(
+  topology: Description,
+  capability: 'node-api' | 'pod-api',
+  serverOf: (access: KubeletAccess) => string,
+): readonly SeriesRequest[] {
+  const series = topology.hosts.flatMap(({ name, kubeletAccess }): SeriesRequest[] => {
+    if (!kubeletAccess) return [];
+    const url = `${serverOf(kubeletAccess)}${releaseOf(topology).readyPath}`;
+    const { kubeconfig } = kubeletAccess;
+    return [{ kind: 'https', url, connection: 'new', capability, host: name, from: name, kubeconfig }];
+  });
+  return series.slice(0, MOST_NODES);
+}

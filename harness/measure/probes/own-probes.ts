@@ -1,0 +1,56 @@
+// Probes of the user, such as checkout=https://shop.example.com/health. Their secrets are never recorded: URLs keep their references to
+// environment variables, and headers are left out of the record.
+import { readFile } from 'node:fs/promises';
+import type { ProbeDefinition } from '../../record/events.ts';
+import { fromEnvironment } from '../../util/environment.ts';
+import { UsageError } from '../../util/errors.ts';
+import { probes } from './index.ts';
+
+const CADENCE = { intervalMs: 500, timeoutMs: 2000 } as const;
+const EXAMPLE = 'for example: --probe checkout=https://shop.example.com/health';
+
+export type OwnProbe = Pick<ProbeDefinition, 'name' | 'url'> &
+  Partial<Pick<ProbeDefinition, 'expect' | 'headers' | 'ca' | 'intervalMs' | 'timeoutMs'>>;
+
+/** @throws UsageError for an invalid name or URL */
+export function ownProbe({ name, url: given, ...settings }: OwnProbe): ProbeDefinition {
+  const text = fromEnvironment(given);
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (!/^[a-z][a-z0-9-]*$/.test(name) || (url?.protocol !== 'http:' && url?.protocol !== 'https:')) {
+    throw new UsageError(`invalid probe ${name}=${given}; expected a name and an http or https URL`, {
+      hint: EXAMPLE,
+    });
+  }
+  if (probes.some((probe) => probe.name === name)) {
+    throw new UsageError(`invalid probe ${name}: holdfast has a probe with this name`, { hint: EXAMPLE });
+  }
+  if (url.username !== '' || url.password !== '') {
+    throw new UsageError(`invalid probe ${name}: the URL contains a password, which the report would show`);
+  }
+  const kind = url.protocol === 'https:' ? 'https' : 'http';
+  return { name, kind, url: given, connection: 'new', ...CADENCE, ...settings, capability: 'own' };
+}
+
+/** Reads the value of --probe. @throws UsageError */
+export function parseOwnProbe(text: string): ProbeDefinition {
+  const [name = '', ...url] = text.split('=');
+  return ownProbe({ name, url: url.join('=') });
+}
+
+/** For the prober: with the values of environment variables, and the certificates instead of their file. */
+export async function withSecrets(definition: ProbeDefinition): Promise<ProbeDefinition> {
+  const { url, headers = {}, ca, capability } = definition;
+  if (capability !== 'own') return definition;
+  const resolved = Object.entries(headers).map(([name, value]) => [name, fromEnvironment(value)] as const);
+  return {
+    ...definition,
+    url: fromEnvironment(url),
+    headers: Object.fromEntries(resolved),
+    ...(ca !== undefined && { ca: await readFile(ca, 'utf8') }),
+  };
+}
+
+/** For the record. */
+export function withoutSecrets(definition: ProbeDefinition): ProbeDefinition {
+  return { ...definition, headers: {} };
+}

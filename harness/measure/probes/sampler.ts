@@ -1,0 +1,284 @@
+// Runs a prober on a host, either on the observer or in a pod, and records its output.
+import { EventEmitter, once } from 'node:events';
+import { posix } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Host, HostStream } from '../../hosts/host.ts';
+import type { ClientIdentity } from '../../kube/client.ts';
+import type { JournalEvent, JournalWriter, ProbeDefinition, ProbesStopped } from '../../record/events.ts';
+import type { RunClock } from '../../util/clock.ts';
+import { HoldfastError } from '../../util/errors.ts';
+import { bundleProgram } from '../../util/processes/bundle.ts';
+import { withTimeout } from '../../util/wait.ts';
+import type { HostClock, HostClocks } from '../clock/host-clocks.ts';
+import { withoutSecrets, withSecrets } from './own-probes.ts';
+import type { Mark, ProberConfig, ProberLine } from './protocol.ts';
+
+const PROBER = new URL('../prober/main.ts', import.meta.url);
+/** Also mounted into the probe pods (fixtures/manifests/probe-pods.yaml). */
+const PROGRAMS = '/usr/local/lib/holdfast';
+/**
+ * A large young generation in MiB saves garbage collections, because most objects live for only one sample. It has a fixed
+ * size, as growth would look like a memory leak.
+ */
+const NEW_SPACE = ['--min-semi-space-size=16', '--max-semi-space-size=16'];
+/**
+ * Uses the real-time scheduling policy (sched(7)) if permitted. On a busy machine, the default policy can delay a process by
+ * tens of milliseconds whatever its nice value, which only applies within its control group.
+ */
+const PROMPTLY = ['sh', '-c', 'chrt --rr 1 true 2>/dev/null && exec chrt --rr 1 "$@"; exec "$@"', 'sh'];
+/** Time for Node to start, in addition to the longest interval and timeout. */
+const START_ALLOWANCE_MS = 15_000;
+/** Time for the last output lines, in addition to the timeout of the running samples. */
+const STOP_ALLOWANCE_MS = 3000;
+/** Between attempts to restart the prober on a host that went down. */
+const RESTART_INTERVAL_MS = 1000;
+
+export interface ProbesOptions extends Omit<ProberConfig, 'probes'> {
+  /** The observer, or the host with the probe pod. */
+  readonly host: Host;
+  /** Folder for the prober on the host; the default requires root. */
+  readonly programs?: string | undefined;
+  /** All for the same place. */
+  readonly definitions: readonly ProbeDefinition[];
+  /** Wraps the command, for example to run the prober in a pod on the host. */
+  readonly command?: (argv: readonly string[]) => readonly string[];
+  readonly journal: JournalWriter;
+  readonly clock: RunClock;
+  readonly clocks: HostClocks;
+  /** Called at each mark with its time. */
+  readonly onMark?: (atMs: number) => void;
+}
+
+export interface RunningProbes {
+  /** Resolves when all samples that began before the mark are recorded. Only the observer can change its series. */
+  mark(mark: Mark): Promise<void>;
+  /** Replaces the credentials of authenticated probes. */
+  renew(client: ClientIdentity): void;
+  /**
+   * Stops all probes after their running samples. Idempotent.
+   * @throws errors of the journal
+   */
+  stop(): Promise<void>;
+}
+
+/**
+ * Resolves when every probe has delivered a sample, successful or not; that of new pods may take longer. Probes in a pod are
+ * restarted if they end by themselves, because faults take their hosts down. Their end and restart are recorded; there are no samples
+ * in between.
+ * @throws HoldfastError if the prober ends before that, WaitTimeoutError if a probe delivers none
+ */
+export async function startProbes(options: ProbesOptions): Promise<RunningProbes> {
+  const bundle = await bundleProgram(PROBER);
+  let prober = await Prober.launch(options, bundle);
+  prober.announce();
+  await prober.hasSampledAll();
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const isStopped = (): boolean => signal.aborted;
+  const keepRunning = async (): Promise<void> => {
+    while (!isStopped()) {
+      await prober.ended;
+      await sleep(RESTART_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
+      // The host may still be off. The end of its prober is already recorded, so just try again.
+      if (!isStopped()) prober = await Prober.launch(options, bundle).catch(() => prober);
+    }
+    await prober.stop();
+  };
+  const restarts = placeOf(options) === undefined ? undefined : keepRunning();
+  restarts?.catch(() => undefined);
+  return {
+    mark: (mark) => prober.mark(mark),
+    renew: (client) => prober.renew(client),
+    stop: async () => {
+      stopping.abort();
+      await prober.stop();
+      await restarts;
+    },
+  };
+}
+
+/** The host on which the probes run in a pod; undefined for the observer. */
+function placeOf({ definitions }: ProbesOptions): string | undefined {
+  return definitions[0]?.from;
+}
+
+/** One execution of the prober. */
+class Prober {
+  /** Resolves with the reason for the end once that is recorded; rejects with errors of the journal. */
+  readonly ended: Promise<string>;
+  readonly #options: ProbesOptions;
+  readonly #stream: HostStream;
+  readonly #hostClock: HostClock;
+  /** Emits "settled" and "sampled all". */
+  readonly #news = new EventEmitter();
+  readonly #unheard: Set<string>;
+  /** The longest time that a sample can take, from the end of the previous one. */
+  readonly #slowestMs: number;
+  #isAnnounced = false;
+
+  static async launch(options: ProbesOptions, bundle: string): Promise<Prober> {
+    const { host, clocks, command, programs = PROGRAMS } = options;
+    const path = posix.join(programs, 'prober.mjs');
+    // A pod shares the clocks of its host.
+    const [hostClock, probes] = await Promise.all([
+      clocks.of(host),
+      Promise.all(options.definitions.map(withSecrets)),
+      host.upload(path, bundle),
+    ]);
+    const argv = ['node', ...NEW_SPACE, path];
+    const stream = await host.stream([...PROMPTLY, ...(command ? command(argv) : argv)]);
+    return new Prober(options, probes, stream, hostClock);
+  }
+
+  private constructor(
+    options: ProbesOptions,
+    probes: readonly ProbeDefinition[],
+    stream: HostStream,
+    hostClock: HostClock,
+  ) {
+    const {
+      definitions,
+      caPem,
+      client,
+      connect,
+      etcd,
+      servers,
+      ledger,
+      newPods,
+      clusterWatch,
+      maxDurationMs,
+    } = options;
+    this.#options = options;
+    this.#stream = stream;
+    this.#hostClock = hostClock;
+    const quick = definitions.filter(({ task }) => task !== 'new-pod');
+    this.#unheard = new Set((quick.length > 0 ? quick : definitions).map(({ name }) => name));
+    this.#slowestMs = Math.max(...definitions.map((one) => one.intervalMs + one.timeoutMs));
+    const tls = { caPem, client, connect, etcd, servers };
+    const config: ProberConfig = { probes, ...tls, ledger, newPods, clusterWatch, maxDurationMs };
+    stream.write(`${JSON.stringify(config)}\n`);
+    this.ended = this.#record();
+    // Prevents an unhandled rejection until `ended` is awaited.
+    this.ended.catch(() => undefined);
+  }
+
+  /** Records the start, once. Called at the first output, so that failed attempts to restart a prober are not recorded. */
+  announce(): void {
+    if (!this.#isAnnounced) this.#recordStart(this.#options.definitions);
+    this.#isAnnounced = true;
+  }
+
+  #recordStart(definitions: readonly ProbeDefinition[]): void {
+    const { journal, clock } = this.#options;
+    journal.append({ type: 'probes.started', atMs: clock.now(), probes: definitions.map(withoutSecrets) });
+  }
+
+  /** Ends the prober if that fails. */
+  async hasSampledAll(): Promise<void> {
+    const { host, definitions } = this.#options;
+    const endedEarly = this.ended.then((reason) => {
+      throw new HoldfastError(
+        `the prober on ${host.name} ended before every probe had delivered a sample: ${reason}`,
+      );
+    });
+    endedEarly.catch(() => undefined);
+    const what = `first samples of ${definitions.length} probes on ${host.name}`;
+    const all = Promise.race([once(this.#news, 'sampled all'), endedEarly]);
+    try {
+      await withTimeout(what, START_ALLOWANCE_MS + this.#slowestMs, all);
+    } catch (thrown) {
+      await this.#stream.close();
+      await this.ended.catch(() => undefined);
+      throw thrown;
+    }
+  }
+
+  /** Also resolves when the prober has ended. */
+  async mark(mark: Mark): Promise<void> {
+    const settled = Promise.race([once(this.#news, 'settled'), this.ended]);
+    const probes = mark.probes && (await Promise.all(mark.probes.map(withSecrets)));
+    this.#stream.write(`mark ${JSON.stringify({ ...mark, probes })}\n`);
+    const limitMs = this.#slowestMs + STOP_ALLOWANCE_MS;
+    const outcome = await withTimeout('the last samples of a scenario', limitMs, settled).catch(
+      () => undefined,
+    );
+    const hasEnded = typeof outcome === 'string';
+    if (mark.probes && !hasEnded) this.#recordStart(mark.probes);
+  }
+
+  renew(client: ClientIdentity): void {
+    this.#stream.write(`client ${JSON.stringify(client)}\n`);
+  }
+
+  async stop(): Promise<void> {
+    this.#stream.write('stop\n');
+    await withTimeout('prober', this.#slowestMs + STOP_ALLOWANCE_MS, this.ended).catch(() => undefined);
+    await this.#stream.close();
+    await this.ended;
+  }
+
+  async #record(): Promise<string> {
+    const { journal, clock } = this.#options;
+    let end: Pick<ProbesStopped, 'reason' | 'ordered'> | undefined;
+    try {
+      for await (const text of this.#stream.lines) {
+        this.announce();
+        const line = parseLine(text);
+        if (line?.type === 'probes.stopped') end = { ordered: line.ordered, reason: line.reason };
+        else if (line) this.#hear(line);
+        else {
+          const note = `invalid line from the prober: ${text.slice(0, 500)}`;
+          journal.append({ type: 'note', atMs: clock.now(), text: note });
+        }
+      }
+      end ??= { ordered: false, reason: await describeEnd(this.#stream) };
+    } finally {
+      // Also ends the prober if its samples can no longer be recorded.
+      await this.#stream.close();
+    }
+    if (this.#isAnnounced) {
+      journal.append({ type: 'probes.stopped', atMs: clock.now(), ...this.#place(), ...end });
+    }
+    return end.reason;
+  }
+
+  #hear({ t, type, ...seen }: ProberLine): void {
+    const stamp = this.#hostClock.fromMonotonicNs(BigInt(t));
+    if (type === 'settled') this.#news.emit('settled');
+    else if (type === 'marked') this.#options.onMark?.(stamp.atMs);
+    else {
+      const place = type === 'noise' && this.#place();
+      this.#options.journal.append({ type, ...stamp, ...place, ...seen } as JournalEvent);
+    }
+    if (
+      type === 'sample' &&
+      'probe' in seen &&
+      this.#unheard.delete(seen.probe) &&
+      this.#unheard.size === 0
+    ) {
+      this.#news.emit('sampled all');
+    }
+  }
+
+  #place(): { readonly from?: string } {
+    const from = placeOf(this.#options);
+    return from === undefined ? {} : { from };
+  }
+}
+
+/** undefined for anything that is not a line of the prober, such as a message of the shell that started it. */
+function parseLine(text: string): ProberLine | undefined {
+  try {
+    const line = JSON.parse(text) as ProberLine | null;
+    return typeof line?.t === 'string' && typeof line.type === 'string' ? line : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+async function describeEnd(stream: HostStream): Promise<string> {
+  const { reason, exitCode, stderr } = await stream.done;
+  const how = reason ?? `exit code ${exitCode ?? 'unknown'}`;
+  const errors = stderr.trim().slice(-1000);
+  return `prober ended by itself: ${how}${errors === '' ? '' : `: ${errors}`}`;
+}

@@ -1,0 +1,105 @@
+// Selects the probes for a scenario and their intervals.
+import type { Description } from '../../model/description.ts';
+import type { ProbeDefinition } from '../../record/events.ts';
+import { UsageError } from '../../util/errors.ts';
+import { unknownName } from '../../util/suggest.ts';
+import { type Cadence, type ProbeContext, probes, type ProbeSelection } from './index.ts';
+import { withoutInterval } from './protocol.ts';
+
+/** Default for probes that measure what clients see. */
+const CLIENT_CADENCE: Cadence = { intervalMs: 100, timeoutMs: 1000 };
+
+/** Valid range of intervals and timeouts: the prober cannot keep shorter ones, and longer ones would measure too little. */
+const LEAST_MS = 10;
+const MOST_MS = 60_000;
+/** More often, starting pods would keep the nodes busy. */
+const LEAST_FOR_PODS_MS = 1_000;
+
+/**
+ * The selected probes of a cluster, with their intervals.
+ * @throws UsageError for an unknown probe, an interval out of range, or an empty selection
+ */
+export function selectProbes(
+  context: ProbeContext,
+  selection: ProbeSelection = {},
+): readonly ProbeDefinition[] {
+  const { only, without = [], each = {} } = selection;
+  const all = probes.flatMap((probe) =>
+    probe.series(context).map((series) => {
+      const name = probe.name.replace(/<host>|<node>/, series.host ?? '');
+      // In order of precedence.
+      const general = series.task === 'new-pod' || series.slowMs !== undefined ? undefined : selection;
+      const settings = [each[name], each[probe.name], general, probe.cadence];
+      const first = (key: keyof Cadence): number =>
+        settings.find((one) => one?.[key] !== undefined)?.[key] ?? CLIENT_CADENCE[key];
+      const cadence = { intervalMs: first('intervalMs'), timeoutMs: first('timeoutMs') };
+      return { names: [probe.name, name], definition: { name, ...series, ...cadence } };
+    }),
+  );
+  const known = new Set(all.flatMap(({ names }) => names));
+  for (const { name } of probes) known.add(name);
+  for (const name of [...(only ?? []), ...without, ...Object.keys(each)]) {
+    if (!known.has(name)) throw unknownName('probe', name, [...known]);
+  }
+  checkCadence('all probes', selection);
+  for (const [name, cadence] of Object.entries(each)) checkCadence(name, cadence);
+
+  const definitions = all
+    .filter(({ names }) => !only || names.some((name) => only.includes(name)))
+    .filter(({ names }) => !names.some((name) => without.includes(name)))
+    .map(({ definition }) => definition);
+  if (definitions.length === 0) {
+    throw new UsageError('no probes selected: nothing would be measured');
+  }
+  const tasks = new Set(definitions.map(({ task }) => task));
+  if (tasks.has('watch') && !tasks.has('append')) {
+    throw new UsageError('api-watch requires api-write, which writes the records that it waits for');
+  }
+  return definitions;
+}
+
+/**
+ * Whether the observer's prober can change from one list to the other while it runs. Series on nodes must stay as they are. Those that
+ * keep a state, such as the ledger, may only change their interval.
+ */
+export function canSwitch(from: readonly ProbeDefinition[], to: readonly ProbeDefinition[]): boolean {
+  const fixedIn = (definitions: readonly ProbeDefinition[]): string =>
+    definitions
+      .flatMap((one) => {
+        if (one.from !== undefined || one.kubeconfig !== undefined) return JSON.stringify(one);
+        return one.task !== undefined || one.capability === 'etcd' ? withoutInterval(one) : [];
+      })
+      .join();
+  return fixedIn(from) === fixedIn(to);
+}
+
+/** What a limit can be about: capabilities, and names of series. */
+export function subjectsOf(topology: Description, ownProbes: readonly ProbeDefinition[]): readonly string[] {
+  // Any address will do for the probes inside pods.
+  const { address } = topology.vip;
+  return subjectsIn([
+    ...selectProbes({
+      topology,
+      serviceAddress: address,
+      apiServiceAddress: address,
+      dnsAddress: address,
+      runsNewPods: true,
+    }),
+    ...ownProbes,
+  ]);
+}
+
+/** Of these series. */
+export function subjectsIn(definitions: readonly ProbeDefinition[]): readonly string[] {
+  const names = definitions.flatMap(({ name, capability }) => [capability, name]);
+  return [...new Set(names)].filter((name) => name !== 'control' && name !== 'own');
+}
+
+function checkCadence(name: string, cadence: Partial<Cadence>): void {
+  const leastMs = name === 'new-pod' ? LEAST_FOR_PODS_MS : LEAST_MS;
+  for (const key of ['intervalMs', 'timeoutMs'] as const) {
+    const value = cadence[key];
+    if (value === undefined || (value >= leastMs && value <= MOST_MS)) continue;
+    throw new UsageError(`invalid ${key} for ${name}: ${value}; expected ${leastMs} to ${MOST_MS}`);
+  }
+}

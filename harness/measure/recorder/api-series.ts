@@ -1,0 +1,180 @@
+// What the API alone tells of a cluster, and which series can measure it with the rights of the user.
+import type { VersionInfo } from '@kubernetes/client-node';
+import { call, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
+import type { ApiAccess } from '../../kube/login/access.ts';
+import type { ApiServer } from '../../kube/login/kubeconfig.ts';
+import type { Description, HostPlan } from '../../model/description.ts';
+import { apiPort, inUrl, releaseOf } from '../../model/facts.ts';
+import type { ProbeDefinition } from '../../record/events.ts';
+import { asError, EnvironmentError } from '../../util/errors.ts';
+import { hostOf } from '../../util/host-of-url.ts';
+import { programsFor } from '../prober/programs.ts';
+import { type TlsMaterial, tlsMaterial } from '../prober/tls-material.ts';
+import type { ClusterWatchConfig } from '../probes/protocol.ts';
+import { selectProbes } from '../probes/selection.ts';
+
+export interface WatchedCluster {
+  readonly topology: Description;
+  readonly definitions: readonly ProbeDefinition[];
+  /** undefined if the user may not see what happens. */
+  readonly clusterWatch: ClusterWatchConfig | undefined;
+  /** What is not measured, and why. */
+  readonly notes: readonly string[];
+}
+
+/** Exists in every cluster. */
+const READABLE = { collection: '/api/v1/namespaces/default/services', name: 'kubernetes' };
+const SYSTEM_PODS = '/api/v1/namespaces/kube-system/pods';
+
+/** @throws EnvironmentError if the API does not answer, or rejects the credentials */
+export async function findWatchedCluster(access: ApiAccess): Promise<WatchedCluster> {
+  const { server, config, client } = access;
+  const tls = tlsMaterial({ ...config, probes: [], maxDurationMs: 0 });
+  const version = await versionOf(access);
+  // Credentials only go to the server itself, or to one that proves to belong to its cluster.
+  const isDirect = server.caPem !== undefined && config.connect === undefined;
+  const topology = describeThroughApi(server, version, isDirect ? await apiserversOf(client) : undefined);
+  const tried = await Promise.all(
+    selectProbes({ topology, readOnly: READABLE }).map(async (one) => {
+      const definition = withLogin(one, server);
+      return { definition, problem: await problemOf(definition, tls) };
+    }),
+  );
+  const definitions = tried.filter(({ problem }) => !problem).map(({ definition }) => definition);
+  const { clusterWatch, note } = await clusterWatchFor(access, topology, definitions);
+  return {
+    topology,
+    definitions,
+    clusterWatch,
+    notes: [
+      ...tried.flatMap(({ definition: { name }, problem }) =>
+        problem && !name.endsWith('-livez') ? [`not measured: ${name}: ${problem}`] : [],
+      ),
+      ...(note === undefined ? [] : [note]),
+    ],
+  };
+}
+
+/** The same series with the login of the user. */
+export function withLogin(series: ProbeDefinition, { serverName }: ApiServer): ProbeDefinition {
+  if (!series.authenticated) return series;
+  return { ...series, loginExpires: true, ...(series.host === undefined && { serverName }) };
+}
+
+/** @throws EnvironmentError */
+async function versionOf({ client, server: { context, url } }: ApiAccess): Promise<string> {
+  try {
+    return (await sendTo<VersionInfo>(client, 'GET', '/version')).gitVersion;
+  } catch (thrown) {
+    const status = thrown instanceof StatusError ? thrown.answer.status : undefined;
+    if (status === 401) {
+      throw new EnvironmentError(`context ${context}: ${url} rejects the credentials (HTTP status 401)`, {
+        hint: 'log in again; kubectl has to work with this context',
+      });
+    }
+    const why = status === undefined ? asError(thrown).message : `HTTP status ${status}`;
+    throw new EnvironmentError(`context ${context}: ${url} does not answer: ${why}`, {
+      hint: 'check the server and the proxy of this context; kubectl has to work with it',
+    });
+  }
+}
+
+/** Why a series would never succeed, found with one sample; undefined if it may. */
+async function problemOf(
+  { task, ...definition }: ProbeDefinition,
+  tls: TlsMaterial,
+): Promise<string | undefined> {
+  if (definition.capability === 'control') return undefined;
+  // A new connection, because a persistent one would stay open. A watch needs HTTP/2.
+  const once = { ...definition, connection: 'new' as const, ...(task && { httpVersion: '2' as const }) };
+  const config = { probes: [], maxDurationMs: 0 };
+  const [program] = programsFor([{ definition: once, config, tls, say: () => undefined }]);
+  const sample = await program?.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });
+  const { failure, status = 0, detail } = sample ?? {};
+  // Only some apiservers may be reachable from here. Of the API itself, other failures are what holdfast measures.
+  const isPermanent = failure === 'tls' || [401, 403, 404].includes(status) || definition.host !== undefined;
+  return failure !== undefined && isPermanent ? (detail ?? failure) : undefined;
+}
+
+interface Apiservers {
+  readonly port: number;
+  readonly hosts: readonly HostPlan[];
+}
+
+async function apiserversOf(api: Api): Promise<Apiservers | undefined> {
+  // The user may not be allowed to read these.
+  const [slice, nodes] = await Promise.all([
+    call(api, ({ discovery }) =>
+      discovery.readNamespacedEndpointSlice({ namespace: 'default', name: 'kubernetes' }),
+    ).catch(() => undefined),
+    listNodes(api, 'node-role.kubernetes.io/control-plane').catch(() => []),
+  ]);
+  const port = slice?.ports?.[0]?.port;
+  if (port === undefined) return undefined;
+  const addresses = (slice?.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
+  const nameOf = (address: string): string =>
+    nodes.find(({ status }) => status?.addresses?.some((one) => one.address === address))?.metadata?.name ??
+    address;
+  return { port, hosts: addresses.map((address) => ({ name: nameOf(address), address, roles: ['master'] })) };
+}
+
+/** Nothing is known of its hosts, except the addresses of apiservers that answer. */
+function describeThroughApi(
+  { context, url }: ApiServer,
+  version: string,
+  apiservers?: Apiservers,
+): Description {
+  const server = new URL(url);
+  return {
+    name: context,
+    vip: { address: hostOf(server), prefixLength: 0 },
+    hosts: apiservers?.hosts ?? [],
+    observer: { name: 'this machine', address: '127.0.0.1', local: true },
+    cluster: {
+      isLab: false,
+      kubernetesVersion: version,
+      components: [],
+      apiPort: apiservers?.port ?? Number(server.port || 443),
+      endpointUrl: url,
+      health: 'authenticated',
+      etcd: { servers: {} },
+      timers: {},
+      unknown: [],
+      vip: { by: 'other' },
+      runtime: 'containerd',
+      hasWorkload: false,
+    },
+  };
+}
+
+/**
+ * Directly on the apiservers that can be reached, because the endpoint is under test. It comes last, because an upgrade may replace all
+ * of them.
+ */
+async function clusterWatchFor(
+  { client, server: { url, serverName } }: ApiAccess,
+  topology: Description,
+  definitions: readonly ProbeDefinition[],
+): Promise<{ readonly clusterWatch: ClusterWatchConfig | undefined; readonly note?: string }> {
+  const { elections } = releaseOf(topology);
+  const paths = ['/api/v1/nodes', SYSTEM_PODS, elections];
+  const answers = await Promise.all(
+    paths.map((path) => client.request('GET', `${path}?limit=1`).catch(() => undefined)),
+  );
+  const refused = paths.find((_, index) => answers[index]?.status !== 200);
+  const speaksHttp2 = definitions.some(({ httpVersion }) => httpVersion === '2');
+  if (refused !== undefined || !speaksHttp2) {
+    const why = refused === undefined ? 'the server does not support HTTP/2' : `${refused} is not readable`;
+    return { clusterWatch: undefined, note: `what happens on the cluster is not recorded: ${why}` };
+  }
+  const direct = topology.hosts
+    .filter(({ name }) => definitions.some((one) => one.name === `apiserver-${name}`))
+    .map(({ name, address }) => ({
+      host: name,
+      url: `https://${inUrl(address)}:${apiPort(topology)}`,
+    }));
+
+  const servers = [...direct, { host: new URL(url).host, url, serverName }];
+  return { clusterWatch: { servers, elections, pods: SYSTEM_PODS, withVersion: true } };
+}

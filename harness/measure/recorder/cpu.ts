@@ -1,0 +1,123 @@
+// Records what keeps the machine busy while a scenario runs: the lab, holdfast itself, or other work.
+import { readFileSync } from 'node:fs';
+import { cpus } from 'node:os';
+import type { Lab } from '../../hosts/provider.ts';
+import type { JournalWriter } from '../../record/events.ts';
+import type { RunClock } from '../../util/clock.ts';
+import { idleSeconds, TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
+
+const WINDOW_MS = 5_000;
+
+/** Process ids by name. */
+export type Processes = Readonly<Record<string, number>>;
+
+export interface CpuWatchOptions {
+  readonly lab: Lab;
+  readonly journal: JournalWriter;
+  readonly clock: RunClock;
+  /** holdfast's own. */
+  readonly processes: Processes;
+}
+
+/**
+ * Records a window every few seconds, unless the lab runs on another machine, and in the end the CPU use of each process of
+ * holdfast.
+ * @returns a function that ends the watch. The last, incomplete window is not recorded.
+ */
+export function startCpuWatch(options: CpuWatchOptions): () => void {
+  const { lab, journal, clock, processes } = options;
+  const sharesOfAll = measureCpu(processes);
+  // Sequential, so a slow container engine only makes a window longer.
+  let work: Promise<void> = Promise.resolve();
+  let timer: NodeJS.Timeout | undefined;
+  if (lab.cpuSeconds && idleSeconds() !== undefined) {
+    let counters = readCounters(options);
+    const next = async (): Promise<void> => {
+      const from = await counters;
+      counters = readCounters(options);
+      const to = await counters;
+      if (timer) record(options, from, to);
+    };
+    timer = setInterval(() => {
+      // A failed measurement must not end the scenario.
+      work = work.then(next).catch(() => undefined);
+    }, WINDOW_MS);
+  }
+  return () => {
+    journal.append({ type: 'cpu', atMs: clock.now(), shares: sharesOfAll() });
+    clearInterval(timer);
+    timer = undefined;
+  };
+}
+
+/**
+ * Measures the CPU use of processes until the returned function is called, as a share of one core each. Leaves out processes
+ * that have ended.
+ */
+export function measureCpu(processes: Processes): () => Readonly<Record<string, number>> {
+  const startedMs = performance.now();
+  const from = cpuSeconds(processes);
+  return () => {
+    const seconds = (performance.now() - startedMs) / 1000;
+    const used = usedSince(from, cpuSeconds(processes));
+    return Object.fromEntries(used.map(([name, usedSeconds]) => [name, usedSeconds / seconds]));
+  };
+}
+
+/** CPU time by name. */
+type Seconds = ReadonlyMap<string, number>;
+
+function cpuSeconds(processes: Processes): Seconds {
+  const seconds = new Map<string, number>();
+  for (const [name, pid] of Object.entries(processes)) {
+    try {
+      const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+      // The second field is the command in parentheses, which may contain spaces, so count from its end.
+      const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+      seconds.set(name, (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND);
+    } catch {
+      // No /proc (not Linux), or the process has ended.
+    }
+  }
+  return seconds;
+}
+
+/** The counter of a host restarts at zero when the host is switched off and on. */
+function usedSince(from: Seconds, to: Seconds): readonly (readonly [name: string, seconds: number])[] {
+  return [...to].map(([name, now]) => {
+    const before = from.get(name) ?? 0;
+    return [name, now >= before ? now - before : now];
+  });
+}
+
+interface Counters {
+  readonly atMs: number;
+  readonly idle: number;
+  readonly lab: Seconds;
+  readonly harness: Seconds;
+}
+
+async function readCounters({ lab, processes }: CpuWatchOptions): Promise<Counters> {
+  const ofLab = (await lab.cpuSeconds?.()) ?? new Map<string, number>();
+  return { atMs: performance.now(), idle: idleSeconds() ?? 0, lab: ofLab, harness: cpuSeconds(processes) };
+}
+
+function record({ journal, clock }: CpuWatchOptions, from: Counters, to: Counters): void {
+  const seconds = (to.atMs - from.atMs) / 1000;
+  const count = cpus().length;
+  const coresOf = (what: 'lab' | 'harness'): number =>
+    usedSince(from[what], to[what]).reduce((sum, [, used]) => sum + used, 0) / seconds;
+  journal.append({
+    type: 'machine',
+    atMs: clock.now(),
+    windowMs: to.atMs - from.atMs,
+    cores: count,
+    busyCores: rounded(Math.max(0, count - (to.idle - from.idle) / seconds)),
+    labCores: rounded(coresOf('lab')),
+    harnessCores: rounded(coresOf('harness')),
+  });
+}
+
+function rounded(cores: number): number {
+  return Math.round(cores * 1000) / 1000;
+}

@@ -1,0 +1,114 @@
+// What a watch does on the cluster itself. Only what the user asked for: otherwise a watch changes nothing.
+import type { KubeClient } from '../../kube/client.ts';
+import type { ApiAccess } from '../../kube/login/access.ts';
+import { ofThisProcess, OwnNamespace } from '../../kube/namespace.ts';
+import { requireRights } from '../../kube/rights.ts';
+import type { Description } from '../../model/description.ts';
+import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
+import type { RunClock } from '../../util/clock.ts';
+import { PodSamples } from '../in-pods/pod-samples.ts';
+import { PROBE_IMAGE } from '../in-pods/probe-pod-objects.ts';
+import { POD_RIGHTS, ProbePods } from '../in-pods/probe-pods.ts';
+import { selectProbes } from '../probes/selection.ts';
+import { recordsIn } from '../workload/ledger.ts';
+import { withLogin } from './api-series.ts';
+import { Ledger } from './ledger.ts';
+import { Recorder } from './recorder.ts';
+
+export interface InsideRequest {
+  readonly writes?: boolean | undefined;
+  readonly fromNodes?: boolean | undefined;
+  readonly probeImage?: string | undefined;
+}
+
+const WRITE_RIGHTS = ['create', 'list', 'deletecollection'].map((verb) => ({ verb, resource: 'configmaps' }));
+
+interface Parts {
+  readonly client: KubeClient;
+  readonly namespace: OwnNamespace;
+  readonly writes: boolean;
+  readonly pods: ProbePods | undefined;
+  readonly image: string;
+}
+
+export class InsideCluster {
+  /** For the prober on this machine. */
+  readonly definitions: readonly ProbeDefinition[];
+  readonly #parts: Parts;
+  /** Nodes without a pod, and why. */
+  #missing: readonly string[] = [];
+
+  /**
+   * Creates nothing.
+   * @throws EnvironmentError if the user may not do this, or the cluster has no node for a pod
+   */
+  static async plan(
+    request: InsideRequest,
+    access: ApiAccess,
+    topology: Description,
+  ): Promise<InsideCluster> {
+    const { client } = access;
+    const namespace = new OwnNamespace(client, ofThisProcess('watch'));
+    if (request.writes) await requireRights(client, '--writes', WRITE_RIGHTS);
+    if (request.fromNodes) await requireRights(client, '--from-nodes', POD_RIGHTS);
+    const pods = request.fromNodes ? await ProbePods.plan(client, topology) : undefined;
+    const { writes = false, probeImage: image = PROBE_IMAGE } = request;
+    const series = writes ? selectProbes({ topology, records: recordsIn(namespace.name) }) : [];
+    const definitions = series
+      .filter(({ capability }) => capability === 'api-write')
+      .map((one) => withLogin(one, access.server));
+    return new InsideCluster({ client, namespace, writes, pods, image }, definitions);
+  }
+
+  private constructor(parts: Parts, definitions: readonly ProbeDefinition[]) {
+    this.#parts = parts;
+    this.definitions = definitions;
+  }
+
+  /** For the probers in pods. */
+  get inPods(): readonly ProbeDefinition[] {
+    return this.#parts.pods?.definitions ?? [];
+  }
+
+  ledger(clock: RunClock): Ledger | undefined {
+    const { writes, client: api, namespace } = this.#parts;
+    return writes ? new Ledger({ api, namespace, clock, isContinuous: true }) : undefined;
+  }
+
+  get isUsed(): boolean {
+    return this.#parts.writes || this.#parts.pods !== undefined;
+  }
+
+  /** Of the writes, if they are measured and limits judge the watch. */
+  get checks(): readonly string[] {
+    return this.#parts.writes ? ['acknowledged-writes-kept'] : [];
+  }
+
+  /** Resolves when everything runs. @throws HoldfastError; then something may have to be removed */
+  async open(): Promise<void> {
+    const { pods, namespace, image } = this.#parts;
+    if (!this.isUsed) return;
+    await namespace.create();
+    this.#missing = (await pods?.create(namespace.name, image)) ?? [];
+  }
+
+  /** Brings the samples of the pods into the journal. */
+  record(recorder: Recorder, journal: JournalWriter, clock: RunClock): void {
+    const { pods, namespace, client: api } = this.#parts;
+    for (const text of this.#missing) {
+      journal.append({ type: 'note', atMs: clock.now(), text: `not measured from ${text}` });
+    }
+    const definitions = this.inPods;
+    if (pods)
+      recorder.keep(
+        'the probes in pods',
+        new PodSamples({ api, namespace: namespace.name, definitions, journal, clock }),
+      );
+  }
+
+  /** Idempotent. */
+  async remove(): Promise<void> {
+    this.#parts.pods?.stop();
+    if (this.isUsed) await this.#parts.namespace.remove();
+  }
+}

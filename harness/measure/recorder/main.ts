@@ -1,0 +1,90 @@
+// The recorder's process. It measures one cluster for one run, and outlives the scenarios that come and go: if one dies, the
+// rest of its window is still recorded.
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { providerKind } from '../../lab/providers/providers.ts';
+import { openJournal } from '../../record/journal.ts';
+import { runClock } from '../../util/clock.ts';
+import { EnvironmentError, explainError } from '../../util/errors.ts';
+import { withTimeout } from '../../util/wait.ts';
+import { ClusterRecorder } from './cluster-recorder.ts';
+import type { RecorderAnswer, RecorderOrder, RecorderRequest } from './connection.ts';
+
+/** More than a scenario needs to heal. */
+const LAST_SCENARIO_MS = 2 * 60_000;
+
+async function main(): Promise<void> {
+  // The run decides when this process ends, also after Ctrl-C.
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => undefined);
+  if (!process.connected) return;
+  const ended = once(process, 'disconnect');
+  // A run that gets no cluster sends no order.
+  const [order] = (await Promise.race([once(process, 'message'), ended])) as [RecorderOrder?];
+  if (!order) return;
+  const recorder = await recorderFor(order);
+
+  // One after the other: a scenario may be gone before its window is open.
+  let work: Promise<unknown> = Promise.resolve();
+  const perform = (request: RecorderRequest): Promise<RecorderAnswer> => {
+    const answer = work.then(() => answerTo(recorder, request));
+    work = answer;
+    return answer;
+  };
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-recorder-'));
+  const socket = join(folder, 'socket');
+  const server = createServer((connection) => serve(connection, perform)).listen(socket);
+  await once(server, 'listening');
+  process.send?.(socket);
+  await ended;
+  // If the run was killed, its scenario still heals.
+  const left = new Promise((resolve) => server.close(resolve));
+  await withTimeout('the last scenario', LAST_SCENARIO_MS, left).catch(() => undefined);
+  rmSync(folder, { recursive: true, force: true });
+  await perform({ close: {} });
+  // The probes end when their connection to this process does.
+  process.exit(0);
+}
+
+async function recorderFor({ lab, journal, clock, ...settings }: RecorderOrder): Promise<ClusterRecorder> {
+  const provider = await providerKind(lab.provider).open();
+  return new ClusterRecorder({
+    lab: await provider.attach(lab),
+    journal: openJournal(journal),
+    clock: runClock(clock),
+    ...settings,
+  });
+}
+
+async function answerTo(recorder: ClusterRecorder, request: RecorderRequest): Promise<RecorderAnswer> {
+  try {
+    if ('open' in request) {
+      await recorder.open(request.open);
+    } else if ('prepare' in request) {
+      recorder.prepare(request.prepare);
+    } else {
+      await recorder.close(request.close.healedMs, request.close.next);
+      if (request.close.next) recorder.prepare(request.close.next);
+    }
+    return {};
+  } catch (thrown) {
+    return { error: { message: explainError(thrown), isEnvironment: thrown instanceof EnvironmentError } };
+  }
+}
+
+/** Closes the window of a scenario that has died. */
+function serve(connection: Socket, perform: (request: RecorderRequest) => Promise<RecorderAnswer>): void {
+  connection.on('error', () => undefined);
+  createInterface({ input: connection })
+    .on('line', (line) => {
+      void perform(JSON.parse(line) as RecorderRequest).then((answer) => {
+        if (connection.writable) connection.write(`${JSON.stringify(answer)}\n`);
+      });
+    })
+    .on('close', () => void perform({ close: {} }));
+}
+
+await main();

@@ -1,0 +1,75 @@
+// Finds out whether the cluster runs the pods that the probe `new-pod` creates, and with which image.
+import { randomBytes } from 'node:crypto';
+import type { V1Pod } from '@kubernetes/client-node';
+import { call, listNodes, unless } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
+import { OF_RUNS } from '../../kube/namespace.ts';
+import { HoldfastError } from '../../util/errors.ts';
+import { waitFor } from '../../util/wait.ts';
+import type { NewPods } from '../probes/protocol.ts';
+import { PROBE_OBJECT } from '../workload/ledger.ts';
+import { NEW_PODS, newPod, newPodName } from '../workload/new-pod.ts';
+
+/** The nodes may have to pull the image. */
+const TRIAL_MS = 30_000;
+
+/**
+ * Removes pods of killed runs and tries one.
+ * @param image default: the pause image that all nodes have
+ * @throws HoldfastError with the reason if it does not run
+ */
+export async function prepareNewPods(api: Api, image?: string): Promise<NewPods> {
+  const { name: namespace } = OF_RUNS;
+  await call(api, ({ core }) => core.deleteCollectionNamespacedPod({ namespace, labelSelector: NEW_PODS }));
+  const [owner, found] = await Promise.all([
+    call(api, ({ core }) => core.readNamespacedConfigMap({ namespace, name: PROBE_OBJECT })).catch(
+      unless(404),
+    ),
+    image ?? pauseImage(api),
+  ]);
+  if (found === undefined) throw new HoldfastError('the nodes have no pause image in common');
+  const newPods = { image: found, owner: { name: PROBE_OBJECT, uid: owner?.metadata?.uid ?? '' } };
+  const name = newPodName(`trial-${randomBytes(3).toString('hex')}`);
+  let isCreated = false;
+  try {
+    await waitFor('a first pod', { timeoutMs: TRIAL_MS, intervalMs: 250 }, async () => {
+      // A new namespace refuses pods until it has its service account.
+      if (!isCreated) {
+        await call(api, ({ core }) => core.createNamespacedPod({ namespace, body: newPod(name, newPods) }));
+        isCreated = true;
+      }
+      const pod = await call(api, ({ core }) => core.readNamespacedPod({ namespace, name })).catch(
+        unless(404),
+      );
+      return ['Running', 'Succeeded'].includes(pod?.status?.phase ?? '')
+        ? { done: true }
+        : { missing: whyNot(pod) };
+    });
+  } finally {
+    await call(api, ({ core }) => core.deleteNamespacedPod({ namespace, name })).catch(unless(404));
+  }
+  return newPods;
+}
+
+function whyNot(pod: V1Pod | undefined): string {
+  const status = pod?.status;
+  const waiting = status?.containerStatuses?.[0]?.state?.waiting;
+  const unscheduled = status?.conditions?.find((one) => one.status === 'False')?.message;
+  return (
+    [waiting?.reason, waiting?.message ?? unscheduled].filter(Boolean).join(': ') ||
+    `it is ${status?.phase ?? 'gone'}`
+  );
+}
+
+/** Nothing has to be pulled for it: every node needs one for its pods. Nodes list the names of up to 50 images. */
+async function pauseImage(api: Api): Promise<string | undefined> {
+  const nodes = await listNodes(api);
+  const images = nodes
+    .filter(
+      ({ spec }) => !spec?.unschedulable && !spec?.taints?.some(({ effect }) => effect === 'NoSchedule'),
+    )
+    .map(({ status }) => (status?.images ?? []).flatMap(({ names }) => names ?? []));
+  return images[0]?.find(
+    (name) => /\bpause\b.*:[^/]+$/.test(name) && images.every((names) => names.includes(name)),
+  );
+}

@@ -1,0 +1,234 @@
+// Starts the probes on the observer and inside pods, and the write ledger that some of them use.
+import type { Cluster } from '../../cluster/cluster.ts';
+import { hasProbePod, inProbePod } from '../../cluster/probe-pods.ts';
+import { compareEtcdMembers } from '../../cluster/state/etcd-hashes.ts';
+import { readEtcdCredentials, unreachableMembers } from '../../cluster/state/etcd-members.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Lab } from '../../hosts/provider.ts';
+import type { KubeCredentials } from '../../kube/client.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import { apiPort, electionsOf, etcdTls, hasWorkload, releaseOf, serverNameOf } from '../../model/facts.ts';
+import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
+import type { RunClock } from '../../util/clock.ts';
+import { asError } from '../../util/errors.ts';
+import type { HostClocks } from '../clock/host-clocks.ts';
+import type { Watch } from '../monitors/stream.ts';
+import type { ProbeContext, ProbeSelection } from '../probes/index.ts';
+import { startNodeProbes } from '../probes/node-probes.ts';
+import type { NewPods } from '../probes/protocol.ts';
+import { type ProbesOptions } from '../probes/sampler.ts';
+import { canSwitch, selectProbes } from '../probes/selection.ts';
+import { prepareLedger } from '../workload/ledger.ts';
+import { prepareNewPods } from './new-pods.ts';
+import { Recorder } from './recorder.ts';
+import type { Windows } from './windows.ts';
+
+const NEW_POD = 'new-pod';
+
+export interface MeasuredCluster {
+  readonly lab: Lab;
+  readonly cluster: Cluster;
+  readonly windows: Windows;
+  readonly clock: RunClock;
+  /** Which probes run, and how often. */
+  readonly selection: ProbeSelection;
+  /** Added by the user; they run whatever the selection. */
+  readonly ownProbes: readonly ProbeDefinition[];
+  /** Of the pods that a probe creates. Default: one that all nodes have. */
+  readonly podImage?: string | undefined;
+  /** After this time the probes end by themselves, in case holdfast is gone. */
+  readonly maxDurationMs: number;
+}
+
+/** The end of a scenario. */
+export interface Ending {
+  /** For what belongs to the scenario, but is only known afterwards. */
+  readonly journal: JournalWriter;
+  /** Time since the last fault was healed, if pods that were created since may stay pending. */
+  readonly recoveryMs?: number | undefined;
+  /** The probes of the next scenario, if they differ. */
+  readonly next?: ProbeSelection | undefined;
+}
+
+/**
+ * Separates two scenarios: waits for the samples that have begun, reads the scenario's ledger back, and starts another one.
+ * @returns when the probes of the next scenario were running; undefined if they need a new measurement
+ */
+export type MarkProbes = (ending: Ending) => Promise<number | undefined>;
+
+/** Resolves when every probe has delivered its first sample. */
+export async function startAllProbes(
+  measured: MeasuredCluster,
+  clocks: HostClocks,
+  recorder: Recorder,
+): Promise<MarkProbes> {
+  const { lab, cluster, windows, clock, maxDurationMs } = measured;
+  const [etcd, newPods, observed] = await Promise.all([
+    readEtcdCredentials(lab),
+    prepareLedger(cluster).then(() => newPodsFor(measured)),
+    observerOptions(measured),
+  ]);
+  const select = await selectorFor(measured, etcd, newPods !== undefined);
+  let definitions = select(measured.selection);
+  const groupOn = (host: Host, from?: string) => ({
+    host,
+    definitions: ofProber(definitions, from),
+    journal: windows,
+    clock,
+    clocks,
+    maxDurationMs,
+  });
+  const groups: readonly ProbesOptions[] = [
+    { ...groupOn(lab.observer), ...observed, etcd, newPods },
+    ...hostsWithRole(cluster.topology, 'node').map(({ name }) => ({
+      ...groupOn(lab.host(name), name),
+      command: inProbePod,
+    })),
+  ];
+  recorder.keep('the probes on workers', await startOnNodes(measured, definitions, clocks));
+  await recorder.startProbers(groups);
+  return async ({ journal, recoveryMs, next }) => {
+    const switched =
+      next && ofProber(definitions).length > 0 && wantsNewPods(next) === wantsNewPods(measured.selection)
+        ? switchable(definitions, next, select)
+        : undefined;
+    definitions = switched ?? definitions;
+    const marked = recorder.mark({ recoveryMs, probes: switched && ofProber(switched) });
+    const comparing = compareEtcdMembers(lab);
+    await marked;
+    const markedMs = clock.now();
+    await recorder.readBack(journal);
+    const compared = await comparing;
+    if (compared) journal.append({ type: 'etcd.hashes', atMs: clock.now(), ...compared });
+    return switched && markedMs;
+  };
+}
+
+/** The probes of the next scenario, if the running ones can change to them. */
+function switchable(
+  running: readonly ProbeDefinition[],
+  next: ProbeSelection,
+  select: Selector,
+): readonly ProbeDefinition[] | undefined {
+  try {
+    const wanted = select(next);
+    return canSwitch(running, wanted) ? wanted : undefined;
+  } catch {
+    // An invalid selection is an error of the next scenario, whose measurement reports it.
+    return undefined;
+  }
+}
+
+/** @param from the node with the pod of the prober; undefined: the observer */
+function ofProber(definitions: readonly ProbeDefinition[], from?: string): readonly ProbeDefinition[] {
+  return definitions.filter((one) => one.from === from && one.kubeconfig === undefined);
+}
+
+function startOnNodes(
+  { lab, windows: journal, clock, maxDurationMs }: MeasuredCluster,
+  definitions: readonly ProbeDefinition[],
+  clocks: HostClocks,
+): Promise<Watch> {
+  const own = definitions.filter(({ kubeconfig }) => kubeconfig !== undefined);
+  return startNodeProbes(lab, own, { journal, clock, clocks, maxDurationMs });
+}
+
+/** The probes of a selection that this cluster supports. */
+type Selector = (selection: ProbeSelection) => readonly ProbeDefinition[];
+
+async function selectorFor(
+  measured: MeasuredCluster,
+  etcd: KubeCredentials | undefined,
+  runsNewPods: boolean,
+): Promise<Selector> {
+  const { topology } = measured.cluster;
+  const hasNodeProbes = topology.hosts.some(({ kubeletAccess }) => kubeletAccess);
+  const [{ nodesWithoutPod, ...addresses }, membersWithoutProbe, apiServiceAddress] = await Promise.all([
+    insidePods(measured),
+    etcdWithoutProbe(measured, etcd),
+    hasNodeProbes ? measured.cluster.serviceAddress('default', 'kubernetes') : undefined,
+  ]);
+  const context = { topology, runsNewPods, apiServiceAddress, ...addresses };
+  const isPossible = ({ from = '', capability, host = '', kubeconfig }: ProbeDefinition): boolean =>
+    (kubeconfig !== undefined || !nodesWithoutPod.includes(from)) &&
+    !(capability === 'etcd' && membersWithoutProbe.includes(host));
+  return (selection) => [...selectProbes(context, selection).filter(isPossible), ...measured.ownProbes];
+}
+
+function wantsNewPods({ only = [NEW_POD], without = [] }: ProbeSelection): boolean {
+  return only.includes(NEW_POD) && !without.includes(NEW_POD);
+}
+
+/** undefined if the scenario does not measure them, or the cluster does not run them. */
+async function newPodsFor(measured: MeasuredCluster): Promise<NewPods | undefined> {
+  const { cluster, selection, podImage, windows, clock } = measured;
+  // With older releases, it was not tried.
+  const isOld = !releaseOf(cluster.topology).hasOwnSteps;
+  if (isOld || !wantsNewPods(selection)) return undefined;
+  try {
+    return await prepareNewPods(cluster, podImage);
+  } catch (thrown) {
+    const text = `the start of new pods is not measured: ${asError(thrown).message}`;
+    windows.append({ type: 'note', atMs: clock.now(), text });
+    return undefined;
+  }
+}
+
+/** Members of etcd that the observer cannot query. */
+async function etcdWithoutProbe(
+  { lab, windows, clock, cluster: { topology } }: MeasuredCluster,
+  etcd: KubeCredentials | undefined,
+): Promise<readonly string[]> {
+  const isLocked = etcdTls(topology) !== undefined && etcd === undefined;
+  const withoutProbe = isLocked
+    ? hostsWithRole(topology, 'etcd').map(({ name }) => name)
+    : await unreachableMembers(lab);
+  if (withoutProbe.length > 0) {
+    const why = isLocked ? 'no client certificate is readable' : 'the observer cannot connect';
+    const text = `no etcd probe for ${withoutProbe.join(', ')}: ${why}`;
+    windows.append({ type: 'note', atMs: clock.now(), text });
+  }
+  return withoutProbe;
+}
+
+interface InsidePods extends Omit<ProbeContext, 'topology'> {
+  readonly nodesWithoutPod: readonly string[];
+}
+
+/** Addresses for probes inside pods, and the nodes that cannot run them. */
+async function insidePods({ lab, windows, clock, cluster }: MeasuredCluster): Promise<InsidePods> {
+  if (!hasWorkload(cluster.topology)) return { nodesWithoutPod: [] };
+  const nodes = hostsWithRole(cluster.topology, 'node').map(({ name }) => name);
+  const [serviceAddress, dnsAddress, ...havePods] = await Promise.all([
+    cluster.serviceAddress('default', 'logapi'),
+    cluster.serviceAddress('kube-system', 'kube-dns'),
+    ...nodes.map((name) => hasProbePod(lab.host(name))),
+  ]);
+  const nodesWithoutPod = nodes.filter((_, index) => havePods[index] !== true);
+  if (nodesWithoutPod.length > 0) {
+    const text = `no probe pod on ${nodesWithoutPod.join(', ')}: service and DNS are not probed from there`;
+    windows.append({ type: 'note', atMs: clock.now(), text });
+  }
+  return { nodesWithoutPod, serviceAddress, dnsAddress };
+}
+
+/** The observer's prober also writes the ledger and watches the cluster. */
+async function observerOptions({ lab, cluster, windows }: MeasuredCluster) {
+  const { caPem, certPem, keyPem } = cluster.credentials;
+  return {
+    onMark: (atMs: number) => windows.end(atMs),
+    programs: lab.places?.programs,
+    caPem,
+    client: { certPem, keyPem },
+    servers: await cluster.apiserverFingerprints(),
+    clusterWatch: {
+      servers: cluster.masters.map(({ name, address }) => ({
+        host: name,
+        url: `https://${address}:${apiPort(cluster.topology)}`,
+      })),
+      serverName: serverNameOf(cluster.topology),
+      elections: electionsOf(cluster.topology),
+      hostnames: await cluster.hostsByHostname(),
+    },
+  };
+}

@@ -1,0 +1,97 @@
+// A running measurement: its probers, its monitors, and the ledger of its writes.
+import type { ClientIdentity } from '../../kube/client.ts';
+import type { JournalWriter } from '../../record/events.ts';
+import type { RunClock } from '../../util/clock.ts';
+import { asError } from '../../util/errors.ts';
+import { Scope } from '../../util/scope.ts';
+import type { Watch } from '../monitors/stream.ts';
+import type { Mark } from '../probes/protocol.ts';
+import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
+import type { Ledger } from './ledger.ts';
+
+/** Longer than any part needs for its last samples. */
+const STOP_TIMEOUT_MS = 60_000;
+
+export class Recorder {
+  readonly #clock: RunClock;
+  readonly #ledger: Ledger | undefined;
+  readonly #parts = new Scope();
+  readonly #inPods: RunningProbes[] = [];
+  #onObserver: RunningProbes | undefined;
+  /** Set by `readBackEvery`. */
+  #lastReading: (() => Promise<void>) | undefined;
+
+  /** @param ledger undefined if nothing is written */
+  constructor(clock: RunClock, ledger: Ledger | undefined) {
+    this.#clock = clock;
+    this.#ledger = ledger;
+  }
+
+  /** Stops it at the end of the measurement. */
+  keep(name: string, part: Watch): void {
+    this.#parts.push({ name: `stopping ${name}`, timeoutMs: STOP_TIMEOUT_MS, undo: () => part.stop() });
+  }
+
+  /** Resolves when every series has delivered a sample. If a prober fails to start, `stop` still ends the others. */
+  async startProbers(groups: readonly ProbesOptions[], start = startProbes): Promise<void> {
+    const starting = groups
+      .filter(({ definitions }) => definitions.length > 0)
+      .map(async (group) => {
+        const isInPod = group.definitions[0]?.from !== undefined;
+        const probes = await start(isInPod ? group : { ...group, ledger: this.#ledger?.config });
+        this.keep(`the probes on ${group.host.name}`, probes);
+        if (isInPod) this.#inPods.push(probes);
+        else this.#onObserver = probes;
+      });
+    await Promise.allSettled(starting);
+    await Promise.all(starting);
+  }
+
+  /** Waits for the samples that have begun. Later writes go to the next part of the ledger. Only the observer can change its series. */
+  async mark({ probes, recoveryMs }: Omit<Mark, 'ledger'> = {}): Promise<void> {
+    const mark = { ledger: this.#ledger?.turnOver() ?? '', recoveryMs };
+    await Promise.all([
+      this.#onObserver?.mark({ ...mark, probes }),
+      ...this.#inPods.map((one) => one.mark(mark)),
+    ]);
+  }
+
+  /** The writes before the last mark. A failure becomes a note. */
+  async readBack(journal: JournalWriter): Promise<void> {
+    await this.#ledger?.readBack(journal).catch((thrown: unknown) => {
+      const text = `cannot read back all writes: ${asError(thrown).message}`;
+      journal.append({ type: 'note', atMs: this.#clock.now(), text });
+    });
+  }
+
+  /** For a measurement that no scenarios divide. `stop` reads the rest. */
+  readBackEvery(intervalMs: number, journal: JournalWriter): void {
+    const ledger = this.#ledger;
+    if (!ledger) return;
+    let reading = Promise.resolve();
+    const timer = setInterval(() => {
+      reading = reading
+        .then(() => this.mark())
+        .then(() => ledger.readBack(journal))
+        .catch(() => undefined);
+    }, intervalMs);
+    this.#lastReading = async () => {
+      clearInterval(timer);
+      await reading;
+      ledger.turnOver();
+      await this.readBack(journal);
+    };
+  }
+
+  renew(client: ClientIdentity): void {
+    this.#onObserver?.renew(client);
+  }
+
+  /** Stops everything, even if a part fails. @returns all errors */
+  async stop(): Promise<readonly Error[]> {
+    const errors = await this.#parts.closeTogether();
+    await this.#lastReading?.();
+    this.#ledger?.close();
+    return errors;
+  }
+}

@@ -1,0 +1,123 @@
+// The measurement of `holdfast watch`: a prober on this machine, with credentials that are renewed.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { LocalHost } from '../../hosts/local-host.ts';
+import { type ApiAccess, Renewal } from '../../kube/login/access.ts';
+import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
+import type { JournalEvent, JournalWriter, ProbeDefinition } from '../../record/events.ts';
+import { FoldingJournal } from '../../record/folding.ts';
+import { LiveState } from '../../record/live-state.ts';
+import { explainError } from '../../util/errors.ts';
+import { sharedClock } from '../clock/host-clocks.ts';
+import type { WakingClock } from '../clock/waking-clock.ts';
+import { OwnMachine } from '../monitors/own-machine.ts';
+import { type ProbesOptions } from '../probes/sampler.ts';
+import type { WatchedCluster } from './api-series.ts';
+import type { InsideCluster } from './inside-cluster.ts';
+import { Recorder } from './recorder.ts';
+
+/** The prober also ends with this process, so this is only the longest timer of Node.js. */
+const NO_LIMIT_MS = 2 ** 31 - 1;
+/** Keeps fewer than 2,000 records on the cluster. */
+const READING_INTERVAL_MS = 5 * 60_000;
+
+export interface WatchSubject {
+  readonly choice: KubeconfigChoice;
+  readonly access: ApiAccess;
+  readonly cluster: WatchedCluster;
+  readonly inside: InsideCluster;
+  readonly definitions: readonly ProbeDefinition[];
+}
+
+export interface WatchProbing {
+  /** Aborted when the prober has ended by itself, with the reason. */
+  readonly lost: AbortSignal;
+  /** Series of clients whose last sample failed. */
+  readonly failing: () => readonly string[];
+  stop(): Promise<void>;
+}
+
+export async function startWatchProbing(
+  { choice, access, cluster, inside, definitions }: WatchSubject,
+  journal: JournalWriter,
+  clock: WakingClock,
+): Promise<WatchProbing> {
+  const folding = new FoldingJournal(journal);
+  const recorder = new Recorder(clock, inside.ledger(clock));
+  recorder.keep('the monitor of this machine', new OwnMachine({ clock, journal, target: access.target }));
+  const live = new LiveState();
+  const lost = new AbortController();
+  const programs = mkdtempSync(join(tmpdir(), 'holdfast-watch-'));
+  const renewal = new Renewal({
+    choice,
+    first: access.credentials,
+    onRenewed: (client) => {
+      access.client.identity = client;
+      recorder.renew(client);
+    },
+    onProblem: (text) => journal.append({ type: 'note', atMs: clock.now(), text }),
+  });
+  const withLogin = namesOf(definitions, ({ loginExpires }) => loginExpires === true);
+  const all = [...definitions, ...inside.inPods];
+  const clients = namesOf(all, ({ capability }) => !['apiserver', 'control'].includes(capability));
+  const see = (event: JournalEvent): void => {
+    try {
+      folding.append(event);
+    } catch (thrown) {
+      // The disk may be full.
+      lost.abort(explainError(thrown));
+      throw thrown;
+    }
+    live.see(event);
+    if (event.type === 'sample' && event.status === 401 && withLogin.has(event.probe)) renewal.rejected();
+    const isOwn = event.type === 'probes.stopped' && event.from === undefined;
+    if (isOwn && !event.ordered) lost.abort(event.reason);
+  };
+  const stop = async (): Promise<void> => {
+    renewal.stop();
+    const [failure] = await recorder.stop();
+    rmSync(programs, { recursive: true, force: true });
+    if (failure) throw failure;
+    folding.flush();
+  };
+  try {
+    const seen = { append: see };
+    const { clusterWatch } = cluster;
+    await recorder.startProbers([
+      { ...access.config, ...onThisMachine(programs, clock), definitions, clusterWatch, journal: seen },
+    ]);
+    recorder.readBackEvery(READING_INTERVAL_MS, seen);
+    inside.record(recorder, seen, clock);
+  } catch (thrown) {
+    await stop();
+    throw thrown;
+  }
+  return {
+    lost: lost.signal,
+    failing: () => live.failingSeries.filter((name) => clients.has(name)),
+    stop,
+  };
+}
+
+/** @param programs folder for the prober */
+function onThisMachine(
+  programs: string,
+  clock: WakingClock,
+): Pick<ProbesOptions, 'host' | 'programs' | 'command' | 'clock' | 'clocks' | 'maxDurationMs'> {
+  return {
+    host: new LocalHost('this machine', '127.0.0.1'),
+    programs,
+    command: ([, ...argv]) => [process.execPath, ...argv],
+    clock,
+    clocks: { of: () => Promise.resolve(sharedClock(clock)) },
+    maxDurationMs: NO_LIMIT_MS,
+  };
+}
+
+function namesOf(
+  definitions: readonly ProbeDefinition[],
+  isIncluded: (definition: ProbeDefinition) => boolean,
+): ReadonlySet<string> {
+  return new Set(definitions.filter(isIncluded).map(({ name }) => name));
+}

@@ -1,0 +1,132 @@
+// Measures a cluster: the VIP on its hosts, on the wire and in the observer's ARP entry, and the probes.
+import { readLinkAddresses } from '../../cluster/state/link-addresses.ts';
+import type { Host } from '../../hosts/host.ts';
+import { OF_RUNS, OwnNamespace } from '../../kube/namespace.ts';
+import type { Description } from '../../model/description.ts';
+import { hasVipHolder } from '../../model/facts.ts';
+import { asError } from '../../util/errors.ts';
+import { type HostClocks, MeasuredClocks, sharedClock } from '../clock/host-clocks.ts';
+import { type ArpWatchOptions, startArpWatch } from '../monitors/arp.ts';
+import type { Watch } from '../monitors/stream.ts';
+import { startVipWatch } from '../monitors/vip.ts';
+import { startWireWatch } from '../monitors/wire.ts';
+import { Ledger } from './ledger.ts';
+import { type MarkProbes, type MeasuredCluster, startAllProbes } from './probing.ts';
+import { Recorder } from './recorder.ts';
+
+export interface Measurement {
+  readonly mark: MarkProbes;
+  /** Stops everything, even if a part fails; returns all errors. */
+  stop(): Promise<readonly Error[]>;
+}
+
+/** Resolves when every probe has delivered a sample. If one part fails to start, the others are stopped. */
+export async function startMeasurement(measured: MeasuredCluster): Promise<Measurement> {
+  const { windows, clock, cluster } = measured;
+  const namespace = new OwnNamespace(cluster, OF_RUNS);
+  const recorder = new Recorder(clock, new Ledger({ api: cluster, namespace, clock }));
+  const measuredClocks = new MeasuredClocks({ journal: windows, clock });
+  recorder.keep('the clock measurement', measuredClocks);
+  const clocks: HostClocks = {
+    of: (host) =>
+      host === measured.lab.observer && isWithoutLinux(cluster.topology)
+        ? Promise.resolve(sharedClock(clock))
+        : measuredClocks.of(host),
+  };
+  try {
+    const watching = hasVipHolder(cluster.topology) ? startVipWatches(measured, clocks, recorder) : undefined;
+    const probing = startAllProbes(measured, clocks, recorder);
+    // If one fails, the other must have kept its watches before they are stopped.
+    await Promise.allSettled([watching, probing]);
+    const [capture, markProbes] = [await watching, await probing];
+    return {
+      mark: async (ending) => {
+        const [switchedMs] = await Promise.all([
+          markProbes(ending),
+          capture?.restart().catch(() => undefined),
+        ]);
+        return switchedMs;
+      },
+      stop: () => recorder.stop(),
+    };
+  } catch (thrown) {
+    await recorder.stop();
+    throw thrown;
+  }
+}
+
+function isWithoutLinux({ observer }: Description): boolean {
+  return observer.local === true && process.platform !== 'linux';
+}
+
+/** Watches the VIP from three sides: the kernels of its hosts, the wire, and the ARP entry of a client. */
+async function startVipWatches(
+  { lab, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
+  clocks: HostClocks,
+  recorder: Recorder,
+): Promise<Capture | undefined> {
+  const owners = new Map(masters.map(({ name: host, address }) => [address, { host }]));
+  let addresses: Readonly<Record<string, string>> = {};
+  const readOwners = async (hosts: readonly Host[]): Promise<void> => {
+    const found = Object.entries(await readLinkAddresses(hosts));
+    if (found.every(([host, address]) => addresses[host] === address)) return;
+    addresses = { ...addresses, ...Object.fromEntries(found) };
+    for (const [host, address] of found) owners.set(address, { host });
+    windows.append({ type: 'link.addresses', atMs: clock.now(), addresses });
+  };
+  await readOwners(masters);
+  const vip = topology.vip.address;
+  const options: ArpWatchOptions = { host: lab.observer, vip, owners, journal: windows, clock, clocks };
+  // Some hosts have another link address after each boot.
+  const onReturn = (host: Host): void => void readOwners([host]).catch(() => undefined);
+  recorder.keep(
+    "the watch of the VIP's addresses",
+    await startVipWatch({ ...options, hosts: masters, onReturn }),
+  );
+  if (isWithoutLinux(topology)) {
+    const text =
+      "cannot watch VRRP and ARP packets, or the observer's ARP entry: the observer does not run Linux";
+    windows.append({ type: 'note', atMs: clock.now(), text });
+    return undefined;
+  }
+  const fromObserver = async <W extends Watch>(
+    what: string,
+    starting: Promise<W>,
+  ): Promise<W | undefined> => {
+    try {
+      const watch = await starting;
+      recorder.keep(`the watch of ${what}`, watch);
+      return watch;
+    } catch (thrown) {
+      // The observer may not be allowed to capture packets. The addresses are enough.
+      const text = `cannot watch ${what}: ${asError(thrown).message}`;
+      windows.append({ type: 'note', atMs: clock.now(), text });
+      return undefined;
+    }
+  };
+  const [capture] = await Promise.all([
+    fromObserver('VRRP and ARP packets', startCapture(options)),
+    fromObserver("the observer's ARP entry", startArpWatch(options)),
+  ]);
+  return capture;
+}
+
+interface Capture extends Watch {
+  /** Resolves when the old capture has stopped. */
+  restart(): Promise<void>;
+}
+
+/** Only a capture that stops reports its dropped packets, so each scenario has one of its own. */
+async function startCapture(options: ArpWatchOptions): Promise<Capture> {
+  let running = startWireWatch(options);
+  await running;
+  const stop = async (): Promise<void> => (await running).stop();
+  return {
+    stop,
+    restart: async () => {
+      await stop();
+      running = startWireWatch(options);
+      running.catch(() => undefined);
+    },
+  };
+}

@@ -1,0 +1,143 @@
+// The logapi workload, through the same API calls as kubectl: scale, update, delete pods. Never waits for a result; that is up
+// to the scenario.
+import type { V1Deployment, V1PodSpec } from '@kubernetes/client-node';
+import { call, listPods, sendTo, unless } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
+import type { ReleaseFacts } from '../../model/release-facts.ts';
+
+const namespace = 'default';
+const NODE_LOST = 'node.kubernetes.io/unreachable';
+/** From fixtures/manifests/logapi.yaml. */
+export const LOGAPI_AS_DEPLOYED = { replicas: 6, version: 'v1' } as const;
+/** Retries after a conflicting change (HTTP 409). */
+const CHANGE_ATTEMPTS = 5;
+
+export interface LogapiState {
+  readonly wanted: number;
+  readonly available: number;
+  /** Pods of the current version. */
+  readonly updated: number;
+  /** Pods of any version, except those being deleted. */
+  readonly total: number;
+  /** Image tag: v1 or v2. */
+  readonly version: string;
+  /** Whether the controller has processed the latest change; until then the other numbers are outdated. */
+  readonly observed: boolean;
+}
+
+export interface LogapiPod {
+  readonly name: string;
+  readonly node: string | undefined;
+  readonly version: string;
+  readonly ready: boolean;
+  readonly deleting: boolean;
+  readonly restarts: number;
+  /** How long Kubernetes leaves the pod on a node that it has lost. */
+  readonly staysMs: number;
+}
+
+export class Logapi {
+  readonly #api: Api;
+  readonly #podsStayMs: number;
+  readonly #deploymentPath: string;
+
+  constructor(api: Api, { workloads, podsStayMs }: Pick<ReleaseFacts, 'workloads' | 'podsStayMs'>) {
+    this.#api = api;
+    this.#podsStayMs = podsStayMs;
+    this.#deploymentPath = `${workloads}/namespaces/${namespace}/deployments/logapi`;
+  }
+
+  async state(): Promise<LogapiState> {
+    const { metadata, spec, status } = await this.#deployment();
+    return {
+      wanted: spec?.replicas ?? 0,
+      available: status?.availableReplicas ?? 0,
+      updated: status?.updatedReplicas ?? 0,
+      total: status?.replicas ?? 0,
+      version: versionOf(spec?.template.spec),
+      observed: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
+    };
+  }
+
+  /** All pods including those being deleted, sorted by name. */
+  async pods(): Promise<readonly LogapiPod[]> {
+    const items = await listPods(this.#api, { namespace, labelSelector: 'app=logapi' });
+    return items
+      .map(({ metadata, spec, status }) => ({
+        name: metadata?.name ?? '',
+        node: spec?.nodeName,
+        version: versionOf(spec),
+        ready: status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false,
+        deleting: metadata?.deletionTimestamp !== undefined,
+        restarts: status?.containerStatuses?.[0]?.restartCount ?? 0,
+        staysMs: this.#staysMs(spec),
+      }))
+      .toSorted((one, other) => one.name.localeCompare(other.name));
+  }
+
+  async scaleTo(replicas: number): Promise<void> {
+    await this.#change({ replicas });
+  }
+
+  /** Starts a rolling update. */
+  async rollTo(version: string): Promise<void> {
+    await this.#change({ version });
+  }
+
+  async deletePod(name: string): Promise<void> {
+    await call(this.#api, ({ core }) => core.deleteNamespacedPod({ namespace, name }));
+  }
+
+  /** Restores the initial replicas and version. Returns whether a change was necessary. */
+  async restore(): Promise<boolean> {
+    const { wanted, version } = await this.state();
+    if (wanted === LOGAPI_AS_DEPLOYED.replicas && version === LOGAPI_AS_DEPLOYED.version) return false;
+    await this.#change(LOGAPI_AS_DEPLOYED);
+    return true;
+  }
+
+  async #change(to: { readonly replicas?: number; readonly version?: string }): Promise<void> {
+    for (let attempt = 1; ; attempt += 1) {
+      const deployment = await this.#deployment();
+      const { spec } = deployment;
+      if (spec && to.replicas !== undefined) spec.replicas = to.replicas;
+      for (const container of spec?.template.spec?.containers ?? []) {
+        if (to.version === undefined) continue;
+        container.image = container.image?.replace(/:[^:/]+$/, `:${to.version}`) ?? '';
+      }
+      const change = sendTo<V1Deployment>(this.#api, 'PUT', this.#deploymentPath, deployment);
+      if (await (attempt < CHANGE_ATTEMPTS ? change.catch(unless(409)) : change)) return;
+    }
+  }
+
+  #deployment(): Promise<V1Deployment> {
+    return sendTo(this.#api, 'GET', this.#deploymentPath);
+  }
+
+  #staysMs(spec: V1PodSpec | undefined): number {
+    const seconds = spec?.tolerations?.find(({ key }) => key === NODE_LOST)?.tolerationSeconds;
+    return seconds === undefined ? this.#podsStayMs : 1000 * seconds;
+  }
+}
+
+/** Describes the state, or returns undefined if exactly these pods are available. */
+export function missingOf(
+  state: LogapiState,
+  { replicas, version }: { readonly replicas: number; readonly version: string },
+): string | undefined {
+  const { wanted, available, updated, total, observed } = state;
+  const isThere =
+    observed &&
+    state.version === version &&
+    [wanted, available, updated, total].every((number) => number === replicas);
+  return isThere ? undefined : inWords(state);
+}
+
+export function inWords({ wanted, available, updated, total, version, observed }: LogapiState): string {
+  const seen = observed ? '' : ', not yet processed by the controller';
+  return `${available} of ${wanted} replicas available, ${updated} of ${total} pods run ${version}${seen}`;
+}
+
+function versionOf(spec: V1PodSpec | undefined): string {
+  return /:([^:/]+)$/.exec(spec?.containers[0]?.image ?? '')?.[1] ?? 'unknown';
+}

@@ -1,0 +1,101 @@
+import { describe, expect, test } from 'vitest';
+import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
+import { hostsWithRole } from './description.ts';
+import {
+  apiPort,
+  asksOwnMemberOnly,
+  hasVrrp,
+  hasWorkload,
+  isHealthSecret,
+  keepalivedConf,
+  missingRequirement,
+  nodeGraceMs,
+  releaseOf,
+  supervisorOf,
+  unitOf,
+} from './facts.ts';
+import { describePlan } from './topology/topology.ts';
+
+test('a topology without detected facts has the properties of a lab', () => {
+  expect([apiPort(TOPOLOGY), hasWorkload(TOPOLOGY), hasVrrp(TOPOLOGY)]).toEqual([6443, true, true]);
+  expect(keepalivedConf(TOPOLOGY)).toBe('/etc/keepalived/keepalived.conf');
+  expect(supervisorOf('etcd', TOPOLOGY)).toBe('systemd');
+  expect(supervisorOf('keepalived', TOPOLOGY)).toBe('systemd');
+  expect(supervisorOf('kube-scheduler', TOPOLOGY)).toBe('static-pod');
+  expect(unitOf('containerd', TOPOLOGY)).toBe('containerd');
+  expect(TOPOLOGY.hosts.some(({ name }) => asksOwnMemberOnly(TOPOLOGY, name))).toBe(false);
+  expect(missingRequirement(TOPOLOGY, ['vrrp', 'workload', 'own build'])).toBeUndefined();
+});
+
+test('a lab without workers has no workload', () => {
+  const withoutWorkers = describePlan({ ...TOPOLOGY, hosts: hostsWithRole(TOPOLOGY, 'master') });
+  expect(missingRequirement(withoutWorkers, ['workload'])).toContain('logapi is not deployed');
+});
+
+test('the time until a silent node is NotReady is the default of its release', () => {
+  expect(nodeGraceMs(TOPOLOGY)).toBe(40_000);
+  expect(nodeGraceMs(describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.31.14' }))).toBe(40_000);
+  expect(nodeGraceMs(describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.32.0' }))).toBe(50_000);
+  expect(nodeGraceMs(STACKED)).toBe(40_000);
+  const unknown = { ...FOUND, kubernetesVersion: 'v1.36.2', timers: {} };
+  expect(nodeGraceMs({ ...TOPOLOGY, cluster: unknown })).toBe(50_000);
+});
+
+test('a cluster of v1.4.5 has the API, the runtime and the limits of that release', () => {
+  const seed = describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.4.5' });
+  expect(releaseOf(seed)).toMatchObject({ readyPath: '/healthz', workloads: '/apis/extensions/v1beta1' });
+  expect([unitOf('containerd', seed), isHealthSecret(seed)]).toEqual(['docker', true]);
+  expect(missingRequirement(seed, ['own build'])).toContain('no way to replace its hosts');
+  expect(releaseOf(describePlan({ ...TOPOLOGY, kubernetesVersion: 'v1.36.2' }))).toMatchObject({
+    readyPath: '/readyz',
+    workloads: '/apis/apps/v1',
+    nodeGraceMs: 50_000,
+  });
+});
+
+describe('an attached cluster', () => {
+  test('has its own port, supervisors and files', () => {
+    expect([apiPort(STACKED), hasWorkload(STACKED), hasVrrp(STACKED)]).toEqual([8443, false, true]);
+    expect(keepalivedConf(STACKED)).toBe('/etc/ha/keepalived.conf');
+    expect(supervisorOf('etcd', STACKED)).toBe('static-pod');
+    expect(supervisorOf('keepalived', STACKED)).toBe('static-pod');
+    expect(supervisorOf('kubelet', STACKED)).toBe('systemd');
+  });
+
+  test.each([
+    ['containerd', 'containerd'],
+    ['docker', 'docker'],
+    ['cri-o', 'crio'],
+  ] as const)('with %s has the systemd unit %s', (runtime, unit) => {
+    expect(unitOf('containerd', { ...TOPOLOGY, cluster: { ...FOUND, runtime } })).toBe(unit);
+  });
+
+  test('has apiservers that only use their stacked etcd member', () => {
+    expect(asksOwnMemberOnly(STACKED, 'cp-2')).toBe(true);
+    expect(asksOwnMemberOnly(STACKED, 'worker-1')).toBe(false);
+  });
+
+  test('gives a reason for each missing requirement', () => {
+    expect(missingRequirement(BALANCED, ['vrrp'])).toContain('keepalived does not manage the VIP');
+    expect(missingRequirement(BALANCED, ['vip limit'])).toContain('how long the VIP');
+    expect(missingRequirement(STACKED, ['vip limit'])).toBeUndefined();
+    const lease = { name: 'plndr-cp-lock', durationS: 15, retryPeriodS: 2 };
+    const led = (more: object): typeof STACKED =>
+      ({
+        cluster: { ...STACKED.cluster, vip: { by: 'kube-vip', lease: { ...lease, ...more } } },
+      }) as typeof STACKED;
+    expect(missingRequirement(led({}), ['vip limit'])).toBeUndefined();
+    expect(missingRequirement(led({ isGuess: true }), ['vip limit'])).toContain('how long the VIP');
+    expect(missingRequirement(STACKED, ['vip apiserver'])).toBeUndefined();
+    const behindHaproxy = {
+      ...TOPOLOGY,
+      cluster: { ...STACKED.cluster, endpointPort: 16443 },
+    } as typeof STACKED;
+    expect(missingRequirement(behindHaproxy, ['vip apiserver'])).toContain('a load balancer behind the VIP');
+    expect(missingRequirement(STACKED, ['vrrp'])).toBeUndefined();
+    expect(missingRequirement(STACKED, ['workload'])).toContain('logapi');
+    expect(missingRequirement(STACKED, ['own build'])).toContain('holdfast did not build this cluster');
+    expect(missingRequirement(STACKED)).toBeUndefined();
+  });
+});

@@ -1,0 +1,228 @@
+// Rules for topologies beyond the schema: those of the reference design, kubeadm, etcd and keepalived.
+import ipaddr from 'ipaddr.js';
+import { type HostPlan, type HostRole, hostsWithRole, vipHosts } from '../description.ts';
+import { DEFAULT_ETCD_TIMES } from '../facts.ts';
+import { wrongTimeOf } from '../kube-vip.ts';
+import type { Topology } from './topology.ts';
+
+export interface Problem {
+  /** Position in the file as keys and list indexes: ["hosts", 2, "address"]. */
+  readonly path: readonly (string | number)[];
+  /** What was found, what was expected and what to do. */
+  readonly text: string;
+}
+
+const NO_BALANCERS = 'holdfast does not build load balancers; remove it, or attach an existing cluster';
+
+type Report = (path: Problem['path'], text: string) => void;
+
+/** lab: holdfast builds the cluster. analysis: the design is only judged, and may describe any cluster. */
+export type Purpose = 'lab' | 'analysis';
+
+export function problemsOf(topology: Topology, purpose: Purpose): readonly Problem[] {
+  const problems: Problem[] = [];
+  const report: Report = (path, text) => problems.push({ path, text });
+  checkRoles(topology, report);
+  checkDuplicates(topology, report);
+  checkEtcdTimes(topology, report);
+  for (const [index, host] of topology.hosts.entries()) checkHost(topology, host, index, report);
+  checkEtcdServers(topology, report);
+  checkKubeVip(topology, report);
+  checkProtected(topology.protect, topology.hosts, report);
+  checkVip(topology, purpose, report);
+  if (purpose === 'lab') checkLab(topology, report);
+  return problems;
+}
+
+/** Rules for what holdfast builds. */
+function checkLab(topology: Topology, report: Report): void {
+  checkAddresses(topology, report);
+  checkNetworks(topology, report);
+  for (const [index, host] of topology.hosts.entries()) checkLabHost(host, index, report);
+  if (topology.balancer && !topology.hosts.some(({ roles }) => roles.includes('balancer'))) {
+    report(['balancer'], NO_BALANCERS);
+  }
+}
+
+function checkRoles(topology: Topology, report: Report): void {
+  const needed: Partial<Record<HostRole, string>> = {
+    master: 'it runs the control plane',
+    etcd: 'it stores the state of the cluster',
+  };
+  for (const [role, why] of Object.entries(needed)) {
+    if (topology.hosts.some(({ roles }) => roles.includes(role as HostRole))) continue;
+    report(['hosts'], `found no ${role}, expected at least one host with the role ${role}: ${why}`);
+  }
+}
+
+function checkDuplicates(topology: Topology, report: Report): void {
+  const requireUnique = (key: 'name' | 'address' | 'etcdName'): void => {
+    const first = new Map<unknown, Problem['path']>();
+    for (const { path, machine } of machinesOf(topology)) {
+      const value = (machine as Partial<HostPlan>)[key];
+      const earlier = first.get(value);
+      if (value === undefined) continue;
+      if (!earlier) first.set(value, [...path, key]);
+      else
+        report(
+          [...path, key],
+          `found ${value}, already used by ${formatPath(earlier)}; expected a unique value`,
+        );
+    }
+  };
+  requireUnique('name');
+  requireUnique('address');
+  requireUnique('etcdName');
+}
+
+function checkAddresses(topology: Topology, report: Report): void {
+  const { network } = topology;
+  const reserved = [
+    ipaddr.IPv4.networkAddressFromCIDR(network).toString(),
+    ipaddr.IPv4.broadcastAddressFromCIDR(network).toString(),
+  ];
+  for (const { path, machine } of machinesOf(topology)) {
+    const { address } = machine;
+    const at = [...path, 'address'];
+    if (!contains(network, address)) {
+      report(
+        at,
+        `found ${address}, expected an address in network ${network}; change the address or the network`,
+      );
+    } else if (reserved.includes(address)) {
+      report(at, `found ${address}, the network or broadcast address of ${network}; expected a host address`);
+    }
+  }
+}
+
+function checkVip(topology: Topology, purpose: Purpose, report: Report): void {
+  const { address: vip, prefixLength } = topology.vip;
+  const holder = machinesOf(topology).find(({ machine }) => machine.address === vip);
+  const outside = hostsWithRole(topology, 'master')
+    .map((master) => master.address)
+    .filter((address) => !contains(`${vip}/${prefixLength}`, address));
+  if (holder) {
+    report(
+      ['vip'],
+      `found ${vip}, the address of ${holder.machine.name}; expected an address that no host uses`,
+    );
+  } else if (purpose === 'analysis') {
+    return;
+  } else if (!contains(topology.network, vip)) {
+    report(['vip'], `found ${vip}, expected an address in network ${topology.network}`);
+  } else if (outside.length > 0 && prefixLength !== 32) {
+    report(
+      ['vip'],
+      `found ${vip}/${prefixLength}, expected a VIP on the masters' network (not in the same subnet: ${outside.join(', ')}); ` +
+        'choose an address in the same subnet as the masters, or a shorter prefix',
+    );
+  }
+}
+
+function checkNetworks(topology: Topology, report: Report): void {
+  const pairs = [
+    ['podNetwork', 'network'],
+    ['serviceNetwork', 'network'],
+    ['serviceNetwork', 'podNetwork'],
+  ] as const;
+  for (const [one, other] of pairs) {
+    const [network, second] = [topology[one], topology[other]];
+    if (!contains(network, second) && !contains(second, network)) continue;
+    report([one], `found ${network}, which overlaps ${other} ${second}; expected separate networks`);
+  }
+}
+
+function checkHost(topology: Topology, host: HostPlan, index: number, report: Report): void {
+  const { roles, priority } = host;
+  const at = (key: keyof HostPlan, text: string): void => report(['hosts', index, key], text);
+  if (new Set(roles).size < roles.length) at('roles', `found ${roles.join(', ')}, expected each role once`);
+  const canHoldVip = roles.includes('master') || vipHosts(topology).includes(host);
+  if (!canHoldVip && priority !== undefined) {
+    at('priority', `found ${priority} on a host without the role master; remove it`);
+  }
+  for (const key of ['etcdName', 'etcdDataDir'] as const) {
+    if (!roles.includes('etcd') && host[key] !== undefined) {
+      at(key, `found ${host[key]} on a host without the role etcd; remove it or add the role`);
+    }
+  }
+}
+
+function checkLabHost({ roles }: HostPlan, index: number, report: Report): void {
+  const refuse = (text: string): void => report(['hosts', index, 'roles'], text);
+  if (roles.includes('master') && roles.includes('node')) {
+    refuse('found master and node, expected only one of them: a host joins the cluster once');
+  }
+  if (roles.includes('balancer')) {
+    refuse(`found balancer: ${NO_BALANCERS}`);
+  }
+}
+
+function checkEtcdServers(topology: Topology, report: Report): void {
+  const others = hostsWithRole(topology, 'master').filter(({ roles }) => !roles.includes('etcd'));
+  if (topology.etcdServers !== 'local' || others.length === 0) return;
+  const names = others.map(({ name }) => name).join(', ');
+  report(['etcdServers'], `found local, expected all: there is no etcd member on ${names}`);
+}
+
+function checkKubeVip({ kubeVip, guard, hosts }: Topology, report: Report): void {
+  if (!kubeVip) return;
+  const wrong = wrongTimeOf(kubeVip);
+  const key = wrong?.time === 'durationS' ? 'leaseDurationS' : wrong?.time;
+  if (wrong && key) report(['vip', key], wrong.text);
+  if (guard === 'on') report(['guard'], 'found on, expected off: the guard stops keepalived, not kube-vip');
+  if (hosts.some(({ roles }) => roles.includes('balancer'))) {
+    report(
+      ['vip', 'by'],
+      'found kube-vip, which runs on control-plane nodes, but the balancers have the VIP',
+    );
+  }
+}
+
+/** etcd does not start otherwise (etcd, server/embed/config.go: Validate). */
+function checkEtcdTimes({ etcd }: Topology, report: Report): void {
+  const { electionTimeoutMs, heartbeatIntervalMs } = { ...DEFAULT_ETCD_TIMES, ...etcd };
+  if (electionTimeoutMs >= 5 * heartbeatIntervalMs) return;
+  report(
+    ['etcd', 'electionTimeoutMs'],
+    `found ${electionTimeoutMs}, expected at least 5 heartbeat intervals of ${heartbeatIntervalMs} ms; ` +
+      'increase it, or reduce heartbeatIntervalMs',
+  );
+}
+
+/** A misspelled name would leave a host unprotected. */
+export function checkProtected(
+  protect: readonly string[] = [],
+  hosts: readonly { readonly name: string }[],
+  report: Report,
+): void {
+  const names = hosts.map(({ name }) => name);
+  for (const [index, name] of protect.entries()) {
+    if (names.includes(name)) continue;
+    report(['protect', index], `found ${name}, expected one of the hosts ${names.join(', ')}`);
+  }
+}
+
+/** The hosts and the observer: everything with a name and an address on the lab network. */
+function machinesOf({ hosts, observer }: Topology): {
+  readonly path: Problem['path'];
+  readonly machine: HostPlan | Topology['observer'];
+}[] {
+  return [
+    ...hosts.map((machine, index) => ({ path: ['hosts', index], machine })),
+    { path: ['observer'], machine: observer },
+  ];
+}
+
+/** Whether the network contains the address, or the first address of another network. */
+function contains(network: string, other: string): boolean {
+  const [address = ''] = other.split('/');
+  return ipaddr.IPv4.parse(address).match(ipaddr.IPv4.parseCIDR(network));
+}
+
+/** ["hosts", 2, "address"] as hosts[2].address. */
+export function formatPath(path: Problem['path']): string {
+  return path.reduce<string>((text, part) => {
+    if (typeof part === 'number') return `${text}[${part}]`;
+    return text === '' ? part : `${text}.${part}`;
+  }, '');
+}

@@ -1,0 +1,249 @@
+// Undoes what killed runs left on a lab: hosts without power or frozen, unhealed faults in their journals, and undos stored on
+// hosts. Idempotent. Hosts that are only unreachable are left alone.
+import { existsSync } from 'node:fs';
+import { pendingUndosOn, undoAllOn } from '../../faults/undo/on-host.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Lab } from '../../hosts/provider.ts';
+import type { FaultPrepared } from '../../record/events.ts';
+import { openJournal, readRun } from '../../record/journal.ts';
+import { runClock } from '../../util/clock.ts';
+import { asError, EnvironmentError, explainError, HoldfastError } from '../../util/errors.ts';
+import { type ProgressListener, trackTask } from '../../util/progress.ts';
+import { forgetRun, type NotedRun, notedRuns } from './noted-runs.ts';
+import { healEach, unfinishedSteps, unhealedFaults } from './recorded-faults.ts';
+
+const ANSWER_TIMEOUT_MS = 5_000;
+export const UNREACHABLE_HINT =
+  'check the network (VPN?), sshd and the power of these hosts, then try again; ' +
+  'holdfast switches on only hosts that a recorded fault switched off';
+
+export interface HealOptions {
+  readonly lab: Lab;
+  readonly progress: ProgressListener;
+  /** Ends the wait for hosts that are being switched on. */
+  readonly signal?: AbortSignal;
+  /** Keep the notes of runs, because a running one may still inject faults. */
+  readonly keepNotes?: boolean;
+}
+
+export interface LabHealing {
+  /** All hosts and the observer. */
+  readonly hosts: readonly HostHealing[];
+  /** Faults from journals that were healed now. */
+  readonly faults: readonly HealedFault[];
+  /** Steps of maintenance whose end no run has seen. They cannot be undone. */
+  readonly unfinished: readonly HealedFault[];
+  readonly problems: readonly string[];
+}
+
+export interface HostHealing {
+  readonly host: string;
+  /** Such as "switched on", "resumed" or "undid kill-process-1a2b3c4d". */
+  readonly done: readonly string[];
+  /** Why something may be left on it. */
+  readonly problem?: 'unreachable' | 'not healed';
+}
+
+export interface HealedFault extends Pick<FaultPrepared, 'id' | 'kind' | 'target'> {
+  readonly run: string;
+}
+
+interface HostWork {
+  readonly host: Host;
+  readonly done: string[];
+  readonly problems: string[];
+  isUnreachable: boolean;
+  /** Ids of the undos that were stored on it. */
+  undos: readonly string[];
+}
+
+/** Does not throw if something could not be healed: see `problems`. */
+export async function healLeftovers(options: HealOptions): Promise<LabHealing> {
+  const { lab, keepNotes = false } = options;
+  const accounts = [...lab.hosts, lab.observer].map((host): HostWork => ({
+    host,
+    done: [],
+    problems: [],
+    isUnreachable: false,
+    undos: [],
+  }));
+  const switchedOff = await switchedOffByFaults(lab).catch(() => new Set<string>());
+  await forEach(accounts, (account) => restorePower(account, options, switchedOff));
+  await forEach(accounts, async (account) => {
+    account.undos = await pendingUndosOn(account.host);
+  });
+  const unreachable = accounts.flatMap(({ host, isUnreachable }) => (isUnreachable ? [host.name] : []));
+  const recorded = await healRecorded(lab, keepNotes, unreachable);
+  await forEach(accounts, undoRest);
+  return {
+    hosts: accounts.map(({ host, done, problems, isUnreachable }) => ({
+      host: host.name,
+      done,
+      ...(problems.length > 0 && { problem: isUnreachable ? 'unreachable' : 'not healed' }),
+    })),
+    faults: recorded.faults,
+    unfinished: recorded.unfinished,
+    problems: [...recorded.problems, ...accounts.flatMap(({ problems }) => problems)],
+  };
+}
+
+/** Works on all hosts at once. A host with a problem is skipped from then on. */
+async function forEach(
+  accounts: readonly HostWork[],
+  work: (account: HostWork) => Promise<void>,
+): Promise<void> {
+  await Promise.all(
+    accounts.map(async (account) => {
+      if (account.problems.length > 0) return;
+      await work(account).catch((thrown: unknown) => {
+        account.problems.push(`${account.host.name}: ${explainError(thrown)}`);
+      });
+    }),
+  );
+}
+
+async function restorePower(
+  account: HostWork,
+  { lab, progress, signal }: HealOptions,
+  switchedOff: ReadonlySet<string>,
+): Promise<void> {
+  const { host, done, problems } = account;
+  const power = lab.power(host.name);
+  const state = await power.state();
+  if (state === 'on') return;
+  account.isUnreachable = state === 'unreachable';
+  if (account.isUnreachable && !switchedOff.has(host.name)) {
+    problems.push(`${host.name} is unreachable over SSH: ${await whyUnreachable(host)}`);
+    return;
+  }
+  const [task, action] =
+    state === 'frozen' ? [`resuming ${host.name}`, 'resumed'] : [`switching on ${host.name}`, 'switched on'];
+  await trackTask(progress, task, () => power.on(signal));
+  account.isUnreachable = false;
+  done.push(action);
+}
+
+/** Hosts that a recorded, unhealed fault switched off. */
+async function switchedOffByFaults(lab: Lab): Promise<ReadonlySet<string>> {
+  const journals = (await notedRuns(lab)).map(({ journal }) => journal).filter((path) => existsSync(path));
+  const faults = journals.flatMap((path) => unhealedFaults(readRun(path).events));
+  return new Set(faults.flatMap(({ effect }) => effect?.hostsDown ?? []));
+}
+
+/** The innermost cause with its hint. */
+async function whyUnreachable(host: Host): Promise<string> {
+  try {
+    await host.run(['true'], { timeoutMs: ANSWER_TIMEOUT_MS });
+    return 'it did not respond in time, but does now';
+  } catch (thrown) {
+    let error = asError(thrown);
+    let hint: string | undefined;
+    while (error.cause !== undefined) {
+      error = asError(error.cause);
+      if (error instanceof HoldfastError) hint ??= error.hint;
+    }
+    return hint === undefined ? error.message : `${error.message}\n→ ${hint}`;
+  }
+}
+
+/** Undefined if all hosts were reachable. */
+export function unreachableError({ hosts }: LabHealing): EnvironmentError | undefined {
+  const names = hosts.flatMap(({ host, problem }) => (problem === 'unreachable' ? [host] : []));
+  return names.length === 0 ? undefined : unreachable(names);
+}
+
+/** @throws EnvironmentError that names all unreachable hosts */
+export async function requireReachable(lab: Lab): Promise<void> {
+  const states = await Promise.all(lab.hosts.map(({ name }) => lab.power(name).state()));
+  const names = lab.hosts.filter((_, index) => states[index] === 'unreachable').map(({ name }) => name);
+  if (names.length > 0) throw unreachable(names);
+}
+
+function unreachable(names: readonly string[]): EnvironmentError {
+  const are = names.length === 1 ? 'is' : 'are';
+  return new EnvironmentError(`${names.join(', ')} ${are} unreachable over SSH`, { hint: UNREACHABLE_HINT });
+}
+
+/** Runs the undos that are still stored on the host. */
+async function undoRest({ host, done, problems, undos }: HostWork): Promise<void> {
+  await undoAllOn(host).catch((thrown: unknown) => problems.push(explainError(thrown)));
+  const left = await pendingUndosOn(host);
+  done.push(...undos.filter((id) => !left.includes(id)).map((id) => `undid ${id}`));
+}
+
+async function healRecorded(
+  lab: Lab,
+  keepNotes: boolean,
+  unreachable: readonly string[],
+): Promise<RecordedHealing> {
+  const healing: RecordedHealing = { faults: [], unfinished: [], problems: [] };
+  // An unreachable observer is reported as a host.
+  for (const run of await notedRuns(lab).catch(() => [])) {
+    try {
+      const left = await healRun(lab, run, unreachable, healing);
+      if (left === 0 && !keepNotes) await forgetRun(lab, run);
+    } catch (thrown) {
+      healing.problems.push(`run ${run.id}: ${explainError(thrown)}`);
+    }
+  }
+  return healing;
+}
+
+interface RecordedHealing {
+  readonly faults: HealedFault[];
+  readonly unfinished: HealedFault[];
+  readonly problems: string[];
+}
+
+/**
+ * Heals the newest fault first and records it. Faults on unreachable hosts stay unhealed in the journal.
+ * @returns the number of faults that are left
+ */
+async function healRun(
+  lab: Lab,
+  { id: run, journal: path }: NotedRun,
+  unreachable: readonly string[],
+  { faults, unfinished, problems }: RecordedHealing,
+): Promise<number> {
+  if (!existsSync(path)) {
+    problems.push(`run ${run}: its journal ${path} is missing, so its faults are unknown`);
+    return 0;
+  }
+  const record = readRun(path);
+  unfinished.push(
+    ...unfinishedSteps(record.events).map(({ id, kind, target }) => ({ run, id, kind, target })),
+  );
+  const before = unhealedFaults(record.events);
+  if (before.length === 0) return 0;
+  const isReachable = ({ target }: FaultPrepared): boolean =>
+    !target.split(',').some((host) => unreachable.includes(host));
+  for (const fault of before) {
+    if (!isReachable(fault))
+      problems.push(`run ${run}: ${fault.kind} on ${fault.target} may still be active`);
+  }
+  const journal = openJournal(path);
+  try {
+    await healEach(lab, before.filter(isReachable), journal, runClock(record.run.clock));
+  } catch (thrown) {
+    problems.push(`run ${run}: ${explainError(thrown)}`);
+  } finally {
+    journal.close();
+  }
+  const left = new Set(unhealedFaults(readRun(path).events).map(({ id }) => id));
+  const healed = before.filter(({ id }) => !left.has(id));
+  faults.push(...healed.map(({ id, kind, target }) => ({ run, id, kind, target })));
+  return left.size;
+}
+
+/** One line per action and problem. */
+export function describeHealing({ hosts, faults, unfinished, problems }: LabHealing): readonly string[] {
+  return [
+    ...hosts.flatMap(({ host, done }) => (done.length === 0 ? [] : `${host}: ${done.join(', ')}`)),
+    ...faults.map(({ kind, target, run }) => `healed: ${kind} on ${target}, from run ${run}`),
+    ...unfinished.map(
+      ({ kind, target, run }) =>
+        `not undone: ${kind} on ${target}, from run ${run}. It cannot be undone; check that the host has completed it`,
+    ),
+    ...problems.map((problem) => `not healed: ${problem}`),
+  ];
+}

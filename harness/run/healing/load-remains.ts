@@ -1,0 +1,23 @@
+// What the clients of --load leave in a cluster if their run is killed.
+import type { Lab } from '../../hosts/provider.ts';
+import { removeNamespacesOfLoad } from '../../kube/namespace.ts';
+import { asError } from '../../util/errors.ts';
+import { withTimeout } from '../../util/wait.ts';
+import { withCluster } from '../labs/labs.ts';
+
+const TIMEOUT_MS = 15_000;
+
+/**
+ * Deletes the namespaces of runs that were killed. Kubernetes deletes their content afterwards. Not for a cluster that a run is using.
+ * Without an answer from the API, it only tells the user.
+ */
+export async function removeLoadRemains(lab: Lab, note: (text: string) => void): Promise<void> {
+  const { name } = lab.descriptor.topology;
+  const removal = withCluster(lab, async (cluster) => {
+    for (const namespace of await removeNamespacesOfLoad(cluster))
+      note(`${name}: removed the namespace ${namespace}, which a killed run with --load had left`);
+  });
+  await withTimeout('an answer of the API', TIMEOUT_MS, removal).catch((thrown: unknown) =>
+    note(`${name}: cannot look for what runs with --load have left: ${asError(thrown).message}`),
+  );
+}

@@ -1,0 +1,46 @@
+// Heals faults from their journal entries, after the process that injected them died.
+import type { Lab } from '../../hosts/provider.ts';
+import type { FaultPrepared, JournalEvent, JournalWriter } from '../../record/events.ts';
+import { healFault } from '../../scenario/injections.ts';
+import type { RunClock } from '../../util/clock.ts';
+import { asError } from '../../util/errors.ts';
+import { withTimeout } from '../../util/wait.ts';
+
+const HEAL_TIMEOUT_MS = 90_000;
+
+/** Newest first. */
+export function unhealedFaults(events: readonly JournalEvent[]): readonly FaultPrepared[] {
+  return unended(events).filter(({ changes }) => changes === undefined);
+}
+
+/** Steps of maintenance, which cannot be undone, newest first. */
+export function unfinishedSteps(events: readonly JournalEvent[]): readonly FaultPrepared[] {
+  return unended(events).filter(({ changes }) => changes !== undefined);
+}
+
+function unended(events: readonly JournalEvent[]): readonly FaultPrepared[] {
+  const healed = new Set(events.filter((event) => event.type === 'fault.healed').map((event) => event.id));
+  return events
+    .filter((event) => event.type === 'fault.prepared')
+    .filter(({ id }) => !healed.has(id))
+    .reverse();
+}
+
+/** Tries every fault, then throws all failures together. */
+export async function healEach(
+  lab: Lab,
+  faults: readonly FaultPrepared[],
+  recorder: JournalWriter,
+  clock: RunClock,
+): Promise<void> {
+  const errors: Error[] = [];
+  for (const fault of faults) {
+    const what = `healing ${fault.kind} on ${fault.target}`;
+    try {
+      await withTimeout(what, HEAL_TIMEOUT_MS, healFault(lab, recorder, clock, fault, 'harness'));
+    } catch (thrown) {
+      errors.push(new Error(`${what} failed`, { cause: asError(thrown) }));
+    }
+  }
+  if (errors.length > 0) throw new AggregateError(errors, 'some faults could not be healed');
+}

@@ -1,0 +1,126 @@
+// Whether this machine can run another lab.
+import { availableParallelism, freemem } from 'node:os';
+import { providerKind, type ProviderKind } from '../../lab/providers/providers.ts';
+import type { LabDescriptor } from '../../model/description.ts';
+import type { Plan } from '../../model/topology/topology.ts';
+import { EnvironmentError } from '../../util/errors.ts';
+import { idleSeconds } from '../../util/processes/cpu-time.ts';
+import { count } from '../../util/text.ts';
+import { letTimePass } from '../../util/wait.ts';
+import { findLabs, type FoundLab, withLab } from './labs.ts';
+
+const GIB = 1024 ** 3;
+/** For the five hosts of the reference design and the observer. */
+export const LAB_MEMORY_BYTES = { enough: 6 * GIB, least: 4 * GIB };
+/** While a suite runs, the reference design keeps two cores busy. */
+const REFERENCE = { hosts: 5, cores: 2, memoryBytes: LAB_MEMORY_BYTES.least };
+
+const LOAD_WINDOW_MS = 1_000;
+/** Used by a machine that does nothing in particular. */
+const BACKGROUND_SHARE = 0.05;
+
+export interface Machine {
+  readonly cores: number;
+  readonly availableBytes: number;
+}
+
+/**
+ * An overloaded machine does not recover: slow apiservers are restarted, which slows down all others.
+ * @throws EnvironmentError if the running labs leave too few cores or too little memory
+ */
+export async function requireCapacity(kind: ProviderKind, topology: Plan): Promise<void> {
+  if (!kind.isLocal) return;
+  refuseBeyondCapacity(topology, await runningLabs(), thisMachine());
+}
+
+/** How many labs of this topology this machine can run beside those that are running; at least one. */
+export async function labsThatFit({ hosts }: Plan): Promise<number> {
+  const [running, idleCores] = await Promise.all([runningLabs(), measureIdleCores()]);
+  const { cores, availableBytes } = thisMachine();
+  // A running lab needs more as soon as a suite starts on it.
+  const freeCores = Math.min(cores - coresFor(hostsOf(running)), idleCores + cores * BACKGROUND_SHARE);
+  const fitting = Math.min(freeCores / coresFor(hosts.length), availableBytes / bytesFor(hosts.length));
+  return Math.max(1, Math.floor(fitting));
+}
+
+/** All cores where the load cannot be measured. */
+async function measureIdleCores(): Promise<number> {
+  const before = idleSeconds();
+  await letTimePass(LOAD_WINDOW_MS);
+  const after = idleSeconds();
+  const isKnown = before !== undefined && after !== undefined;
+  return isKnown ? ((after - before) * 1_000) / LOAD_WINDOW_MS : availableParallelism();
+}
+
+function hostsOf(labs: readonly LabDescriptor[]): number {
+  return labs.reduce((sum, { topology }) => sum + topology.hosts.length, 0);
+}
+
+function coresFor(hosts: number): number {
+  return (hosts * REFERENCE.cores) / REFERENCE.hosts;
+}
+
+function bytesFor(hosts: number): number {
+  return (hosts * REFERENCE.memoryBytes) / REFERENCE.hosts;
+}
+
+function thisMachine(): Machine {
+  return { cores: availableParallelism(), availableBytes: freemem() };
+}
+
+/** On this machine. */
+async function runningLabs(): Promise<readonly LabDescriptor[]> {
+  const labs = (await findLabs(() => undefined)).filter(
+    ({ descriptor }) => providerKind(descriptor.provider).isLocal,
+  );
+  const running = await Promise.all(
+    labs.map(async (lab) => ((await isRunning(lab)) ? [lab.descriptor] : [])),
+  );
+  return running.flat();
+}
+
+/** The first lab is never refused here, only by `requireLabMachine`. */
+export function refuseBeyondCapacity(
+  { hosts }: Plan,
+  running: readonly LabDescriptor[],
+  { cores, availableBytes }: Machine,
+): void {
+  const [first] = running;
+  if (!first) return;
+  const runningHosts = hostsOf(running);
+  const neededCores = coresFor(runningHosts + hosts.length);
+  const neededBytes = bytesFor(hosts.length);
+  const reasons = [
+    ...(neededCores > cores
+      ? [`together they need ${neededCores.toFixed(1)} cores under load, and this machine has ${cores}`]
+      : []),
+    ...(neededBytes > availableBytes
+      ? [`the new lab needs ${gib(neededBytes)} of memory, and ${gib(availableBytes)} is available`]
+      : []),
+  ];
+  if (reasons.length === 0) return;
+  const names = running.map(({ runId }) => runId).join(', ');
+  throw new EnvironmentError(
+    `this machine is too small for another lab of ${count(hosts.length, 'host')}: ` +
+      `${count(running.length, 'lab')} with ${count(runningHosts, 'host')} already running (${names}); ${reasons.join('; ')}`,
+    {
+      hint:
+        `remove a lab (holdfast down --cluster ${first.runId}), reuse an idle one with holdfast run, ` +
+        'or add --force to create another one anyway',
+    },
+  );
+}
+
+/** Asks the observer, which is never a fault target. A lab without one is incomplete, and counts as running. */
+async function isRunning(found: FoundLab): Promise<boolean> {
+  const { observer } = found.descriptor.topology;
+  try {
+    return await withLab(found, async (lab) => (await lab.power(observer.name).state()) !== 'off');
+  } catch {
+    return true;
+  }
+}
+
+export function gib(bytes: number): string {
+  return `${(bytes / GIB).toFixed(1)} GiB`;
+}

@@ -1,0 +1,67 @@
+// Creates a cluster that stays up.
+import { join } from 'node:path';
+import { knownCluster } from '../../cluster/survey/known-cluster.ts';
+import { loadTopology } from '../../config/read-topology.ts';
+import { stateDirectory } from '../../hosts/state-directory.ts';
+import { providerKind } from '../../lab/providers/providers.ts';
+import type { RepairDone } from '../../lab/v1.4.5/install/repairs.ts';
+import type { LabDescriptor } from '../../model/description.ts';
+import { describePlan } from '../../model/topology/topology.ts';
+import { newRunId } from '../../record/run-folder.ts';
+import type { StepTime } from '../../util/steps.ts';
+import { watched, type Watching } from '../caller.ts';
+import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
+import { requireOptions } from '../options/request.ts';
+import { requireCapacity } from './capacity.ts';
+import { constructionFrom } from './construction.ts';
+import { claimLab } from './lab-leases.ts';
+import { withEngine } from './prepare-images.ts';
+
+export interface Created {
+  /** The run ID, which names the cluster. */
+  readonly cluster: string;
+  readonly lab: LabDescriptor;
+  readonly totalMs: number;
+  readonly steps: readonly StepTime[];
+  /** Of v1.4.5 only. */
+  readonly repairs?: readonly RepairDone[];
+}
+
+/** @throws UsageError or EnvironmentError before anything is created */
+export function create(request: CreateRequest = {}, watching: Watching = {}): Promise<Created> {
+  requireOptions('create', CREATE_OPTIONS, request);
+  return withEngine(() => createLab(request, watched(watching)));
+}
+
+async function createLab(
+  request: CreateRequest,
+  { note, phase, signal }: Required<Watching>,
+): Promise<Created> {
+  const { instance, sequential = false, fresh = sequential, force = false } = request;
+  const kind = providerKind(request.provider ?? CREATE_OPTIONS.provider.default);
+  const build = await constructionFrom(request, kind);
+  const { topology, warnings } = loadTopology(request.topology, 'lab');
+  for (const text of [...warnings, ...build.notes]) note(text);
+  if (!force) await requireCapacity(kind, topology);
+  const provider = await build.openProvider(phase, signal);
+  const cluster = newRunId(new Date());
+  await claimLab(cluster);
+  const startedAt = performance.now();
+  const { lab, steps, repairs } = await phase('cluster', (progress) =>
+    build.make({
+      provider,
+      topology: describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
+      runId: cluster,
+      progress,
+      signal,
+      logFolder: join(stateDirectory(), 'failed-clusters', cluster),
+      ...(instance !== undefined && { instance }),
+      sequential,
+      fresh,
+    }),
+  );
+  const totalMs = performance.now() - startedAt;
+  await knownCluster(lab);
+  lab.close?.();
+  return { cluster, lab: lab.descriptor, totalMs, steps, ...(repairs && { repairs }) };
+}

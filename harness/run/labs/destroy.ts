@@ -1,0 +1,85 @@
+// Removes labs, including those of crashed runs. Attached clusters are healed and unregistered, and keep running.
+import type { Lab } from '../../hosts/provider.ts';
+import { removeBuildRemains } from '../../lab/images/index.ts';
+import { findEngine, releaseEngine } from '../../lab/providers/engine/engine.ts';
+import { dismantleLedger } from '../../measure/workload/ledger.ts';
+import { isLab } from '../../model/facts.ts';
+import { needsConsent } from '../../scenario/safety/policy.ts';
+import { asError } from '../../util/errors.ts';
+import { watched, type Watching } from '../caller.ts';
+import { describeHealing, healLeftovers } from '../healing/leftovers.ts';
+import { removeLoadRemains } from '../healing/load-remains.ts';
+import { requireOptions } from '../options/request.ts';
+import { SWITCH, TEXT } from '../options/values.ts';
+import { podsRecords } from '../pods/records.ts';
+import { isLabBusy, requireUnused } from './lab-leases.ts';
+import { clustersNamed, findLabs, openProviders, withCluster, withLab } from './labs.ts';
+
+/** Which existing clusters are meant. */
+export interface ClusterChoice {
+  /** Name or run ID. Default: all clusters. */
+  readonly cluster?: string | undefined;
+  /** Even if another holdfast process is using them. */
+  readonly force?: boolean | undefined;
+}
+
+export const CLUSTER_OPTIONS = { cluster: TEXT, force: SWITCH };
+
+/** @returns what was removed, such as hosts and networks */
+export async function destroy(
+  choice: ClusterChoice = {},
+  watching: Watching = {},
+): Promise<readonly string[]> {
+  requireOptions('destroy', CLUSTER_OPTIONS, choice);
+  const { cluster, force } = choice;
+  const watch = watched(watching);
+  const providers = await openProviders();
+  // A cluster in whose pod holdfast runs has no other record here. Its name does not mean a lab with the same name.
+  const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;
+  const labs = clustersNamed(await findLabs(watch.note, providers), cluster).filter(
+    ({ descriptor }) => !isWithPods || !isLab(descriptor.topology),
+  );
+  if (!force) await requireUnused(labs);
+  for (const found of labs) {
+    if (needsConsent(found.descriptor)) await withLab(found, (lab) => healKeptHosts(lab, watch));
+  }
+  const removed: string[] = [];
+  // Without a matching lab, there may still be containers of a run that was killed while it created them.
+  const runs = labs.length > 0 && cluster !== undefined ? labs.map((lab) => lab.descriptor.runId) : [cluster];
+  for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
+  // A run ID means the pods of that cluster too.
+  const attached = labs.flatMap(({ descriptor: { topology } }) => (isLab(topology) ? [] : topology.name));
+  const names = cluster === undefined ? [undefined] : new Set([cluster, ...attached]);
+  for (const record of [...names].flatMap((name) => podsRecords(name))) {
+    // Imported on demand, because the client of Kubernetes is slow to load.
+    const { removePods } = await import('../pods/detach.ts');
+    removed.push(await removePods(record, { force, note: watch.note }));
+  }
+  const docker = await findEngine();
+  if (docker && cluster === undefined) await removeBuildRemains(docker);
+  // Stops an engine that holdfast started, once no lab needs it.
+  if (await releaseEngine()) removed.push('the Docker Engine that holdfast started');
+  return removed;
+}
+
+/**
+ * Hosts that holdfast did not create outlive the lab, so leftovers of crashed runs are healed before the lab is forgotten.
+ * Problems are only reported: these faults heal themselves at their limit.
+ */
+async function healKeptHosts(lab: Lab, { note, phase }: Required<Watching>): Promise<void> {
+  const { descriptor } = lab;
+  const { name } = descriptor.topology;
+  const keepNotes = await isLabBusy(descriptor.runId);
+  const healing = await phase(`healing leftovers on ${name}`, (progress) =>
+    healLeftovers({ lab, progress, keepNotes }),
+  );
+  for (const line of describeHealing(healing)) note(line);
+  if (isLab(descriptor.topology)) return;
+  await removeLoadRemains(lab, note);
+  await withCluster(lab, dismantleLedger).catch((thrown: unknown) =>
+    note(
+      `${name}: could not remove the namespace holdfast: ${asError(thrown).message}\n` +
+        '→ remove it with: kubectl delete namespace -l holdfast.purpose=ledger',
+    ),
+  );
+}

@@ -1,0 +1,35 @@
+// The cluster that `up` left for a run.
+import type { Lab, Provider } from '../../hosts/provider.ts';
+import { readMarker } from '../../lab/build/marker.ts';
+import type { LabDescriptor } from '../../model/description.ts';
+import { currentName } from '../../model/former-names.ts';
+import { type Plan, planIn } from '../../model/topology/topology.ts';
+import { isLabBusy } from './lab-leases.ts';
+
+/** A complete cluster of the same topology and build that no other command uses. */
+export async function findIdleCluster(
+  provider: Provider,
+  topology: Plan,
+  build: string,
+): Promise<Lab | undefined> {
+  for (const descriptor of await provider.list()) {
+    if (!hasTopology(descriptor, topology) || (await isLabBusy(descriptor.runId))) continue;
+    // A lab that does not respond counts as incomplete.
+    const lab = await provider.attach(descriptor).catch(() => undefined);
+    const made = lab && (await readMarker(lab).catch(() => undefined));
+    if (made === build) return lab;
+    lab?.close?.();
+  }
+  return undefined;
+}
+
+/** The name alone is not enough: a topology file may have changed. Other instances have shifted addresses. */
+function hasTopology({ instance, topology: made }: LabDescriptor, topology: Plan): boolean {
+  const names = [made.name, currentName(made.name)];
+  if (JSON.stringify(planIn(made).kubeVip) !== JSON.stringify(topology.kubeVip)) return false;
+  if (!names.includes(topology.name) || made.hosts.length !== topology.hosts.length) return false;
+  return topology.hosts.every(({ name, address }, index) => {
+    const host = made.hosts[index];
+    return host?.name === name && (instance !== 0 || host.address === address);
+  });
+}

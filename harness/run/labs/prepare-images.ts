@@ -1,0 +1,133 @@
+// The Docker Engine and the images that hosts in containers need.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { OpenHostFiles } from '../../hosts/provider.ts';
+import { stateDirectory } from '../../hosts/state-directory.ts';
+import {
+  ensureBox,
+  ensureImages,
+  type EnsureImagesOptions,
+  type HostImage,
+  imageRegistry,
+  type ImageSet,
+  type ObtainedRelease,
+  obtainRelease,
+  openHostFiles,
+  pushImages,
+  releaseFolder,
+} from '../../lab/images/index.ts';
+import type { Profile } from '../../lab/images/profiles/index.ts';
+import { ensureEngine, releaseEngine } from '../../lab/providers/engine/engine.ts';
+import { EnvironmentError } from '../../util/errors.ts';
+import type { Phase } from '../../util/progress.ts';
+import type { ImageRegistry } from '../../util/version.ts';
+
+/** Directory of the full image build logs. */
+export function imageLogFolder(): string {
+  return join(stateDirectory(), 'image-logs');
+}
+
+/** Directory of the boxes for virtual machines. */
+export function boxFolder(): string {
+  return join(stateDirectory(), 'boxes');
+}
+
+/** Releases the engine after the work. An engine that holdfast started stops with its last user. */
+export async function withEngine<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } finally {
+    await releaseEngine();
+  }
+}
+
+export interface WantedImages {
+  /** The value of --mirror. */
+  readonly mirror?: string | undefined;
+  /** Default: `host`, which includes Kubernetes. */
+  readonly host?: HostImage;
+}
+
+/** Starts the engine and gets the profile's images, installing and fetching what is missing. */
+export async function prepareImages(
+  profile: Profile,
+  phase: Phase,
+  signal: AbortSignal,
+  { mirror, host }: WantedImages = {},
+): Promise<ImageSet> {
+  requireCgroups(profile);
+  const prepared = await prepareBuild(profile, phase, signal, mirror);
+  return phase('images', (progress) => ensureImages({ ...prepared, progress, ...(host && { host }) }));
+}
+
+/** Gets the profile's images, and pushes them. @returns the registry as other machines can use it */
+export async function publishImages(
+  profile: Profile,
+  phase: Phase,
+  signal: AbortSignal,
+  { mirror, repository }: { readonly mirror?: string | undefined; readonly repository: string },
+): Promise<ImageRegistry> {
+  const prepared = await prepareBuild(profile, phase, signal, mirror);
+  return phase('images', (progress) => pushImages({ ...prepared, progress }, repository));
+}
+
+/** Makes the box for virtual machines with the profile's programs. @returns its path */
+export async function prepareBox(
+  profile: Profile,
+  phase: Phase,
+  signal: AbortSignal,
+  mirror: string | undefined,
+): Promise<string> {
+  const prepared = await prepareBuild(profile, phase, signal, mirror);
+  return phase('box', (progress) => ensureBox({ ...prepared, progress }, boxFolder()));
+}
+
+/** What hosts can get that lack programs or images of the profile. */
+export function hostFilesFrom(profile: Profile, mirror: string | undefined): OpenHostFiles {
+  return async (receiver, { progress, signal = new AbortController().signal }) => {
+    const prepared = await prepareBuild(profile, (_, work) => work(progress), signal, mirror);
+    const image = receiver === 'host' ? 'portable' : 'portable-observer';
+    return openHostFiles({ ...prepared, progress }, image);
+  };
+}
+
+async function prepareBuild(
+  profile: Profile,
+  phase: Phase,
+  signal: AbortSignal,
+  mirror: string | undefined,
+): Promise<Omit<EnsureImagesOptions, 'progress'>> {
+  const registry = imageRegistry();
+  const obtained = await prepareRelease(profile, phase, signal, mirror);
+  const docker = await phase('engine', (progress) => ensureEngine({ progress, signal }));
+  return { docker, ...obtained, logDir: imageLogFolder(), signal, registry };
+}
+
+/**
+ * Containers have the control groups of their machine.
+ * @param controllers a file that exists with cgroup v2
+ * @throws EnvironmentError if kubelet would not start with them
+ */
+export function requireCgroups(
+  { kubernetesVersion, kubelet }: Pick<Profile, 'kubernetesVersion' | 'kubelet'>,
+  controllers = '/sys/fs/cgroup/cgroup.controllers',
+): void {
+  if (!kubelet.needsCgroupV1 || !existsSync(controllers)) return;
+  throw new EnvironmentError(
+    `Kubernetes ${kubernetesVersion} cannot run on this machine: its kubelet does not start with cgroup v2`,
+    { hint: 'choose v1.19 or newer, or boot the machine with systemd.unified_cgroup_hierarchy=0' },
+  );
+}
+
+/** Runs before anything is installed, so that a broken mirror fails early. */
+async function prepareRelease(
+  profile: Profile,
+  phase: Phase,
+  signal: AbortSignal,
+  mirror: string | undefined,
+): Promise<ObtainedRelease> {
+  if (profile.source.kind !== 'release') return { profile };
+  return phase(`Kubernetes ${profile.kubernetesVersion}`, (progress) =>
+    obtainRelease(profile, { mirror, folder: releaseFolder(), progress, signal }),
+  );
+}

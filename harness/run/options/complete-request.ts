@@ -1,0 +1,188 @@
+// Validates what a run is asked to do, before anything is touched.
+import { randomInt } from 'node:crypto';
+import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
+import { loadTopology } from '../../config/read-topology.ts';
+import { requireMeasured } from '../../judge/limits.ts';
+import { providerKind } from '../../lab/providers/providers.ts';
+import { type Load, loadFrom } from '../../measure/load/levels.ts';
+import { ownProbe } from '../../measure/probes/own-probes.ts';
+import { subjectsOf } from '../../measure/probes/selection.ts';
+import type { LabDescriptor } from '../../model/description.ts';
+import { describePlan, type Plan, planIn } from '../../model/topology/topology.ts';
+import type { ChangeTried } from '../../record/change-tried.ts';
+import type { ProbeDefinition, ShardOfRun } from '../../record/events.ts';
+import { rolesByDesign } from '../../scenario/by-design.ts';
+import { scenarioFile, scenarioName, scenarioNames, scenariosOf } from '../../scenario/files.ts';
+import { parseAbortCondition, unobservableReason } from '../../scenario/safety/abort-when.ts';
+import { loadLimit, requireConsent, type SafetyPolicy } from '../../scenario/safety/policy.ts';
+import { EnvironmentError, UsageError } from '../../util/errors.ts';
+import { unknownName } from '../../util/suggest.ts';
+import { type Construction, constructionFrom } from '../labs/construction.ts';
+import { attachedCluster } from '../labs/labs.ts';
+import { type PreviewRequest, requirePossible, selectPossible } from '../scenario-preview.ts';
+import { scenariosOfShard } from '../shards/shards.ts';
+import { REPORTS, RUN_OPTIONS, type RunRequest, SAFETY_OPTIONS } from './options.ts';
+import { commandFor, partOf, requireOptions } from './request.ts';
+
+/** A request with all choices made. */
+export interface CompleteRequest extends Omit<RunRequest, 'topology' | 'load' | 'shard'> {
+  /** Names, or absolute paths of files. */
+  readonly scenarios: readonly string[];
+  /** If these are only a part of the run. */
+  readonly shard?: ShardOfRun | undefined;
+  readonly repeat: number;
+  readonly retries: number;
+  readonly topology: Plan;
+  /** How to create a cluster if none can be used. */
+  readonly build: Construction;
+  readonly providerName: string;
+  /** An attached cluster to use. */
+  readonly attached?: LabDescriptor;
+  readonly seed: number;
+  readonly safety: SafetyPolicy;
+  readonly ownProbes: readonly ProbeDefinition[];
+  readonly limits: readonly string[];
+  /** Clients beside the scenarios. */
+  readonly load?: Load | undefined;
+  readonly reports: string;
+  /** Never use a lab that exists. Unlike with `fresh`, saved disks are used. */
+  readonly isOnOwnLab?: boolean;
+  /** The change of the design that the run tries. */
+  readonly change?: ChangeTried;
+  readonly command: string;
+  /** Which scenarios were left out, and why. */
+  readonly selection: readonly string[];
+  /** To show before a cluster is created. */
+  readonly warnings: readonly string[];
+}
+
+const SEED_LIMIT = 2 ** 31;
+/** The suite of all scenarios. */
+const ALL = 'all';
+
+/**
+ * @param isPreview whether nothing is going to be run
+ * @throws UsageError or EnvironmentError
+ */
+export async function completeRequest(
+  request: RunRequest,
+  note: (text: string) => void,
+  isPreview = false,
+): Promise<CompleteRequest> {
+  requireOptions('run', RUN_OPTIONS, request);
+  const { scenarios: names = [], shard, cluster } = request;
+  const attached = cluster === undefined ? undefined : await attachedCluster(cluster, note);
+  const whole = await complete(request, attached, isPreview);
+  const isSelected = attached && (names.length === 0 || names.includes(ALL));
+  const selected = isSelected
+    ? await possibleOf(names.length === 0 ? await withSubstitutes(whole) : whole)
+    : whole;
+  if (!shard) return selected;
+  const wholePlan = planOf(selected).map(scenarioName);
+  const own = scenariosOfShard(selected.scenarios, shard);
+  return { ...selected, scenarios: own, shard: { ...shard, wholePlan } };
+}
+
+async function complete(
+  request: RunRequest,
+  attached: LabDescriptor | undefined,
+  isPreview: boolean,
+): Promise<CompleteRequest> {
+  const { scenarios = [], limits = [], reports = REPORTS } = request;
+  if (request.objects !== undefined && request.load === undefined)
+    throw new UsageError('--objects requires --load', { hint: 'for example: --load light --objects 50k' });
+  const ownProbes = (request.probes ?? []).map(ownProbe);
+  const { topology, warnings } = attached
+    ? { topology: planIn(attached.topology), warnings: [] }
+    : loadTopology(request.topology, 'lab');
+  requireMeasured(limits, subjectsOf(topology, ownProbes));
+  const kind = providerKind(attached?.provider ?? request.provider ?? RUN_OPTIONS.provider.default);
+  const build = await constructionFrom(request, kind, !attached && !isPreview);
+  const { load, notes } = allowedLoad(request, loadLimit({ provider: kind.name, topology }, request));
+  return {
+    ...request,
+    scenarios: chosenScenarios(scenarios),
+    shard: undefined,
+    repeat: request.repeat ?? RUN_OPTIONS.repeat.default,
+    retries: request.retries ?? RUN_OPTIONS.retries.default,
+    topology: attached ? topology : describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
+    build,
+    providerName: kind.name,
+    ...(attached && { attached }),
+    seed: request.seed ?? randomInt(SEED_LIMIT),
+    safety: partOf(SAFETY_OPTIONS, request),
+    limits,
+    ownProbes,
+    load,
+    reports,
+    command: request.command ?? commandFor(['run', ...scenarios], RUN_OPTIONS, request),
+    selection: [],
+    warnings: [...warnings, ...build.notes, ...notes],
+  };
+}
+
+/** A load above the limit is replaced by the highest allowed rate, under whose name it is reported. */
+function allowedLoad(
+  { load: name, objects }: RunRequest,
+  limitPerS: number,
+): { readonly load?: Load; readonly notes: readonly string[] } {
+  if (name === undefined) return { notes: [] };
+  const load = loadFrom(name, objects);
+  if (load.perS <= limitPerS) return { load, notes: [] };
+  const note = `--load ${name} is limited to ${limitPerS} requests/s; add --allow-load ${load.perS} to send all`;
+  return { load: loadFrom(`${limitPerS}/s`, objects), notes: [note] };
+}
+
+export function planOf({
+  repeat,
+  scenarios,
+}: Pick<CompleteRequest, 'repeat' | 'scenarios'>): readonly string[] {
+  return Array.from({ length: repeat }, () => scenarios).flat();
+}
+
+/** @throws UsageError for unknown names */
+export function chosenScenarios(names: readonly string[]): readonly string[] {
+  const known = scenarioNames();
+  const chosen = (names.length > 0 ? names : [DEFAULT_SUITE]).flatMap((name) => {
+    const file = scenarioFile(name);
+    if (file === undefined && !known.includes(name) && !scenariosOf(name)) {
+      throw unknownName('scenario or suite', name, [...known, ...Object.keys(SUITES)]);
+    }
+    return file ?? scenariosOf(name) ?? name;
+  });
+  return [...new Set(chosen)];
+}
+
+export function previewRequestOf(request: CompleteRequest): PreviewRequest {
+  const { topology, providerName: provider, safety: policy, seed, durationMs } = request;
+  return { owned: { provider, topology }, policy, who: rolesByDesign(topology), seed, durationMs };
+}
+
+async function withSubstitutes(request: CompleteRequest): Promise<CompleteRequest> {
+  const { possible } = await selectPossible(request.scenarios, previewRequestOf(request));
+  const scenarios = request.scenarios.map((name) =>
+    possible.includes(name) ? name : (SUBSTITUTES[name] ?? name),
+  );
+  return { ...request, scenarios };
+}
+
+/** Of the default suite and of all scenarios, an attached cluster gets those that can run there. */
+async function possibleOf(request: CompleteRequest): Promise<CompleteRequest> {
+  const { possible, notes } = await selectPossible(request.scenarios, previewRequestOf(request));
+  if (possible.length > 0) return { ...request, scenarios: possible, selection: notes };
+  throw new EnvironmentError(notes.join('\n'), {
+    hint: `to list all scenarios that can run there: holdfast run ${ALL} --cluster ${request.topology.name} --dry-run`,
+  });
+}
+
+/** Refuses scenarios that the safety policy forbids. @throws UsageError */
+export async function requirePermitted(request: CompleteRequest): Promise<void> {
+  const { scenarios, topology, safety } = request;
+  const preview = previewRequestOf(request);
+  for (const text of safety.abortWhen ?? []) {
+    const why = unobservableReason(parseAbortCondition(text), topology);
+    if (why !== undefined) throw new UsageError(`--abort-when ${why}`);
+  }
+  requireConsent(preview.owned, safety, scenarios.map(scenarioName).join(', '));
+  await requirePossible(scenarios, preview);
+}

@@ -1,0 +1,63 @@
+// Performs scenarios in a process of their own. The run owns the cluster: if the process dies, the run heals and judges, and starts
+// another one for the next scenario.
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, fstatSync, openSync, rmSync } from 'node:fs';
+import type { ScenarioContext } from '../scenario/context.ts';
+import { isRunning, startOwnProcess } from '../util/processes/own-process.ts';
+
+/** Between SIGTERM and SIGKILL. */
+const GRACE_MS = 5_000;
+/** A last resort: everything that a scenario waits for has a shorter limit. `--for` prolongs it. */
+const LONGEST_MS = 15 * 60_000;
+
+export class ScenarioWorker {
+  readonly #logFile: string;
+  readonly #log: number;
+  readonly #signal: AbortSignal;
+  #process: ChildProcess | undefined;
+
+  /** Starts the process. @param logFile for what scenarios print */
+  constructor(logFile: string, signal: AbortSignal) {
+    this.#logFile = logFile;
+    this.#log = openSync(logFile, 'a');
+    this.#signal = signal;
+    this.#running();
+  }
+
+  /** Resolves when the scenario has ended, or its process. */
+  async perform(context: ScenarioContext): Promise<void> {
+    const worker = this.#running();
+    const waiting = new AbortController();
+    const ended = Promise.race([once(worker, 'message', waiting), once(worker, 'exit', waiting)]);
+    const end = (): void => endProcess(worker);
+    this.#signal.addEventListener('abort', end, { once: true });
+    const limit = setTimeout(end, LONGEST_MS + (context.durationMs ?? 0));
+    worker.send(context);
+    if (this.#signal.aborted) end();
+    await ended;
+    // Otherwise each scenario of the run would leave its listeners behind.
+    waiting.abort();
+    clearTimeout(limit);
+    this.#signal.removeEventListener('abort', end);
+  }
+
+  close(): void {
+    if (this.#process?.connected) this.#process.disconnect();
+    const isEmpty = fstatSync(this.#log).size === 0;
+    closeSync(this.#log);
+    if (isEmpty) rmSync(this.#logFile, { force: true });
+  }
+
+  #running(): ChildProcess {
+    if (isRunning(this.#process)) return this.#process;
+    this.#process = startOwnProcess('worker', ['ignore', this.#log, this.#log, 'ipc']);
+    return this.#process;
+  }
+}
+
+function endProcess(worker: ChildProcess): void {
+  worker.kill('SIGTERM');
+  const last = setTimeout(() => worker.kill('SIGKILL'), GRACE_MS);
+  worker.once('exit', () => clearTimeout(last));
+}

@@ -1,0 +1,96 @@
+// Several clusters on this machine at once, each with a part of the scenarios, and one report of all.
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { providerKind } from '../../lab/providers/providers.ts';
+import { reproduceCommand } from '../../report/reporters/digest.ts';
+import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
+import { startOwnProcess } from '../../util/processes/own-process.ts';
+import { count } from '../../util/text.ts';
+import type { Watching } from '../caller.ts';
+import type { RunOutcome } from '../experiment.ts';
+import { labsThatFit } from '../labs/capacity.ts';
+import type { CompleteRequest } from '../options/complete-request.ts';
+import type { RunRequest } from '../options/options.ts';
+import { merge } from './merge.ts';
+
+/** @throws UsageError or EnvironmentError if the user asked for more clusters than possible */
+export async function countWorkers(given: RunRequest, request: CompleteRequest): Promise<number> {
+  const { workers = 1, force } = given;
+  if (workers === 1) return 1;
+  const kind = providerKind(request.providerName);
+  const single = (['cluster', 'instance', 'keep', 'shard', 'ui'] as const).find(
+    (flag) => given[flag] !== undefined && given[flag] !== false,
+  );
+  const reason = single ? `--${single}` : kind.isLocal ? undefined : `--provider ${kind.name}`;
+  const { scenarios, topology } = request;
+  if (workers === 'auto') return reason ? 1 : Math.min(await labsThatFit(topology), scenarios.length);
+  if (reason !== undefined) {
+    throw new UsageError(
+      `--workers ${workers} cannot be combined with ${reason}, which means a single cluster`,
+    );
+  }
+  const wanted = Math.min(workers, scenarios.length);
+  const fitting = force ? wanted : await labsThatFit(topology);
+  if (wanted <= fitting) return wanted;
+  throw new EnvironmentError(
+    `--workers ${workers}: this machine can run ${count(fitting, 'cluster')} of ${count(topology.hosts.length, 'host')} at once`,
+    { hint: 'use --workers auto, or add --force' },
+  );
+}
+
+/**
+ * @param given what was asked for, so that each part makes the same choices
+ * @param start the program of a part, which gets its request as a message and sends its progress
+ */
+export async function runOnWorkers(
+  given: RunRequest,
+  request: Pick<CompleteRequest, 'build' | 'scenarios' | 'seed' | 'reports' | 'command'>,
+  { workers, watch }: { readonly workers: number; readonly watch: Required<Watching> },
+  start = (): ChildProcess => startOwnProcess('part', ['ignore', 'ignore', 'pipe', 'ipc']),
+): Promise<RunOutcome> {
+  const { signal, phase, note } = watch;
+  const { build, scenarios, seed, command } = request;
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-workers-'));
+  try {
+    // Otherwise every part would build the images.
+    await build.openProvider(phase, signal);
+    const parts = Array.from({ length: workers }, (_, index) => index + 1);
+    await Promise.all(
+      parts.map((part) => {
+        const own = { shard: { current: part, total: workers }, reports: join(folder, String(part)) };
+        const partial = { ...given, scenarios, seed, command, workers: 1, force: true, ...own };
+        return runPart(start(), partial, (line) => note(`${part}: ${line}`), signal);
+      }),
+    );
+    const outcome = await merge({
+      folders: [folder],
+      reports: request.reports,
+      command: reproduceCommand({ run: request }),
+    });
+    return { ...outcome, failure: signal.aborted ? asError(signal.reason) : outcome.failure };
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Resolves when the part has ended, whatever its result. */
+async function runPart(
+  child: ChildProcess,
+  request: RunRequest,
+  note: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const interrupt = (): void => void child.kill('SIGINT');
+  signal.addEventListener('abort', interrupt, { once: true });
+  child.on('message', (text) => note(text as string));
+  // Only if it crashes.
+  if (child.stderr) createInterface({ input: child.stderr }).on('line', note);
+  child.send(request);
+  if (signal.aborted) interrupt();
+  await once(child, 'close');
+  signal.removeEventListener('abort', interrupt);
+}

@@ -1,0 +1,44 @@
+// Divides the selected scenarios into parts of about the same duration.
+import { SCENARIO_SECONDS, USUAL_SECONDS } from '../../../scenarios/durations.ts';
+import type { Shard } from '../../record/events.ts';
+import { scenarioName } from '../../scenario/files.ts';
+import { UsageError } from '../../util/errors.ts';
+import { count } from '../../util/text.ts';
+
+/**
+ * Depends only on its arguments and this version of holdfast, so that shards on different machines fit together.
+ * @returns the scenarios of one shard, in their order
+ * @throws UsageError if there are more shards than scenarios
+ */
+export function scenariosOfShard(scenarios: readonly string[], { current, total }: Shard): readonly string[] {
+  if (total > scenarios.length) {
+    throw new UsageError(
+      `--shard ${current}/${total}: only ${count(scenarios.length, 'scenario')} selected`,
+      {
+        hint: `use at most ${count(scenarios.length, 'shard')}`,
+      },
+    );
+  }
+  return shareOfShard(scenarios, secondsOf, { current, total });
+}
+
+/** The longest tasks first, each to the shard that is shortest so far. @returns those of one shard, in their order */
+export function shareOfShard<Task>(
+  tasks: readonly Task[],
+  lengthOf: (task: Task) => number,
+  { current, total }: Shard,
+): readonly Task[] {
+  const lengths = Array.from({ length: total }, () => 0);
+  const own = new Set<Task>();
+  for (const task of tasks.toSorted((one, other) => lengthOf(other) - lengthOf(one))) {
+    const shortest = lengths.indexOf(Math.min(...lengths));
+    lengths[shortest] = (lengths[shortest] ?? 0) + lengthOf(task);
+    if (shortest === current - 1) own.add(task);
+  }
+  return tasks.filter((task) => own.has(task));
+}
+
+/** About how long a scenario takes, with the time until the next one starts. */
+export function secondsOf(scenario: string): number {
+  return SCENARIO_SECONDS[scenarioName(scenario)] ?? USUAL_SECONDS;
+}

@@ -1,0 +1,61 @@
+// The process in which a run performs its scenarios, one after the other. It gets each as a message and answers when the scenario
+// has ended. Without its run, and after SIGTERM, it heals and ends.
+import { providerKind } from '../lab/providers/providers.ts';
+import { connectRecorder } from '../measure/recorder/connection.ts';
+import { openJournal } from '../record/journal.ts';
+import { runClock } from '../util/clock.ts';
+import { InterruptedError } from '../util/errors.ts';
+import type { ScenarioContext } from './context.ts';
+import { executeScenario } from './execute.ts';
+import { loadScenario, scenarioName } from './files.ts';
+
+const stopping = new AbortController();
+const current: { work: Promise<void>; state: Awaited<ReturnType<typeof executeScenario>> } = {
+  work: Promise.resolve(),
+  state: [],
+};
+
+process.on('message', (context: ScenarioContext) => {
+  current.work = perform(context).catch((thrown: unknown) => console.error(thrown));
+  void current.work.then(() => process.connected && process.send?.('done'));
+});
+process.on('disconnect', () => void end(new Error('the run that started this scenario has ended')));
+process.on('SIGTERM', () => void end(new InterruptedError('SIGTERM')));
+
+async function end(reason: Error): Promise<void> {
+  stopping.abort(reason);
+  await current.work;
+  process.exit();
+}
+
+async function perform(context: ScenarioContext): Promise<void> {
+  const { scenario, next, recorder, lab, clock, ...settings } = context;
+  const definition = await loadScenario(scenario);
+  // The next measurement begins when the cluster is as before.
+  const isLast = next === undefined || definition.setting !== undefined;
+  const journal = openJournal(context.journal);
+  const measuring = await connectRecorder(recorder, {
+    journal: context.journal,
+    next: isLast ? undefined : ((await loadScenario(next)).probes ?? {}),
+  });
+  try {
+    // The baseline begins while the steady state is checked.
+    await measuring.prepare(definition.probes ?? {});
+    const provider = await providerKind(lab.provider).open();
+    const options = {
+      ...settings,
+      name: scenarioName(scenario),
+      definition,
+      lab: await provider.attach(lab),
+      recorder: journal,
+      measuring,
+      clock: runClock(clock),
+      signal: stopping.signal,
+      processes: { holdfast: process.ppid, 'scenario worker': process.pid },
+    };
+    current.state = await executeScenario(options, current.state);
+  } finally {
+    measuring.end();
+    journal.close();
+  }
+}
