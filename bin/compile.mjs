@@ -23,7 +23,7 @@ const PACKAGED = join(ROOT, 'dist');
 const MODULES = {
   cli: 'harness/cli/main.ts',
   recorder: 'harness/measure/recorder/main.ts',
-  worker: 'harness/scenario/main.ts',
+  scenarios: 'harness/scenario/main.ts',
   part: 'harness/run/shards/part.ts',
   // What scenarios of the user import as `holdfast`.
   index: 'harness/index.ts',

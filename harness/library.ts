@@ -42,4 +42,4 @@ export type {
   WatchRequest,
 } from './run/options/options.ts';
 export type { WatchOutcome } from './run/watch.ts';
-export type { Watching } from './run/caller.ts';
+export type { Caller as Watching } from './run/caller.ts';

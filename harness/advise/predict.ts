@@ -195,12 +195,12 @@ function designLimitMs(prediction: Prediction): number {
 /** The worst first. */
 function byOutage(one: Prediction, other: Prediction): number {
   const costOf = (prediction: Prediction): number =>
-    Math.min(designLimitMs(prediction), Number.MAX_SAFE_INTEGER / (prediction.settled === false ? 1 : 2));
+    Math.min(designLimitMs(prediction), Number.MAX_SAFE_INTEGER / (prediction.works === false ? 1 : 2));
   return costOf(other) - costOf(one);
 }
 
 function outageOf(prediction: Prediction): string {
   const limitMs = designLimitMs(prediction);
   if (limitMs < Infinity) return limitMs === 0 ? 'none' : formatDuration(limitMs);
-  return prediction.settled === false ? 'until healed' : 'may fail';
+  return prediction.works === false ? 'until healed' : 'may fail';
 }

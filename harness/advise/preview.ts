@@ -2,7 +2,7 @@
 import { describeLoad } from '../measure/load/levels.ts';
 import { isLab } from '../model/facts.ts';
 import type { Design } from '../model/topology/settings.ts';
-import { watched, type Watching } from '../run/caller.ts';
+import { withDefaults, type Caller } from '../run/caller.ts';
 import { findLabs, withCluster, withLab } from '../run/labs/labs.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
 import type { RunRequest } from '../run/options/options.ts';
@@ -34,8 +34,8 @@ export interface RunPreview {
 }
 
 /** On the running cluster, or from the topology if there is none. @throws UsageError */
-export async function preview(request: RunRequest = {}, watching: Watching = {}): Promise<RunPreview> {
-  const { note } = watched(watching);
+export async function preview(request: RunRequest = {}, hooks: Caller = {}): Promise<RunPreview> {
+  const { note } = withDefaults(hooks);
   const complete = await completeRequest(request, note, true);
   return previewLive(complete, note).catch((thrown: unknown) =>
     previewDesign(complete, `the running cluster did not respond (${asError(thrown).message})`),
@@ -48,12 +48,12 @@ async function previewLive(request: CompleteRequest, note: (text: string) => voi
       provider === request.providerName && topology.name === request.topology.name,
   );
   if (!found) return previewDesign(request, 'no cluster with this topology is running');
-  const { descriptor: owned } = found;
-  const roles = `resolved on the running cluster (${owned.runId}); they are resolved again during the run`;
+  const { descriptor: clusterRecord } = found;
+  const roles = `resolved on the running cluster (${clusterRecord.runId}); they are resolved again during the run`;
   return withLab(found, (lab) =>
     withCluster(lab, async (cluster) => {
-      const design = { topology: owned.topology, instances: await cluster.vrrpInstances() };
-      return previewOn(request, { owned, who: cluster, lab, design }, roles);
+      const design = { topology: clusterRecord.topology, instances: await cluster.vrrpInstances() };
+      return previewOn(request, { clusterRecord, who: cluster, lab, design }, roles);
     }),
   );
 }
@@ -62,23 +62,30 @@ function previewDesign(request: CompleteRequest, why: string): Promise<RunPrevie
   const { topology, providerName: provider } = request;
   const roles = `taken from the topology, because ${why}`;
   const design = isLab(topology) ? designOf(topology) : undefined;
-  return previewOn(request, { owned: { provider, topology }, who: rolesByDesign(topology), design }, roles);
+  return previewOn(
+    request,
+    { clusterRecord: { provider, topology }, who: rolesByDesign(topology), design },
+    roles,
+  );
 }
 
 async function previewOn(
   { scenarios, safety, seed, durationMs, selection, limits, load }: CompleteRequest,
-  { design, ...on }: Pick<PreviewRequest, 'owned' | 'who' | 'lab'> & { readonly design: Design | undefined },
+  {
+    design,
+    ...on
+  }: Pick<PreviewRequest, 'clusterRecord' | 'who' | 'lab'> & { readonly design: Design | undefined },
   roles: string,
 ): Promise<RunPreview> {
   const previews: ScenarioPreview[] = [];
   for (const name of new Set(scenarios)) {
     previews.push(await previewScenario(name, { ...on, policy: safety, seed, durationMs }));
   }
-  const { provider, topology } = on.owned;
+  const { provider, topology } = on.clusterRecord;
   const worst = design && (await worstOutage(design, scenarios));
   return {
-    ...{ cluster: topology.name, provider, needsConsent: needsConsent(on.owned), roles, seed },
-    abortWhen: abortConditions(on.owned, safety),
+    ...{ cluster: topology.name, provider, needsConsent: needsConsent(on.clusterRecord), roles, seed },
+    abortWhen: abortConditions(on.clusterRecord, safety),
     ...(load !== undefined && { load: describeLoad(load) }),
     limits,
     ...(worst && { worst }),

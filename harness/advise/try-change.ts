@@ -11,7 +11,7 @@ import {
   withChanges,
 } from '../model/topology/settings.ts';
 import { describePlan, type Plan, planIn } from '../model/topology/topology.ts';
-import { watched, type Watching } from '../run/caller.ts';
+import { withDefaults, type Caller } from '../run/caller.ts';
 import type { RunOutcome } from '../run/experiment.ts';
 import { withEngine } from '../run/labs/prepare-images.ts';
 import { type CompleteRequest, completeRequest, requirePermitted } from '../run/options/complete-request.ts';
@@ -31,33 +31,33 @@ export interface ChangeOutcome extends RunOutcome {
  * Each run has its own lab, which is removed before the next one starts. Other clusters are not touched.
  * @throws UsageError or EnvironmentError before anything is created
  */
-export async function tryChange(request: ChangeRequest, watching: Watching = {}): Promise<ChangeOutcome> {
+export async function tryChange(request: ChangeRequest, hooks: Caller = {}): Promise<ChangeOutcome> {
   requireOptions('tryChange', CHANGE_OPTIONS, request);
   const { changes: texts, ...given } = request;
   const changes = parseChanges(texts);
   requireLabs(given);
   const changed = changedTopology(loadTopology(given.topology, 'lab').topology, changes);
-  const watch = watched(watching);
+  const caller = withDefaults(hooks);
   const command = given.command ?? commandFor(['run', ...(given.scenarios ?? [])], CHANGE_OPTIONS, request);
-  const before = { ...(await completeRequest({ ...given, command }, watch.note)), isOnOwnLab: true };
+  const before = { ...(await completeRequest({ ...given, command }, caller.note)), isOnOwnLab: true };
   const after = withTopology(before, changed);
   await requirePermitted(before);
   await requirePermitted(after);
   const predicted = await predictGain(designOf(before.topology), designOf(after.topology), before.scenarios);
-  for (const text of before.warnings) watch.note(text);
+  for (const text of before.warnings) caller.note(text);
   return withEngine(async () => {
-    watch.note('first run: without the change');
-    const first = await perform(before, watch);
+    caller.note('first run: without the change');
+    const first = await perform(before, caller);
     const { run, scenarios: measured } = first.result;
-    if (watch.signal.aborted) return { ...first, failure: asError(watch.signal.reason) };
+    if (caller.signal.aborted) return { ...first, failure: asError(caller.signal.reason) };
     if (run.interrupted !== undefined) {
-      watch.note('the change was not tried, because the run without it ended early');
+      caller.note('the change was not tried, because the run without it ended early');
       return first;
     }
     const settings = changes.map(({ text }) => text);
-    watch.note(`second run: with ${settings.join(', ')}`);
+    caller.note(`second run: with ${settings.join(', ')}`);
     const change = { settings, before: run.id, outages: outageRanges(measured), predicted };
-    return { ...(await perform({ ...after, change }, watch)), before: first };
+    return { ...(await perform({ ...after, change }, caller)), before: first };
   });
 }
 

@@ -64,8 +64,8 @@ test.each([
 
 test('holdfast run --dry-run', async () => {
   const { topology } = loadTopology();
-  const owned = { provider: 'containers', topology };
-  const request = { owned, policy: {}, who: rolesByDesign(topology), seed: 1 };
+  const clusterRecord = { provider: 'containers', topology };
+  const request = { clusterRecord, policy: {}, who: rolesByDesign(topology), seed: 1 };
   const shown = {
     ...{ cluster: 'seed', provider: 'containers', needsConsent: false, roles: '', seed: 1, abortWhen: [] },
     scenarios: [await previewScenario('kill-apiserver', request)],

@@ -1,5 +1,6 @@
 // Everything that a release offered keeps working: fixtures/offered.json lists the names, and only grows.
 import { readFileSync } from 'node:fs';
+import type { Command } from 'commander';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { FAULTS } from '../faults/index.ts';
@@ -19,11 +20,18 @@ const offered = JSON.parse(readFileSync(new URL('../../fixtures/offered.json', i
 };
 
 /** Consent has no variable. Those of --kubernetes and --mirror are tested where they are read. */
-const WITHOUT_VARIABLE = ['--yes-break', '--kubernetes', '--mirror'];
+const WITHOUT_VARIABLE = ['--yes-break', '--yes', '--kubernetes', '--mirror'];
+
+/** @param name "run" or "images build" */
+async function commandNamed(name: string): Promise<Command | undefined> {
+  const words = name.split(' ');
+  let command: Command | undefined = await makeProgram(['node', 'holdfast', ...words]);
+  for (const word of words) command = command?.commands.find((one) => one.name() === word);
+  return command;
+}
 
 test.each(Object.entries(offered.flags))('holdfast %s has all its flags', async (name, flags) => {
-  const program = await makeProgram(['node', 'holdfast', name]);
-  const command = program.commands.find((one) => one.name() === name);
+  const command = await commandNamed(name);
   expect(command?.options.map(({ long }) => long)).toEqual(expect.arrayContaining([...flags]));
 });
 
@@ -34,8 +42,7 @@ test.each(Object.entries(offered.flags))('variables set the flags of holdfast %s
     .map((flag) => `HOLDFAST_${flag.slice(2).toUpperCase().replaceAll('-', '_')}`);
   for (const variable of variables) vi.stubEnv(variable, '1');
   onTestFinished(() => void vi.unstubAllEnvs());
-  const program = await makeProgram(['node', 'holdfast', name]);
-  const command = program.commands.find((one) => one.name() === name);
+  const command = await commandNamed(name);
   expect(command?.options.map(({ envVar }) => envVar)).toEqual(expect.arrayContaining(variables));
 });
 

@@ -18,7 +18,7 @@ done | grep .`;
 }
 
 /**
- * Shell: ends the programs, so that kubelet starts them again. An apiserver that is only asked to end refuses clients at once, but waits
+ * Shell: ends the programs, so that kubelet starts them again. An apiserver that is only asked to end refuses clients immediately, but waits
  * for open watches: in a lab for 65 s.
  */
 export function restartStaticPods(programs: readonly ProcessName[]): string {

@@ -58,7 +58,7 @@ const MESSAGE = /^[IWEF] \S+\] "(?:\\.|[^"\\])*"|"msg":"(?:\\.|[^"\\])*"/;
 
 /**
  * Without durations, pointers, numbers of channels, long numbers and UUIDs, and without the names of client-go's watches, which all
- * end at once. Short numbers stay, because they distinguish hosts, ports and terms.
+ * end immediately. Short numbers stay, because they distinguish hosts, ports and terms.
  */
 function withoutDetails(text: string): string {
   return text.replaceAll(

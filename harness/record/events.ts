@@ -161,7 +161,7 @@ export interface FaultEffect {
     readonly host: string;
     readonly process: ProcessName;
     /**
-     * stopped: asked to end, so it can clean up; killed (the default): ended at once; paused: it exists but does nothing.
+     * stopped: asked to end, so it can clean up; killed (the default): ended immediately; paused: it exists but does nothing.
      */
     readonly how?: 'stopped' | 'killed' | 'paused';
     /** Its supervisor restarts it while the fault is active. */

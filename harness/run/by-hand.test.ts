@@ -9,8 +9,8 @@ import type { JournalEvent } from '../record/events.ts';
 import { readRun } from '../record/journal.ts';
 import { makeJournalFolder } from '../record/run-folder.ts';
 import { InterruptedError } from '../util/errors.ts';
-import { type HandOutcome, type HandWatching, injectByHand } from './by-hand.ts';
-import { watched } from './caller.ts';
+import { type HandOutcome, type InjectCaller, injectByHand } from './by-hand.ts';
+import { withDefaults } from './caller.ts';
 
 const { topology } = loadTopology();
 const MASTER1 = '10-10-102-91.master';
@@ -33,7 +33,7 @@ interface Done extends HandOutcome {
   readonly events: readonly JournalEvent[];
 }
 
-async function powerOff(lab: FakeLab, forMs: number, watching: HandWatching = {}): Promise<Done> {
+async function powerOff(lab: FakeLab, forMs: number, hooks: InjectCaller = {}): Promise<Done> {
   const reports = mkdtempSync(join(tmpdir(), 'by-hand-'));
   onTestFinished(() => rmSync(reports, { recursive: true }));
   const folder = makeJournalFolder(reports, '20261123-064501-9f3a');
@@ -49,8 +49,8 @@ async function powerOff(lab: FakeLab, forMs: number, watching: HandWatching = {}
     },
     ...{ profile: 'v1.20.2', safety: {}, seed: 7, command: 'holdfast inject power-off master1' },
   };
-  const watch = { evidence: () => undefined, ...watching, ...watched(watching) };
-  const outcome = await injectByHand(order, watch);
+  const caller = { evidence: () => undefined, ...hooks, ...withDefaults(hooks) };
+  const outcome = await injectByHand(order, caller);
   return { ...outcome, events: readRun(folder.journal).events };
 }
 

@@ -13,7 +13,7 @@ import { HoldfastError } from '../util/errors.ts';
 import { trackTask } from '../util/progress.ts';
 import { formatDuration } from '../util/text.ts';
 import { letTimePass } from '../util/wait.ts';
-import type { Watching } from './caller.ts';
+import type { Caller } from './caller.ts';
 import { experiment, type Frame, healAtEnd } from './experiment.ts';
 
 const COUNTDOWN_INTERVAL_MS = 1_000;
@@ -39,17 +39,17 @@ export interface HandOutcome {
   readonly failure: Error | undefined;
 }
 
-export interface HandWatching extends Watching {
+export interface InjectCaller extends Caller {
   /** Receives the evidence while the fault is active. */
   readonly evidence?: (evidence: readonly Evidence[]) => void;
 }
 
-export async function injectByHand(order: HandOrder, watch: Required<HandWatching>): Promise<HandOutcome> {
+export async function injectByHand(order: HandOrder, caller: Required<InjectCaller>): Promise<HandOutcome> {
   const { lab, folder, fault, seed, command, profile } = order;
   const { topology, provider } = lab.descriptor;
   const details = { seed, command, topology, profile, provider, plan: [] };
-  const { failure, result } = await experiment({ folder, details, watch, isJournalOnly: true }, (frame) =>
-    act(frame, order, watch),
+  const { failure, result } = await experiment({ folder, details, caller, isJournalOnly: true }, (frame) =>
+    act(frame, order, caller),
   );
   const outcome = outcomeOf(readEvents(folder.journal));
   const [left] = result.cleanupFailures ?? [];
@@ -62,7 +62,7 @@ export async function injectByHand(order: HandOrder, watch: Required<HandWatchin
   return { ...outcome, failure: unhealed };
 }
 
-async function act(frame: Frame, order: HandOrder, watch: Required<HandWatching>): Promise<void> {
+async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller>): Promise<void> {
   const { lab, fault, targets, safety, limitMs } = order;
   const { journal, clock } = frame;
   const events: JournalEvent[] = [];
@@ -79,20 +79,20 @@ async function act(frame: Frame, order: HandOrder, watch: Required<HandWatching>
     const known = (): Promise<readonly string[]> => Promise.resolve(targets);
     const wanted = await declaredInjection(scenario.faults, { name, chosen: undefined }, known);
     const title = `injecting ${fault.name} on ${targets.join(', ')}`;
-    const injection = await watch.phase(title, () => injections.inject({ ...wanted, limitMs }));
-    requireEffect(fault.name, events, watch);
+    const injection = await caller.phase(title, () => injections.inject({ ...wanted, limitMs }));
+    requireEffect(fault.name, events, caller);
     return injection;
   };
   journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: true });
   await healAtEnd(frame, lab);
-  await scenario.body({ inject, observe: (forMs) => countDown(forMs, events, clock, watch) });
+  await scenario.body({ inject, observe: (forMs) => countDown(forMs, events, clock, caller) });
 }
 
 /** @throws HoldfastError if the fault had no effect */
 function requireEffect(
   kind: string,
   events: readonly JournalEvent[],
-  { evidence: show, signal }: Required<HandWatching>,
+  { evidence: show, signal }: Required<InjectCaller>,
 ): void {
   const { evidence } = outcomeOf(events);
   show(evidence);
@@ -106,7 +106,7 @@ async function countDown(
   forMs: number,
   events: readonly JournalEvent[],
   clock: RunClock,
-  { phase, signal }: Required<HandWatching>,
+  { phase, signal }: Required<InjectCaller>,
 ): Promise<void> {
   const injectedMs = events.find((event) => event.type === 'fault.injected')?.toMs ?? clock.now();
   await phase(`active for ${formatDuration(forMs)}; press Ctrl-C to heal now`, async (listener) => {

@@ -10,7 +10,7 @@ import { type Phase, phaseInLines, silentProgress } from '../util/progress.ts';
 const LAST_LINES_MS = 150;
 
 /** Everything is optional. */
-export interface Watching {
+export interface Caller {
   /** Receives each line of progress, such as `console.error`. */
   readonly note?: (text: string) => void;
   /** Ends the work early: faults are healed and new clusters removed first. */
@@ -21,7 +21,7 @@ export interface Watching {
   readonly scenario?: <T>(journal: string, clock: RunClock, work: () => Promise<T>) => Promise<T>;
 }
 
-export function watched({ note, signal, phase, scenario }: Watching): Required<Watching> {
+export function withDefaults({ note, signal, phase, scenario }: Caller): Required<Caller> {
   const inLines = (text: string): void => note?.(text);
   return {
     note: inLines,

@@ -5,14 +5,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
 import { makeJournalFolder } from '../record/run-folder.ts';
 import { HoldfastError, InterruptedError } from '../util/errors.ts';
-import { watched } from './caller.ts';
+import { withDefaults } from './caller.ts';
 import { experiment, type Frame, type RunOutcome } from './experiment.ts';
 
 function perform(action: (frame: Frame) => void, signal = new AbortController().signal): Promise<RunOutcome> {
   const reports = mkdtempSync(join(tmpdir(), 'experiment-'));
   onTestFinished(() => rmSync(reports, { recursive: true }));
   const details = { seed: 1, command: 'holdfast', topology: TOPOLOGY, profile: '', provider: '', plan: [] };
-  const plan = { folder: makeJournalFolder(reports, 'one'), details, watch: watched({ signal }) };
+  const plan = { folder: makeJournalFolder(reports, 'one'), details, caller: withDefaults({ signal }) };
   return experiment({ ...plan, isJournalOnly: true }, (frame) => Promise.resolve(frame).then(action));
 }
 

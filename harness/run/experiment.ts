@@ -15,7 +15,7 @@ import { type ClockOrigin, clockOriginNow, runClock, type RunClock } from '../ut
 import { asError, explainError } from '../util/errors.ts';
 import { type Phase, trackTask } from '../util/progress.ts';
 import { ABOUT } from '../util/version.ts';
-import type { Watching } from './caller.ts';
+import type { Caller } from './caller.ts';
 import { forgetRun, noteRun } from './healing/noted-runs.ts';
 import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
 import { recordingProgress } from './recording-progress.ts';
@@ -28,7 +28,7 @@ type Details = Omit<
 export interface ExperimentPlan<Clock> {
   readonly folder: RunFolder;
   readonly details: Details;
-  readonly watch: Required<Watching>;
+  readonly caller: Required<Caller>;
   /** Write no reports, because nothing is measured. */
   readonly isJournalOnly?: true;
   /** Default: the monotonic clock of this machine. */
@@ -73,18 +73,18 @@ export async function experiment<Clock extends RunClock = RunClock>(
   plan: ExperimentPlan<Clock>,
   action: (frame: Frame<Clock>) => Promise<void>,
 ): Promise<RunOutcome> {
-  const { folder, watch } = plan;
+  const { folder, caller } = plan;
   const { journal, origin, clock: monotonic } = startRun(folder, plan.details);
   const clock = plan.clock?.(monotonic) ?? (monotonic as Clock);
-  const reports = new LiveReports(folder, (error) => watch.note(explainError(error)));
+  const reports = new LiveReports(folder, (error) => caller.note(explainError(error)));
   const cleanups: Cleanup[] = [];
   const frame: Frame<Clock> = {
     ...{ folder, journal, origin, clock, reports },
     phase: (title, work) =>
-      watch.phase(title, (listener) => work(recordingProgress(listener, title, ifPossible(journal), clock))),
+      caller.phase(title, (listener) => work(recordingProgress(listener, title, ifPossible(journal), clock))),
     note: (text) => {
       journal.append({ type: 'note', atMs: clock.now(), text });
-      watch.note(text);
+      caller.note(text);
     },
     interrupt: (reason) => journal.append({ type: 'run.interrupted', atMs: clock.now(), reason }),
     atEnd: (cleanup) => void cleanups.unshift(cleanup),
@@ -94,7 +94,7 @@ export async function experiment<Clock extends RunClock = RunClock>(
     await action(frame);
   } catch (thrown) {
     // After a signal, whatever was under way fails too.
-    failure = asError(watch.signal.aborted ? watch.signal.reason : thrown);
+    failure = asError(caller.signal.aborted ? caller.signal.reason : thrown);
     frame.interrupt(explainError(failure));
   } finally {
     if (cleanups.length > 0) await cleanUp(frame, cleanups);

@@ -11,14 +11,14 @@ import { makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { type OneFault, scenarioWith } from '../scenario/one-fault.ts';
 import { requireAllowed, requireHealthy } from '../scenario/safeguard.ts';
-import { needsConsent, type Owned, requireConsent } from '../scenario/safety/policy.ts';
+import { needsConsent, type ClusterRecord, requireConsent } from '../scenario/safety/policy.ts';
 import { faultHeadline, type FaultPreview } from '../scenario/safety/preview.ts';
 import { plannedFault } from '../scenario/safety/refusals.ts';
 import { namedTargets, resolveTargets } from '../scenario/targets.ts';
 import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
 import { seededRandom } from '../util/random.ts';
-import { type HandOrder, type HandOutcome, type HandWatching, injectByHand } from './by-hand.ts';
-import { watched, type Watching } from './caller.ts';
+import { type HandOrder, type HandOutcome, type InjectCaller, injectByHand } from './by-hand.ts';
+import { withDefaults, type Caller } from './caller.ts';
 import { requireReachable } from './healing/leftovers.ts';
 import { claimLab, requireUnused } from './labs/lab-leases.ts';
 import { findLabs, pickCluster, withCluster, withLab } from './labs/labs.ts';
@@ -46,10 +46,10 @@ const INJECTION_MS = 30_000;
 const SEED_LIMIT = 2 ** 31;
 
 /** @throws HoldfastError before anything is touched. Later problems are in the result */
-export async function inject(request: InjectRequest, watching: HandWatching = {}): Promise<Injected> {
+export async function inject(request: InjectRequest, hooks: InjectCaller = {}): Promise<Injected> {
   const intended = intendedFault(request);
-  const watch = { evidence: () => undefined, ...watching, ...watched(watching) };
-  const found = pickCluster(await findLabs(watch.note), request.cluster);
+  const caller = { evidence: () => undefined, ...hooks, ...withDefaults(hooks) };
+  const found = pickCluster(await findLabs(caller.note), request.cluster);
   const { descriptor } = found;
   const { topology } = descriptor;
   const named = namedTargets(topology, request.target);
@@ -60,11 +60,11 @@ export async function inject(request: InjectRequest, watching: HandWatching = {}
     const seed = randomInt(SEED_LIMIT);
     const targets = await targetsOn(lab, named ?? request.target, seed);
     const plan = { topology, targets, params: intended.params };
-    const circumstances = { owned: descriptor, policy: safety, standing: [], losesQuorum: true };
+    const circumstances = { clusterRecord: descriptor, policy: safety, standing: [], losesQuorum: true };
     requireAllowed(plannedFault(intended.fault, plan), circumstances);
     if (needsConsent(descriptor)) await withCluster(lab, requireHealthy);
-    watch.signal.throwIfAborted();
-    return injectOn(lab, request, { ...intended, targets, safety, seed }, watch);
+    caller.signal.throwIfAborted();
+    return injectOn(lab, request, { ...intended, targets, safety, seed }, caller);
   });
 }
 
@@ -72,7 +72,7 @@ async function injectOn(
   lab: Lab,
   request: InjectRequest,
   intended: Intended & Pick<HandOrder, 'safety' | 'seed'>,
-  watch: Required<HandWatching>,
+  caller: Required<InjectCaller>,
 ): Promise<Injected> {
   const { topology, runId } = lab.descriptor;
   const { fault, targets, params, forMs, limitMs } = intended;
@@ -81,10 +81,10 @@ async function injectOn(
     : topology.cluster.kubernetesVersion;
   await claimLab(runId);
   const folder = makeJournalFolder(request.reports ?? REPORTS, newRunId(new Date()));
-  watch.note(`${faultHeadline(fault.name, targets, params)}; journal: ${folder.journal}`);
+  caller.note(`${faultHeadline(fault.name, targets, params)}; journal: ${folder.journal}`);
   const command =
     request.command ?? commandFor(['inject', request.fault, request.target], INJECT_OPTIONS, request);
-  const outcome = await injectByHand({ ...intended, lab, profile, folder, command }, watch);
+  const outcome = await injectByHand({ ...intended, lab, profile, folder, command }, caller);
   const applied = { fault: fault.name, targets, params, forMs, limitMs };
   return { run: folder.id, record: folder.journal, ...applied, ...outcome };
 }
@@ -100,20 +100,20 @@ export interface InjectionPreview extends FaultPreview {
  */
 export async function previewInjection(
   request: InjectRequest,
-  watching: Watching = {},
+  hooks: Caller = {},
   topology?: string,
 ): Promise<InjectionPreview> {
   const intended = intendedFault(request);
   const { target } = request;
   const seed = randomInt(SEED_LIMIT);
   if (topology !== undefined) {
-    const owned = { provider: 'none', topology: loadTopology(topology).topology };
-    const context = { cluster: rolesByDesign(owned.topology), random: seededRandom(seed) };
-    const targets = namedTargets(owned.topology, target) ?? (await resolveTargets(context, target));
+    const clusterRecord = { provider: 'none', topology: loadTopology(topology).topology };
+    const context = { cluster: rolesByDesign(clusterRecord.topology), random: seededRandom(seed) };
+    const targets = namedTargets(clusterRecord.topology, target) ?? (await resolveTargets(context, target));
     const note = 'roles are taken from the topology, not from a running cluster';
-    return { ...(await previewOn(owned, { ...intended, targets }, request)), note };
+    return { ...(await previewOn(clusterRecord, { ...intended, targets }, request)), note };
   }
-  const found = pickCluster(await findLabs(watched(watching).note), request.cluster);
+  const found = pickCluster(await findLabs(withDefaults(hooks).note), request.cluster);
   const named = namedTargets(found.descriptor.topology, target);
   return withLab(found, async (lab) => {
     const targets = await targetsOn(lab, named ?? target, seed);
@@ -130,9 +130,18 @@ export async function previewInjection(
   });
 }
 
-async function previewOn(owned: Owned, one: Intended, request: InjectRequest): Promise<FaultPreview> {
+async function previewOn(
+  clusterRecord: ClusterRecord,
+  one: Intended,
+  request: InjectRequest,
+): Promise<FaultPreview> {
   const { forMs, limitMs } = one;
-  const on = { owned, policy: partOf(SAFETY_OPTIONS, request), who: rolesByDesign(owned.topology), seed: 0 };
+  const on = {
+    clusterRecord,
+    policy: partOf(SAFETY_OPTIONS, request),
+    who: rolesByDesign(clusterRecord.topology),
+    seed: 0,
+  };
   const { faults } = await previewDefinition(one.fault.name, scenarioWith(one), on);
   const [fault] = faults;
   if (fault && 'preview' in fault) return { ...fault.preview, forMs, limitMs };

@@ -40,7 +40,7 @@ export interface LoadedRun {
 }
 
 /**
- * Resolves when the objects of the load exist. The load ends at once if --abort-when ends the run.
+ * Resolves when the objects of the load exist. The load ends immediately if --abort-when ends the run.
  * @returns a function that ends it and removes its namespace
  * @throws EnvironmentError if the user may not create these objects, or etcd has no space for them
  */

@@ -8,7 +8,7 @@ import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import type { Provider } from '../hosts/provider.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
 import { reportOfJournal } from '../report/reports.ts';
-import { watched } from './caller.ts';
+import { withDefaults } from './caller.ts';
 import { perform } from './run.ts';
 
 test('a cleanup that fails is in the result, and in what its journal says later', async () => {
@@ -54,7 +54,7 @@ test('a cleanup that fails is in the result, and in what its journal says later'
     selection: [],
     warnings: [],
   };
-  const { result, folder, failure } = await perform(request, watched({}));
+  const { result, folder, failure } = await perform(request, withDefaults({}));
   expect(failure).toBeUndefined();
   expect(result).toMatchObject({
     cleanliness: 'dirty',

@@ -17,7 +17,7 @@ import type { ScenarioContext } from '../scenario/context.ts';
 import { scenarioName } from '../scenario/files.ts';
 import { requireConsent } from '../scenario/safety/policy.ts';
 import { explainError, HoldfastError, UsageError } from '../util/errors.ts';
-import { watched, type Watching } from './caller.ts';
+import { withDefaults, type Caller } from './caller.ts';
 import { experiment, type Frame, healAtEnd, type RunOutcome } from './experiment.ts';
 import { describeHealing, healLeftovers, unreachableError } from './healing/leftovers.ts';
 import { removeLoadRemains } from './healing/load-remains.ts';
@@ -36,28 +36,28 @@ import {
 } from './options/complete-request.ts';
 import type { RunRequest } from './options/options.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
-import { ScenarioWorker } from './scenario-process.ts';
-import { countWorkers, runOnWorkers } from './shards/parallel-labs.ts';
+import { ScenarioProcess } from './scenario-process.ts';
+import { countLabs, runOnLabs } from './shards/parallel-labs.ts';
 
 /**
  * Runs scenarios on an idle cluster, or on a new one that is removed afterwards.
  * @throws UsageError or EnvironmentError before anything is touched
  */
-export async function run(request: RunRequest = {}, watching: Watching = {}): Promise<RunOutcome> {
-  const watch = watched(watching);
-  const complete = await completeRequest(request, watch.note);
-  for (const text of complete.selection) watch.note(text);
+export async function run(request: RunRequest = {}, hooks: Caller = {}): Promise<RunOutcome> {
+  const caller = withDefaults(hooks);
+  const complete = await completeRequest(request, caller.note);
+  for (const text of complete.selection) caller.note(text);
   await requirePermitted(complete);
-  for (const text of complete.warnings) watch.note(text);
-  const workers = await countWorkers(request, complete);
-  watch.signal.throwIfAborted();
+  for (const text of complete.warnings) caller.note(text);
+  const workers = await countLabs(request, complete);
+  caller.signal.throwIfAborted();
   return withEngine(() =>
-    workers > 1 ? runOnWorkers(request, complete, { workers, watch }) : perform(complete, watch),
+    workers > 1 ? runOnLabs(request, complete, { workers, caller }) : perform(complete, caller),
   );
 }
 
 /** Performs a request that has been validated. */
-export async function perform(request: CompleteRequest, watch: Required<Watching>): Promise<RunOutcome> {
+export async function perform(request: CompleteRequest, caller: Required<Caller>): Promise<RunOutcome> {
   const folder = makeRunFolder(request.reports, newRunId(new Date()));
   const details = {
     seed: request.seed,
@@ -70,11 +70,11 @@ export async function perform(request: CompleteRequest, watch: Required<Watching
     ...(request.shard && { shard: request.shard }),
     ...(request.change && { change: request.change }),
   };
-  watch.note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
+  caller.note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
   const open: Open = {};
   try {
-    return await experiment({ folder, details, watch }, (frame) =>
-      act({ ...frame, request, watch, signal: watch.signal }, open),
+    return await experiment({ folder, details, caller }, (frame) =>
+      act({ ...frame, request, caller, signal: caller.signal }, open),
     );
   } finally {
     open.lab?.close?.();
@@ -89,12 +89,12 @@ interface Open {
 }
 
 async function act(context: RunContext, open: Open): Promise<void> {
-  const { request, watch, folder, phase, signal } = context;
-  if (request.ui) open.page = await serveLive(folder, watch.note);
+  const { request, caller, folder, phase, signal } = context;
+  if (request.ui) open.page = await serveLive(folder, caller.note);
   await context.reports.write();
   const provider = await request.build.openProvider(phase, signal);
   // They take seconds to load, which they do while the cluster is created or surveyed.
-  const worker = new ScenarioWorker(join(folder.path, 'scenarios.log'), signal);
+  const performer = new ScenarioProcess(join(folder.path, 'scenarios.log'), signal);
   const recorder = new RecorderProcess();
   try {
     const found = await clusterFor(context, provider);
@@ -115,26 +115,26 @@ async function act(context: RunContext, open: Open): Promise<void> {
       });
     await healAtEnd(context, lab);
     requireConsent(lab.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
-    await performScenarios(context, lab, { worker, recorder });
+    await performScenarios(context, lab, { performer, recorder });
   } finally {
     await recorder.stop();
-    worker.close();
+    performer.close();
   }
 }
 
 interface OwnProcesses {
-  readonly worker: ScenarioWorker;
+  readonly performer: ScenarioProcess;
   readonly recorder: RecorderProcess;
 }
 
 interface RunContext extends Frame {
   readonly request: CompleteRequest;
-  readonly watch: Required<Watching>;
+  readonly caller: Required<Caller>;
   readonly signal: AbortSignal;
 }
 
 /** Errors are only reported: the run continues without the live report. */
-async function serveLive(folder: RunFolder, note: Watching['note']): Promise<Served | undefined> {
+async function serveLive(folder: RunFolder, note: Caller['note']): Promise<Served | undefined> {
   try {
     const served = await serveRun(folder, 0);
     note?.(`live report: ${served.url}`);
@@ -199,13 +199,13 @@ async function surveyed({ note, journal, clock }: RunContext, lab: Lab, provider
 }
 
 /** Heals what killed runs left, so that this run does not measure it. */
-async function healDeadRuns({ phase, watch, signal, note }: RunContext, lab: Lab): Promise<void> {
+async function healDeadRuns({ phase, caller, signal, note }: RunContext, lab: Lab): Promise<void> {
   const healing = await phase('healing leftovers of earlier runs', (progress) =>
     healLeftovers({ lab, progress, signal }),
   );
   for (const text of describeHealing(healing)) note(text);
   signal.throwIfAborted();
-  if (healing.problems.length === 0) return removeLoadRemains(lab, watch.note);
+  if (healing.problems.length === 0) return removeLoadRemains(lab, caller.note);
   throw (
     unreachableError(healing) ??
     new HoldfastError('the running cluster has unhealed faults of earlier runs', {
@@ -217,7 +217,7 @@ async function healDeadRuns({ phase, watch, signal, note }: RunContext, lab: Lab
 async function performScenarios(
   context: RunContext,
   lab: Lab,
-  { worker, recorder }: OwnProcesses,
+  { performer, recorder }: OwnProcesses,
 ): Promise<void> {
   const { folder, request, origin: clock } = context;
   const { journal } = folder;
@@ -247,13 +247,13 @@ async function performScenarios(
           clock,
           lab: lab.descriptor,
         };
-        context.watch.note(`scenario ${title}`);
-        await context.watch.scenario(journal, context.clock, () => worker.perform(order));
+        context.caller.note(`scenario ${title}`);
+        await context.caller.scenario(journal, context.clock, () => performer.perform(order));
         await recorder.settled();
         const outcome = await judgeScenario(context, lab, name, fromByte);
         if (outcome === 'stopped') return;
         if (outcome === 'done' || attempt > request.retries) break;
-        context.watch.note(`${name}: ${outcome}; retrying`);
+        context.caller.note(`${name}: ${outcome}; retrying`);
       }
     }
   } finally {
@@ -265,11 +265,11 @@ async function performScenarios(
 
 /** undefined without --load. */
 async function loadOf(
-  { request: { load }, folder, phase, journal, clock, signal, watch }: RunContext,
+  { request: { load }, folder, phase, journal, clock, signal, caller }: RunContext,
   lab: Lab,
 ): Promise<(() => Promise<void>) | undefined> {
   if (load === undefined) return undefined;
-  const loaded = { lab, load, journal, path: folder.journal, clock, signal, say: watch.note };
+  const loaded = { lab, load, journal, path: folder.journal, clock, signal, say: caller.note };
   return phase(`load (${describeLoad(load)})`, () => startLoad(loaded));
 }
 
@@ -279,7 +279,7 @@ async function loadOf(
  * @returns the verdict if a retry may change it; "stopped" if the run must not inject further faults
  */
 async function judgeScenario(
-  { watch, signal, folder, journal, clock, reports, interrupt }: RunContext,
+  { caller, signal, folder, journal, clock, reports, interrupt }: RunContext,
   lab: Lab,
   scenario: string,
   fromByte: number,
@@ -298,7 +298,7 @@ async function judgeScenario(
   if (abort) {
     const reason = `stopped by --abort-when "${abort.condition}" in ${scenario}: ${abort.detail}`;
     interrupt(reason);
-    watch.note(reason);
+    caller.note(reason);
     return 'stopped';
   }
   const verdict = last?.verdict ?? 'invalid';

@@ -23,8 +23,13 @@ const { topology: reference } = loadTopology();
 function previewOf(given: Partial<ScenarioDefinition>, topology = reference): Promise<ScenarioPreview> {
   const body = (): Promise<void> => Promise.reject(new Error('a preview does not run the body'));
   const definition = { hypothesis: 'It holds.', faults: {}, checks: [], body, ...given };
-  const owned = { provider: 'containers', topology };
-  return previewDefinition('any', definition, { owned, policy: {}, who: rolesByDesign(topology), seed: 1 });
+  const clusterRecord = { provider: 'containers', topology };
+  return previewDefinition('any', definition, {
+    clusterRecord,
+    policy: {},
+    who: rolesByDesign(topology),
+    seed: 1,
+  });
 }
 
 // The compiler rejects these names too, but scenarios run without type checking.
@@ -124,8 +129,8 @@ describe('on an attached cluster, a preview lists the flags', () => {
 });
 
 it('a run is refused if flags can allow some of the faults, although others are impossible', async () => {
-  const owned = { provider: 'containers', topology: STACKED };
-  const request = { owned, who: rolesByDesign(STACKED), seed: 1 };
+  const clusterRecord = { provider: 'containers', topology: STACKED };
+  const request = { clusterRecord, who: rolesByDesign(STACKED), seed: 1 };
   await expect(requirePossible(['soak'], { ...request, policy: {} })).rejects.toMatchObject({
     exitCode: 3,
     message: expect.stringMatching(/soak: .*--allow-hosts 2; .*--allow-quorum-loss$/) as string,
@@ -135,8 +140,8 @@ it('a run is refused if flags can allow some of the faults, although others are 
 });
 
 it('behind a load balancer, only scenarios without keepalived are selected, and the others explained', async () => {
-  const owned = { provider: 'inventory', topology: BALANCED };
-  const request = { owned, who: rolesByDesign(BALANCED), seed: 1, policy: {} };
+  const clusterRecord = { provider: 'inventory', topology: BALANCED };
+  const request = { clusterRecord, who: rolesByDesign(BALANCED), seed: 1, policy: {} };
   const names = [
     'power-off-vip-holder',
     'kill-apiserver',

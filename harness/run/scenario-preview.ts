@@ -10,7 +10,7 @@ import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { faultLimitMs } from '../scenario/execute.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { mayRepair, POSSIBLE_REPAIR } from '../scenario/flaw-repair.ts';
-import { needsConsent, type Owned, type SafetyPolicy } from '../scenario/safety/policy.ts';
+import { needsConsent, type ClusterRecord, type SafetyPolicy } from '../scenario/safety/policy.ts';
 import {
   faultHeadline,
   type FaultPreview,
@@ -30,7 +30,7 @@ import { asError, UsageError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
 
 export interface PreviewRequest {
-  readonly owned: Owned;
+  readonly clusterRecord: ClusterRecord;
   readonly policy: SafetyPolicy;
   readonly who: RoleLookup;
   /** Used to check which faults the hosts support. */
@@ -94,7 +94,7 @@ export async function previewDefinition(
 ): Promise<ScenarioPreview> {
   checksOf(definition.checks ?? []);
   const { hypothesis, limits, lastingChanges } = definition;
-  const { topology } = request.owned;
+  const { topology } = request.clusterRecord;
   const isRepaired = !isLab(topology) && mayRepair(topology, definition, 'after');
   const otherChanges = [...(definition.otherChanges ?? []), ...(isRepaired ? [POSSIBLE_REPAIR] : [])];
   const isUndeclared =
@@ -106,7 +106,7 @@ export async function previewDefinition(
   };
   const unavailable = missingRequirement(topology, definition.needs);
   if (unavailable !== undefined) return { ...preview, faults: [], unavailable };
-  const refusal = lastingChanges && lastingRefusal(request.owned, request.policy);
+  const refusal = lastingChanges && lastingRefusal(request.clusterRecord, request.policy);
   const random = seededRandom(seedFor(request.seed, `${name} 1`));
   const located = await locateFaults(definition, { cluster: request.who, random });
   const faults = located.map(async (one) => {
@@ -159,11 +159,11 @@ async function previewFault(
   { name, declared, params, choices }: LocatedFault,
   others: readonly PlannedFault[],
   definition: ScenarioDefinition,
-  { owned, policy, lab, durationMs }: PreviewRequest,
+  { clusterRecord, policy, lab, durationMs }: PreviewRequest,
 ): Promise<DeclaredFaultPreview> {
   const fault = faultNamed(declared.fault);
   const limitMs = faultLimitMs({ definition, durationMs });
-  const { topology } = owned;
+  const { topology } = clusterRecord;
   const targets = choices.flatMap((choice) => choice.targets);
   const call = { topology, targets, params, id: `${fault.name}-00000000`, limitMs };
   const unavailable = lab && (await fault.unavailable?.({ ...call, lab }));
@@ -172,7 +172,9 @@ async function previewFault(
     // A scenario can inject a fault while another one is in force, so every pair is checked.
     const possible = others.filter(({ targets }) => !sameHost || targets.join() === choice.targets.join());
     const inForce = [[], ...possible.map((other) => [other])];
-    return inForce.flatMap((standing) => refusalsOf(choice, { owned, policy, losesQuorum, standing }));
+    return inForce.flatMap((standing) =>
+      refusalsOf(choice, { clusterRecord, policy, losesQuorum, standing }),
+    );
   });
   const refused = [
     ...uniqueRefusals(refusals),
@@ -207,7 +209,7 @@ export async function selectPossible(names: readonly string[], request: PreviewR
     if (why === undefined) possible.push(name);
     else excluded.set(why, [...(excluded.get(why) ?? []), name]);
   }
-  const { name } = request.owned.topology;
+  const { name } = request.clusterRecord.topology;
   return {
     possible,
     notes: [
@@ -229,7 +231,7 @@ export function whyImpossible({ unavailable, faults, refused = [] }: ScenarioPre
 /** @throws UsageError for unknown names, and on attached clusters for scenarios that need another flag */
 export async function requirePossible(names: readonly string[], request: PreviewRequest): Promise<void> {
   const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
-  if (!needsConsent(request.owned)) return;
+  if (!needsConsent(request.clusterRecord)) return;
   const missingFlags = previews.flatMap(({ scenario, faults, refused: own = [] }) => {
     const refusals = [own, ...faults.map((fault) => ('preview' in fault ? fault.preview.refused : []))];
     const allowedByFlags = refusals.filter((refused) => refused.every(({ flag }) => flag !== undefined));
@@ -238,7 +240,7 @@ export async function requirePossible(names: readonly string[], request: Preview
   });
   if (missingFlags.length === 0) return;
   throw new UsageError(
-    `some scenarios are not allowed on ${request.owned.topology.name}:\n${missingFlags.join('\n')}`,
+    `some scenarios are not allowed on ${request.clusterRecord.topology.name}:\n${missingFlags.join('\n')}`,
     { hint: 'add these flags or leave out these scenarios; no changes were made' },
   );
 }

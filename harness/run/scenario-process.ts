@@ -11,7 +11,7 @@ const GRACE_MS = 5_000;
 /** A last resort: everything that a scenario waits for has a shorter limit. `--for` prolongs it. */
 const LONGEST_MS = 15 * 60_000;
 
-export class ScenarioWorker {
+export class ScenarioProcess {
   readonly #logFile: string;
   readonly #log: number;
   readonly #signal: AbortSignal;
@@ -27,13 +27,13 @@ export class ScenarioWorker {
 
   /** Resolves when the scenario has ended, or its process. */
   async perform(context: ScenarioContext): Promise<void> {
-    const worker = this.#running();
+    const child = this.#running();
     const waiting = new AbortController();
-    const ended = Promise.race([once(worker, 'message', waiting), once(worker, 'exit', waiting)]);
-    const end = (): void => endProcess(worker);
+    const ended = Promise.race([once(child, 'message', waiting), once(child, 'exit', waiting)]);
+    const end = (): void => endProcess(child);
     this.#signal.addEventListener('abort', end, { once: true });
     const limit = setTimeout(end, LONGEST_MS + (context.durationMs ?? 0));
-    worker.send(context);
+    child.send(context);
     if (this.#signal.aborted) end();
     await ended;
     // Otherwise each scenario of the run would leave its listeners behind.
@@ -51,13 +51,13 @@ export class ScenarioWorker {
 
   #running(): ChildProcess {
     if (isRunning(this.#process)) return this.#process;
-    this.#process = startOwnProcess('worker', ['ignore', this.#log, this.#log, 'ipc']);
+    this.#process = startOwnProcess('scenarios', ['ignore', this.#log, this.#log, 'ipc']);
     return this.#process;
   }
 }
 
-function endProcess(worker: ChildProcess): void {
-  worker.kill('SIGTERM');
-  const last = setTimeout(() => worker.kill('SIGKILL'), GRACE_MS);
-  worker.once('exit', () => clearTimeout(last));
+function endProcess(child: ChildProcess): void {
+  child.kill('SIGTERM');
+  const last = setTimeout(() => child.kill('SIGKILL'), GRACE_MS);
+  child.once('exit', () => clearTimeout(last));
 }

@@ -54,7 +54,7 @@ export async function runCommand(
   });
   const passOn = (): void => {
     const name = signal.reason instanceof InterruptedError ? signal.reason.signal : 'SIGTERM';
-    // Ctrl-C on a terminal reaches the program as well, and many end at once after the second one.
+    // Ctrl-C on a terminal reaches the program as well, and many end immediately after the second one.
     const isOnTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
     if (name === 'SIGTERM' || !isOnTerminal) child.kill(name);
   };

@@ -13,7 +13,7 @@ import { startWatchProbing, type WatchSubject } from '../measure/recorder/throug
 import type { JournalWriter } from '../record/events.ts';
 import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import type { RunClock } from '../util/clock.ts';
-import { watched, type Watching } from './caller.ts';
+import { withDefaults, type Caller } from './caller.ts';
 import { experiment, type RunOutcome } from './experiment.ts';
 import { REPORTS, WATCH_OPTIONS, type WatchRequest } from './options/options.ts';
 import { commandFor, requireOptions } from './options/request.ts';
@@ -33,10 +33,10 @@ const RECOVERY_MAX_MS = 60_000;
  * The signal ends the watch, which is no interruption.
  * @throws UsageError or EnvironmentError before anything is measured
  */
-export async function watch(request: WatchRequest = {}, watching: Watching = {}): Promise<WatchOutcome> {
+export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Promise<WatchOutcome> {
   requireOptions('watch', WATCH_OPTIONS, request);
   if (request.during) requireProgram(request.during);
-  const view = watched(watching);
+  const caller = withDefaults(hooks);
   const ownProbes = (request.probes ?? []).map(ownProbe);
   const access = await openAccess(request);
   try {
@@ -47,7 +47,7 @@ export async function watch(request: WatchRequest = {}, watching: Watching = {})
     const subject = { choice: request, access, cluster, inside, definitions };
     try {
       await inside.open();
-      return await record({ request, view, subject });
+      return await record({ request, caller, subject });
     } finally {
       // If the experiment began, it has recorded a failure.
       await inside.remove().catch(() => undefined);
@@ -59,13 +59,13 @@ export async function watch(request: WatchRequest = {}, watching: Watching = {})
 
 interface Context {
   readonly request: WatchRequest;
-  readonly view: Required<Watching>;
+  readonly caller: Required<Caller>;
   readonly subject: WatchSubject;
 }
 
 /** From the first event of the journal to the reports. */
 async function record(context: Context): Promise<WatchOutcome> {
-  const { request, view, subject } = context;
+  const { request, caller, subject } = context;
   const { during, reports = REPORTS, command } = request;
   const { topology } = subject.cluster;
   const folder = makeJournalFolder(reports, newRunId(new Date()));
@@ -79,14 +79,14 @@ async function record(context: Context): Promise<WatchOutcome> {
     provider: 'kubeconfig',
     plan: ['watch'],
   };
-  view.note(`run ${folder.id}, output directory: ${folder.path}`);
+  caller.note(`run ${folder.id}, output directory: ${folder.path}`);
   let ended: Ended = {};
-  const plan = { folder, details, watch: view, clock: (awake: RunClock) => new WakingClock(awake) };
+  const plan = { folder, details, caller, clock: (awake: RunClock) => new WakingClock(awake) };
   const outcome = await experiment(plan, async ({ journal, clock, atEnd, interrupt }) => {
     const { inside } = subject;
     if (inside.isUsed)
       atEnd({ name: 'removing the namespace', what: 'namespace', work: () => inside.remove() });
-    ended = await view.scenario(folder.journal, clock, () => measure(context, journal, clock));
+    ended = await caller.scenario(folder.journal, clock, () => measure(context, journal, clock));
     if (ended.lost !== undefined) interrupt(ended.lost);
   });
   return { ...outcome, exitCode: ended.exitCode };
@@ -100,7 +100,7 @@ interface Ended {
 }
 
 async function measure(context: Context, journal: JournalWriter, clock: WakingClock): Promise<Ended> {
-  const { request, view, subject } = context;
+  const { request, caller, subject } = context;
   const { during, limits = [] } = request;
   const { topology, notes } = subject.cluster;
   const what = { scenario: 'watch', iteration: 1 };
@@ -123,18 +123,18 @@ async function measure(context: Context, journal: JournalWriter, clock: WakingCl
     const lost = (): Pick<Ended, 'lost'> =>
       probing.lost.aborted ? { lost: `the measurement ended early: ${String(probing.lost.reason)}` } : {};
     try {
-      view.note(
+      caller.note(
         `measuring ${topology.name} (${topology.cluster.kubernetesVersion})${during ? '' : '; end with Ctrl-C'}`,
       );
       if (!during) {
-        await Promise.race([untilAborted(view.signal), untilAborted(probing.lost)]);
+        await Promise.race([untilAborted(caller.signal), untilAborted(probing.lost)]);
         return lost();
       }
-      view.signal.throwIfAborted();
+      caller.signal.throwIfAborted();
       const { toStderr = false, reports = REPORTS } = request;
-      const { signal } = view;
+      const { signal } = caller;
       const exitCode = await runCommand(during, { reports, toStderr, signal, journal, clock });
-      await recovered(probing.failing, view);
+      await recovered(probing.failing, caller);
       return { exitCode, ...lost() };
     } finally {
       await probing.stop();
@@ -151,7 +151,7 @@ async function untilAborted(signal: AbortSignal): Promise<void> {
 /** An upgrade may end before the API is back. */
 async function recovered(
   failing: () => readonly string[],
-  { signal, note }: Required<Watching>,
+  { signal, note }: Required<Caller>,
 ): Promise<void> {
   const pause = (): Promise<unknown> => sleep(AFTERWARDS_MS, undefined, { signal }).catch(() => undefined);
   await pause();

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { LiveState } from '../record/live-state.ts';
 import { clockOriginNow, runClock } from '../util/clock.ts';
-import { AbortWatch } from './abort-monitor.ts';
+import { AbortMonitor } from './abort-monitor.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -9,7 +9,7 @@ afterEach(() => void vi.useRealTimers());
 test('the watch runs only between start and close', () => {
   const parent = new AbortController();
   const recorder = { append: () => undefined };
-  const watch = new AbortWatch({
+  const watch = new AbortMonitor({
     live: new LiveState(),
     recorder,
     clock: runClock(clockOriginNow()),

@@ -7,7 +7,7 @@ import { type AbortCondition, metCondition, parseAbortCondition, unmeasured } fr
 
 const INTERVAL_MS = 50;
 
-export interface AbortWatchOptions {
+export interface AbortMonitorOptions {
   readonly live: LiveState;
   readonly recorder: JournalWriter;
   readonly clock: RunClock;
@@ -17,13 +17,13 @@ export interface AbortWatchOptions {
   readonly conditions: readonly string[];
 }
 
-export class AbortWatch {
-  readonly #options: AbortWatchOptions;
+export class AbortMonitor {
+  readonly #options: AbortMonitorOptions;
   readonly #conditions: readonly AbortCondition[];
   readonly #controller = new AbortController();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(options: AbortWatchOptions) {
+  constructor(options: AbortMonitorOptions) {
     this.#options = options;
     this.#conditions = options.conditions.map(parseAbortCondition);
   }

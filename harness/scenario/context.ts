@@ -1,4 +1,4 @@
-// The inputs for running one scenario: as the run sends them to its worker, and as the worker uses them.
+// The inputs for running one scenario: as the run sends them to the process of the scenarios, and as that uses them.
 import type { Lab } from '../hosts/provider.ts';
 import type { Measuring } from '../measure/recorder/cluster-recorder.ts';
 import type { Processes } from '../measure/recorder/cpu.ts';

@@ -19,7 +19,7 @@ import type {
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
 import { type Attempt, letTimePass, untilAborted, waitFor, withTimeout } from '../util/wait.ts';
-import { AbortWatch } from './abort-monitor.ts';
+import { AbortMonitor } from './abort-monitor.ts';
 import type { ExecuteOptions } from './context.ts';
 import { declaredInjection } from './declared-faults.ts';
 import type { ScenarioDefinition, Stage } from './definition.ts';
@@ -40,7 +40,7 @@ const BODY_TIMEOUT_MS = 180_000;
 const SETTING_TIMEOUT_MS = 300_000;
 /** Time for the scenario to heal after the body's limit, before the hosts undo the faults themselves. */
 const HEALING_MS = 30_000;
-/** The return from a fault is measured for at least this long, also if the cluster is steady at once. */
+/** The return from a fault is measured for at least this long, also if the cluster is steady immediately. */
 const RETURN_MS = 7_000;
 
 /** How long the end of a scenario describes the state of the cluster before the next one. */
@@ -152,7 +152,7 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
     unlessAborted(signal, measuring.open(window)),
   ]);
   const conditions = abortConditions(lab.descriptor, safety);
-  const guard = new AbortWatch({ live: measuring.live, recorder, clock, signal, conditions });
+  const guard = new AbortMonitor({ live: measuring.live, recorder, clock, signal, conditions });
   const guarded = { ...options, signal: guard.signal };
   const losesQuorum = definition.losesQuorum === true;
   const hasLastingChanges = definition.lastingChanges !== undefined;
@@ -196,7 +196,7 @@ function awaitsEveryPod({ definition, limits = [] }: ExecuteOptions): boolean {
   return isFaultless(definition) || [...(definition.limits ?? []), ...limits].length > 0;
 }
 
-/** Ends at once on abort, even if the work ignores the signal. */
+/** Ends immediately on abort, even if the work ignores the signal. */
 async function unlessAborted(signal: AbortSignal, work: Promise<void>): Promise<void> {
   if (!(await untilAborted(signal, work))) signal.throwIfAborted();
 }

@@ -118,7 +118,7 @@ export class Injections {
     const planned: PlannedFault = { kind, targets, effect, actions: undefined, isLasting: true };
     const standing = [...this.#standing.values()];
     this.#requireOpen(kind);
-    requireAllowed(planned, { ...this.#safety, owned: this.#lab.descriptor, standing });
+    requireAllowed(planned, { ...this.#safety, clusterRecord: this.#lab.descriptor, standing });
     const id = `${kind}-${randomBytes(4).toString('hex')}`;
     const parts = targets.flatMap((one) => changes.map((aspect) => `${one} ${aspect}`));
     const prepared = { id, kind, target: targets.join(','), params: {}, effect, changes: parts };
@@ -165,7 +165,7 @@ export class Injections {
     const standing = [...this.#standing.values()];
     try {
       this.#requireOpen(intended.kind);
-      requireAllowed(intended, { ...this.#safety, owned: this.#lab.descriptor, standing });
+      requireAllowed(intended, { ...this.#safety, clusterRecord: this.#lab.descriptor, standing });
       this.#standing.set(id, intended);
       const reason = await fault.unavailable?.(call);
       if (reason !== undefined)

@@ -26,7 +26,7 @@ interface Watched {
 }
 
 /**
- * Waits until clients of the API are served again, or the time that the design allows them has run out. Returns at once if it promises
+ * Waits until clients of the API are served again, or the time that the design allows them has run out. Returns immediately if it promises
  * them nothing.
  * @param now the time of the run
  */

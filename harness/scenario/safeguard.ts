@@ -15,7 +15,7 @@ const TIMER_TIMEOUT_MS = 15_000;
 /** @throws UsageError if flags can allow the fault, otherwise EnvironmentError; both with all reasons */
 export function requireAllowed(intended: PlannedFault, circumstances: Circumstances): void {
   const what = `${intended.kind} on ${intended.targets.join(', ')}`;
-  requireConsent(circumstances.owned, circumstances.policy, what);
+  requireConsent(circumstances.clusterRecord, circumstances.policy, what);
   const refusals = refusalsOf(intended, circumstances);
   if (refusals.length === 0) return;
   const text = `${what} is refused: ${refusals.map(({ reason }) => reason).join('; ')}`;

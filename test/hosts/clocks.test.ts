@@ -7,7 +7,7 @@ import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
 import type { HostStream, RunOptions, RunResult, StreamOptions } from '../../harness/hosts/host.ts';
 import { MeasuredClocks } from '../../harness/measure/clock/host-clocks.ts';
 import { CLOCK_WAYS, type ClockWay } from '../../harness/measure/clock/ways.ts';
-import { startVipWatch } from '../../harness/measure/monitors/vip.ts';
+import { startVipMonitor } from '../../harness/measure/monitors/vip.ts';
 import { startProbes } from '../../harness/measure/probes/sampler.ts';
 import type {
   ClockMeasured,
@@ -141,7 +141,7 @@ test('the first available method is used', async () => {
 
 test('VIP events of such a host get the correct run time', async () => {
   const { clocks, events, journal } = recording();
-  const watch = await startVipWatch({ hosts: [under.ahead], vip: VIP, journal, clock, clocks });
+  const watch = await startVipMonitor({ hosts: [under.ahead], vip: VIP, journal, clock, clocks });
   const beforeMs = clock.now();
   await under.ahead.run(['ip', 'address', 'add', `${VIP}/32`, 'dev', 'lo']);
   const afterMs = clock.now();

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
-import type { Watching } from '../../harness/run/caller.ts';
+import type { Caller } from '../../harness/run/caller.ts';
 import type { RunOutcome } from '../../harness/run/experiment.ts';
 import { run } from '../../harness/run/run.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
@@ -11,12 +11,12 @@ import type { Group } from './groups.ts';
 import { programPath, whyNotWith } from './programs.ts';
 
 /** @throws EnvironmentError if the group needs a program that is missing */
-export async function runGroup(group: Group, watching: Watching): Promise<RunOutcome> {
+export async function runGroup(group: Group, hooks: Caller): Promise<RunOutcome> {
   const { name, scenarios, repeat, kubernetes = DEFAULT_PROFILE.kubernetesVersion } = group;
   const reports = keptFolder(name);
   const topology = group.hasKubeVip && topologyWithKubeVip(reports);
-  const outcome = await run({ scenarios, repeat, retries: 0, kubernetes, topology, reports }, watching);
-  watching.signal?.throwIfAborted();
+  const outcome = await run({ scenarios, repeat, retries: 0, kubernetes, topology, reports }, hooks);
+  hooks.signal?.throwIfAborted();
   return outcome;
 }
 

@@ -18,9 +18,9 @@ import { describe, expect, test as base, vi } from 'vitest';
 import { parseRun } from '../../fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../harness/judge/result.ts';
 import type { JournalEvent, RunStarted } from '../../harness/record/events.ts';
-import { watched } from '../../harness/run/caller.ts';
+import { withDefaults } from '../../harness/run/caller.ts';
 import type { Construction } from '../../harness/run/labs/construction.ts';
-import { runOnWorkers } from '../../harness/run/shards/parallel-labs.ts';
+import { runOnLabs } from '../../harness/run/shards/parallel-labs.ts';
 import { scenariosOfShard } from '../../harness/run/shards/shards.ts';
 import { SUITES } from '../../scenarios/suites.ts';
 
@@ -188,7 +188,7 @@ process.once('message', ({ shard, reports, scenarios }) => {
 });`,
   );
   const said: string[] = [];
-  const watch = watched({ note: (text) => void said.push(text) });
+  const caller = withDefaults({ note: (text) => void said.push(text) });
   const request = {
     scenarios: SCENARIOS,
     reports: join(folder, 'merged'),
@@ -196,7 +196,7 @@ process.once('message', ({ shard, reports, scenarios }) => {
     seed: 7,
     build: { openProvider: () => Promise.resolve() } as unknown as Construction,
   };
-  const { result, failure } = await runOnWorkers({}, request, { workers: 2, watch }, () =>
+  const { result, failure } = await runOnLabs({}, request, { workers: 2, caller }, () =>
     fork(part, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] }),
   );
   expect(failure).toBeUndefined();

@@ -133,7 +133,7 @@ describe.each(STORED)('the record of a $what', ({ record, facts: own, outageMs }
   });
 
   test('is enough to preview all scenarios, with the commands that undo their faults', async () => {
-    const request = { owned: record, policy: {}, who: rolesByDesign(topology), seed: 1 };
+    const request = { clusterRecord: record, policy: {}, who: rolesByDesign(topology), seed: 1 };
     const previews = await Promise.all(scenarioNames().map((name) => previewScenario(name, request)));
     const faults = previews.flatMap((preview) => preview.faults);
     const shown = faults.flatMap((fault) => ('preview' in fault ? fault.preview.hosts : []));

@@ -1,4 +1,5 @@
 // holdfast attach: registers an existing cluster, without changing anything on it.
+import { createInterface } from 'node:readline/promises';
 import { existsSync, readFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { stringify } from 'yaml';
@@ -21,7 +22,6 @@ import { Progress } from '../../util/terminal-progress.ts';
 import { count } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { TO_TERMINAL } from '../in-pod.ts';
-import { confirm } from '../terminal/confirm.ts';
 import { attachedJson } from '../terminal/former-keys.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
 
@@ -236,4 +236,19 @@ function describeSupervisor(process: ProcessName, topology: Description): string
 
 function countHosts(topology: Description, role: 'master' | 'node'): string {
   return count(hostsWithRole(topology, role).length, role === 'master' ? 'control-plane node' : 'worker');
+}
+
+/**
+ * @param flag that gives the consent without a terminal
+ * @throws UsageError unless the answer is yes
+ */
+async function confirm(question: string, flag: string): Promise<void> {
+  if (!process.stdin.isTTY) throw new UsageError(question, { hint: `confirm with ${flag}` });
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  try {
+    if (/^y(es)?$/i.test((await terminal.question(`${question} [y/N] `)).trim())) return;
+  } finally {
+    terminal.close();
+  }
+  throw new UsageError('not confirmed; nothing was changed');
 }

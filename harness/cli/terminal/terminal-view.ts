@@ -1,10 +1,10 @@
 // Shows the work of the library on stderr: phases as task lists, scenarios as lines derived from the journal.
 import { Narrator } from '../../report/narrator.ts';
-import { narrated, type Watching } from '../../run/caller.ts';
+import { narrated, type Caller } from '../../run/caller.ts';
 import type { Progress } from '../../util/terminal-progress.ts';
 import { LiveLanes } from './live-lanes.ts';
 
-export function shownBy(progress: Progress, signal?: AbortSignal): Watching {
+export function shownBy(progress: Progress, signal?: AbortSignal): Caller {
   const note = (text: string): void => progress.note(text);
   return {
     note,

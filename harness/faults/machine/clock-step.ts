@@ -11,7 +11,7 @@ const TOLERANCE_S = 3;
 /** Shell: wall-clock time of the boot, in seconds. */
 const WALL_AT_BOOT = 'awk -v now=$(date +%s.%N) \'{ printf "%.3f", now - $1 }\' /proc/uptime';
 
-/** They would set the clock right at once, and some of them notice each step. */
+/** They would set the clock right immediately, and some of them notice each step. */
 const SYNCHRONIZERS = 'systemd-timesyncd chronyd chrony ntpd ntp ntpsec openntpd';
 
 const kept = (id: string): string => `/run/holdfast-${id}.clock`;

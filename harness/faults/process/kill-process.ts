@@ -30,7 +30,7 @@ export const killProcess = processFault({
         ? { inject: `${killed}\n${keepEnding('KILL', shell, id)}`, undo: `${endLoop(id)}\n${forget}` }
         : { inject: killed, undo: forget };
     }
-    // systemd restarts at once, so that is prevented first. kubelet takes seconds, but without the manifest it would stop the
+    // systemd restarts immediately, so that is prevented first. kubelet takes seconds, but without the manifest it would stop the
     // pod cleanly, so the manifest is removed afterwards.
     return unit
       ? {

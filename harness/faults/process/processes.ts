@@ -79,7 +79,7 @@ export interface ProcessShell {
   readonly isChild: boolean;
   /** Prints the ids of the process and its children, one per line; fails if there are none. */
   readonly pids: string;
-  /** Waits until the supervisor has restarted the process; fails at once if it is not going to. */
+  /** Waits until the supervisor has restarted the process; fails immediately if it is not going to. */
   readonly ready: string;
   /** Records the process ids before the fault, for the evidence. */
   readonly remember: string;

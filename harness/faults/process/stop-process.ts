@@ -12,7 +12,7 @@ export const stopProcess = processFault({
   down: () => ({ how: 'stopped' }),
   scripts: (shell, { id }) => {
     const { unit, isChild, pids, remember, states, forget, withdrawManifest, restoreManifest } = shell;
-    // A parent may start the next child at once, so there may never be a moment without one.
+    // A parent may start the next child immediately, so there may never be a moment without one.
     const isRunning = isChild ? `${states} | grep -v ' gone$'` : pids;
     const stop = unit
       ? `systemctl stop ${unit}`

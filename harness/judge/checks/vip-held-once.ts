@@ -142,7 +142,7 @@ function timesApart(record: ScenarioRecord, hearingMs: number): readonly Span[] 
   return spans.flatMap(({ fromMs, toMs, predictions, apartUntilMs }) => {
     const unique = predictions.find(({ capability }) => capability === 'vip-unique');
     if (!unique || unique.expected === 'must-not-fail') return [];
-    if (unique.settled === true) return [{ fromMs, toMs: toMs + unique.transitionMs + hearingMs }];
+    if (unique.works === true) return [{ fromMs, toMs: toMs + unique.transitionMs + hearingMs }];
     return [{ fromMs, toMs: apartUntilMs + hearingMs + givesUpWithinMs(record) }];
   });
 }

@@ -20,7 +20,7 @@ const SPAN: FaultSpan = {
 
 describe('leases', () => {
   const record = recordOf(goodRun());
-  const renewed = { settled: true, transitionMs: 23_800 };
+  const renewed = { works: true, transitionMs: 23_800 };
 
   test('pass if renewed, fail if not, and are inconclusive if the cluster was not watched', () => {
     expect(compareScheduling(record, predictionOf(renewed), { ...SPAN, untilMs: 99_000 }).verdict).toBe(
@@ -52,8 +52,8 @@ describe('leases', () => {
       const run = recordOf(every26s);
       const topology = { ...run.run.topology, cluster: { ...FOUND, ...(timers && { timers }) } };
       const span = { ...SPAN, untilMs: 99_000 };
-      const settled = predictionOf({ settled: true, transitionMs: 1_000 });
-      return compareScheduling({ ...run, run: { ...run.run, topology } }, settled, span).verdict;
+      const works = predictionOf({ works: true, transitionMs: 1_000 });
+      return compareScheduling({ ...run, run: { ...run.run, topology } }, works, span).verdict;
     };
     expect(verdictWith()).toBe('fail');
     expect(verdictWith({ leaseRenewDeadline: { value: 26_000, from: 'cp-1' } })).toBe('pass');
@@ -61,15 +61,11 @@ describe('leases', () => {
   });
 
   test('fail if they are renewed although writes must fail', () => {
-    const { verdict } = compareScheduling(
-      record,
-      predictionOf({ settled: false, transitionMs: 1_000 }),
-      SPAN,
-    );
+    const { verdict } = compareScheduling(record, predictionOf({ works: false, transitionMs: 1_000 }), SPAN);
     expect(verdict).toBe('fail');
     const early = { ...SPAN, untilMs: 79_000 };
     expect(
-      compareScheduling(record, predictionOf({ settled: false, transitionMs: 1_000 }), early).verdict,
+      compareScheduling(record, predictionOf({ works: false, transitionMs: 1_000 }), early).verdict,
     ).toBe('pass');
   });
 
@@ -84,19 +80,19 @@ describe('leases', () => {
 
 describe('the VIP', () => {
   const record = recordOf(goodRun());
-  const settled = { ...SPAN, untilMs: 74_000 };
+  const works = { ...SPAN, untilMs: 74_000 };
   const transitionMs = 3_879;
 
   test('fails with exactly one holder if two or none are expected', () => {
-    const two = { ...predictionOf({ settled: false, transitionMs }), capability: 'vip-unique' };
-    expect(compareVip(record, two, settled)).toMatchObject({
+    const two = { ...predictionOf({ works: false, transitionMs }), capability: 'vip-unique' };
+    expect(compareVip(record, two, works)).toMatchObject({
       verdict: 'fail',
       text: expect.stringContaining('Two hosts held the VIP for only 0 ms of 5769 ms') as string,
     });
-    const none = { ...predictionOf({ settled: false, transitionMs }), capability: 'vip' };
-    expect(compareVip(record, none, settled).verdict).toBe('fail');
-    const one = { ...predictionOf({ settled: true, transitionMs }), capability: 'vip' };
-    expect(compareVip(record, one, settled).verdict).toBe('pass');
+    const none = { ...predictionOf({ works: false, transitionMs }), capability: 'vip' };
+    expect(compareVip(record, none, works).verdict).toBe('fail');
+    const one = { ...predictionOf({ works: true, transitionMs }), capability: 'vip' };
+    expect(compareVip(record, one, works).verdict).toBe('pass');
   });
 });
 
@@ -105,7 +101,7 @@ function predictionOf(change: Partial<Prediction>): Prediction {
     capability: 'any',
     expected: 'may-fail',
     because: 'why',
-    settled: true,
+    works: true,
     transitionMs: 0,
     ...change,
   };

@@ -24,8 +24,8 @@ export interface Comparison {
 
 /** Whether the VIP had a holder, or more than one, as expected. */
 export function compareVip(record: ScenarioRecord, prediction: Prediction, span: FaultSpan): Comparison {
-  const { capability, settled, because, transitionMs } = prediction;
-  if (settled === undefined)
+  const { capability, works, because, transitionMs } = prediction;
+  if (works === undefined)
     return { verdict: undefined, text: `${capability} may fail until the fault is healed` };
   const time = { fromMs: span.toMs + transitionMs, toMs: span.untilMs };
   const certain = clipped(certainVipTimelineOf(record).stretches, time);
@@ -43,17 +43,17 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
   const perhapsBrokenMs = Math.max(brokenMs, totalMs(atMost.filter(broken)));
   const blindMs = totalMs(stretches.filter(({ unwatched }) => unwatched.length > 0));
   const state = capability === 'vip' ? 'No host held the VIP' : 'Two hosts held the VIP';
-  if (settled && brokenMs > TAKEOVER_ALLOWANCE_MS) {
+  if (works && brokenMs > TAKEOVER_ALLOWANCE_MS) {
     const moment = longest && { fromMs: longest.fromMs, toMs: longest.toMs };
     const verdict = moment ? unlessStarved('fail', span.starved, moment) : 'fail';
     return { verdict, text: `${state} for ${ms(brokenMs)}. Expected: ${because}`, ...(moment && { moment }) };
   }
   // An expected failure must last the whole time, except for a short moment at the start.
-  if (!settled && wholeMs - perhapsBrokenMs - blindMs > TAKEOVER_ALLOWANCE_MS) {
+  if (!works && wholeMs - perhapsBrokenMs - blindMs > TAKEOVER_ALLOWANCE_MS) {
     const text = `${state} for only ${ms(brokenMs)} of ${ms(wholeMs)}, although ${because}`;
     return { verdict: 'fail', text };
   }
-  const isStraddled = settled
+  const isStraddled = works
     ? perhapsBrokenMs > TAKEOVER_ALLOWANCE_MS
     : wholeMs - brokenMs - blindMs > TAKEOVER_ALLOWANCE_MS;
   if (isStraddled) {
@@ -64,7 +64,7 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
     const text = `The VIP was not watched on every control-plane node for ${ms(blindMs)} during the fault`;
     return { verdict: 'inconclusive', text };
   }
-  return { verdict: 'pass', text: settled ? `${state} for ${ms(brokenMs)}` : state };
+  return { verdict: 'pass', text: works ? `${state} for ${ms(brokenMs)}` : state };
 }
 
 /** Whether the scheduler and controller-manager renew their leases, as expected. */
@@ -73,17 +73,17 @@ export function compareScheduling(
   prediction: Prediction,
   span: FaultSpan,
 ): Comparison {
-  const { settled, because, transitionMs } = prediction;
+  const { works, because, transitionMs } = prediction;
   const leases = eventsOfType(record.events, 'lease');
   const names = [...new Set(leases.map(({ lease }) => lease))];
   const untested = (text: string): Comparison => ({ verdict: undefined, text });
-  if (settled === undefined) return untested('scheduling may fail until the fault is healed');
+  if (works === undefined) return untested('scheduling may fail until the fault is healed');
   if (names.length === 0) return untested('the leases of scheduler and controller-manager were not watched');
   const fromMs = span.toMs + transitionMs;
   const seen = leases.filter(
     ({ atMs, uncertaintyMs = 0 }) => atMs - uncertaintyMs >= fromMs && atMs + uncertaintyMs <= span.untilMs,
   );
-  if (!settled) {
+  if (!works) {
     if (span.untilMs <= fromMs) return untested('the fault was healed before scheduling had to fail');
     // A single renewal may have been written earlier and reported late.
     const renewed = names.find((name) => seen.filter(({ lease }) => lease === name).length > 1);

@@ -25,7 +25,7 @@ export type Answer = boolean | undefined;
 /** What becomes of one capability under a fault. */
 export interface Outcome {
   /** Whether it works from the end of the transition until the fault is healed; undefined: either is possible. */
-  readonly settled: Answer;
+  readonly works: Answer;
   /**
    * Time from the injection until the settled state must be reached. Until then, working capabilities may fail, and failing
    * ones may still answer pending requests.
@@ -35,8 +35,8 @@ export interface Outcome {
   readonly because: string;
 }
 
-export function outcome(settled: Answer, because: string, transitionMs = 0): Outcome {
-  return { settled, transitionMs, because };
+export function outcome(works: Answer, because: string, transitionMs = 0): Outcome {
+  return { works, transitionMs, because };
 }
 
 export interface ControlPlane {

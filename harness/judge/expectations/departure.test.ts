@@ -123,7 +123,7 @@ describe('the time limit for a takeover', () => {
   ])('after %s is also the limit for the API outage', (_, effect, instances) => {
     const { totalMs } = departureBudget(required(departureBy(effect, instances)));
     const api = expectationsOf(TOPOLOGY, instances, [effect]).find(({ capability }) => capability === 'api');
-    expect(api).toMatchObject({ settled: true, transitionMs: totalMs });
+    expect(api).toMatchObject({ works: true, transitionMs: totalMs });
   });
 
   test('after a failing check without weight is also the limit for the time without a holder', () => {

@@ -114,7 +114,7 @@ function lossOf(
   // If a lower priority is possible as well, assume it, because that takeover takes longer.
   const changed = prioritiesOf(departed, checkSucceeds).filter((one) => one !== effectivePriority(departed));
   const isFault = changed.length > 0 && changed.every((one) => one === undefined);
-  // Without a process that listens, connections are refused at once.
+  // Without a process that listens, connections are refused immediately.
   const apiserver = damage.lostProcess(host, 'kube-apiserver');
   const mayHang = apiserver === undefined || apiserver.how === 'paused';
   const { name, ms } = checkTerm(departed, 'fall', mayHang);

@@ -23,12 +23,12 @@ test.each<[string, FaultEffect, Partial<Prediction>]>([
   [
     'may fail for a limited time when a master loses power',
     { hostsDown: [HOLDER] },
-    { settled: true, transitionMs: 73_800 },
+    { works: true, transitionMs: 73_800 },
   ],
   [
     'may fail for a limited time when a master is frozen',
     { hostsFrozen: [HOLDER] },
-    { settled: true, transitionMs: 73_800 },
+    { works: true, transitionMs: 73_800 },
   ],
   ['must fail when all masters lose power', { hostsDown: MASTERS }, { expected: 'must-fail' }],
   ["must fail when the client's node loses power", { hostsDown: [NODE] }, { expected: 'must-fail' }],
@@ -40,12 +40,12 @@ test.each<[string, FaultEffect, Partial<Prediction>]>([
   [
     'may fail until healing when a master and etcd are down, because endpoints stay unchanged',
     { hostsDown: [HOLDER, OTHER] },
-    { settled: undefined, expected: 'may-fail' },
+    { works: undefined, expected: 'may-fail' },
   ],
   [
     'may fail until healing when the node cannot reach a master',
     { cuts: [{ from: NODE, to: HOLDER, traffic: 'all' }] },
-    { settled: undefined },
+    { works: undefined },
   ],
   [
     'must not fail when every apiserver is dead',

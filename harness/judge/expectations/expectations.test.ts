@@ -65,11 +65,11 @@ describe.each([
       const works = 2 * alive > members.length && masters > 0;
       for (const capability of ['api', 'api-read', 'api-write', 'api-watch', 'scheduling']) {
         const found = predict([{ hostsDown }], capability, topology);
-        expect(found.settled, `${capability} without ${hostsDown.join(', ')}`).toBe(works);
+        expect(found.works, `${capability} without ${hostsDown.join(', ')}`).toBe(works);
         expect(found.expected === 'must-fail').toBe(!works);
       }
-      expect(predict([{ hostsDown }], 'vip', topology).settled).toBe(masters > 0);
-      expect(predict([{ hostsDown }], 'vip-unique', topology).settled).toBe(true);
+      expect(predict([{ hostsDown }], 'vip', topology).works).toBe(masters > 0);
+      expect(predict([{ hostsDown }], 'vip-unique', topology).works).toBe(true);
     }
   });
 
@@ -78,17 +78,17 @@ describe.each([
       for (const { name, roles } of topology.hosts) {
         const isDown = hostsDown.includes(name);
         if (roles.includes('master') && isDown) {
-          expect(predict([{ hostsDown }], `apiserver ${name}`, topology).settled).toBe(false);
+          expect(predict([{ hostsDown }], `apiserver ${name}`, topology).works).toBe(false);
         }
         if (roles.includes('node')) {
-          expect(predict([{ hostsDown }], `service ${name}`, topology).settled === false).toBe(isDown);
+          expect(predict([{ hostsDown }], `service ${name}`, topology).works === false).toBe(isDown);
         }
       }
     }
   });
 
   test('fewer failed hosts never make an expectation worse', () => {
-    const rank = ({ settled }: Prediction): number => (settled === false ? 0 : settled === undefined ? 1 : 2);
+    const rank = ({ works }: Prediction): number => (works === false ? 0 : works === undefined ? 1 : 2);
     for (const hostsDown of subsets) {
       const worse = expectationsOf(topology, VRRP_INSTANCES, [{ hostsDown }]);
       const better = expectationsOf(topology, VRRP_INSTANCES, [{ hostsDown: hostsDown.slice(1) }]);
@@ -239,9 +239,9 @@ describe('the expectations', () => {
 
   test('allow writes to fail only for a limited time if one of three etcd members fails', () => {
     const killed = { processesDown: [{ host: NODES[0], process: 'etcd' as const }] };
-    expect(predict([killed], 'api-write', THREE_ETCD)).toMatchObject({ settled: true, transitionMs: 4_000 });
+    expect(predict([killed], 'api-write', THREE_ETCD)).toMatchObject({ works: true, transitionMs: 4_000 });
     const silent = { processesDown: [{ host: NODES[0], process: 'etcd' as const, how: 'paused' as const }] };
-    expect(predict([silent], 'api-write', THREE_ETCD)).toMatchObject({ settled: true, transitionMs: 44_000 });
+    expect(predict([silent], 'api-write', THREE_ETCD)).toMatchObject({ works: true, transitionMs: 44_000 });
   });
 
   test('combine the effects of simultaneous faults', () => {

@@ -90,7 +90,7 @@ export function expectationsOf(
   };
   const losses = asLostHosts(effects).map(predicted);
   return predicted(effects).map((one, index) => {
-    if (one.settled !== undefined || losses.length === 0) return one;
+    if (one.works !== undefined || losses.length === 0) return one;
     const lost = losses.flatMap((loss) => loss[index] ?? []).filter(({ isAvoidable }) => !isAvoidable);
     const fatal = lost.find((loss) => limitOf(loss) === undefined);
     const because = fatal ? `the host may be as bad as a lost one, and then ${fatal.because}` : one.because;
@@ -100,19 +100,19 @@ export function expectationsOf(
 
 /** Combines the outcomes of all states in which the faults may leave the cluster. */
 function combined(capability: string, outcomes: readonly Outcome[]): Prediction {
-  const settled = agreed(outcomes.map((one) => one.settled));
+  const works = agreed(outcomes.map((one) => one.works));
   const transitionMs = Math.max(...outcomes.map((one) => one.transitionMs));
   const because = [...new Set(outcomes.map((one) => one.because))].join('; or ');
   if (transitionMs === Infinity) {
     const unlimited = `${because}; how long that takes is unknown`;
-    return { capability, expected: 'may-fail', because: unlimited, settled: undefined, transitionMs: 0 };
+    return { capability, expected: 'may-fail', because: unlimited, works: undefined, transitionMs: 0 };
   }
-  if (settled === false) {
+  if (works === false) {
     const underWayMs = Math.max(transitionMs, UNDER_WAY_MS);
-    return { capability, expected: 'must-fail', because, settled, transitionMs: underWayMs };
+    return { capability, expected: 'must-fail', because, works, transitionMs: underWayMs };
   }
-  const expected = settled === true && transitionMs === 0 ? 'must-not-fail' : 'may-fail';
-  return { capability, expected, because, settled, transitionMs };
+  const expected = works === true && transitionMs === 0 ? 'must-not-fail' : 'may-fail';
+  return { capability, expected, because, works, transitionMs };
 }
 
 /** The form used in result.json. */
@@ -120,7 +120,7 @@ export function asExpectation({
   capability,
   expected,
   because,
-  settled,
+  works,
   transitionMs,
   atWorst,
 }: Prediction): Expectation {
@@ -129,7 +129,7 @@ export function asExpectation({
     const reason = `For at most ${ms(atWorst.ms)}, because ${atWorst.because}: ${because}.`;
     return { capability, expected, withinMs: atWorst.ms, reason };
   }
-  return settled === true
+  return works === true
     ? { capability, expected, withinMs: transitionMs, reason: `For at most ${ms(transitionMs)}: ${because}.` }
     : { capability, expected, reason: `Until healed: ${because}.` };
 }
@@ -195,7 +195,7 @@ function apiOutcome(plane: ControlPlane): Outcome {
 function writeOutcome(plane: ControlPlane): Outcome {
   if (plane.damage.refusesWrites) return outcome(false, REFUSES_WRITES);
   const api = apiOutcome(plane);
-  return plane.quorum.state === 'lost' ? { ...api, settled: false } : api;
+  return plane.quorum.state === 'lost' ? { ...api, works: false } : api;
 }
 
 /** Watches are measured by how long a new record takes to arrive. */
@@ -207,14 +207,14 @@ function watchOutcome(plane: ControlPlane): Outcome {
 /** Cached lists need no etcd, but without etcd the apiserver's liveness probe fails and it is restarted. */
 function cachedOutcome(plane: ControlPlane): Outcome {
   const api = apiOutcome(plane);
-  if (api.settled !== false) return api;
+  if (api.works !== false) return api;
   const answer = throughVip(plane, (host) => {
     if (!plane.damage.runsProcess(host, 'kube-apiserver')) return false;
     return plane.serves(host) === true ? true : undefined;
   });
   if (answer === false) return api;
   const because = `apiservers answer from their cache until they are restarted; ${api.because}`;
-  return { ...api, settled: undefined, because };
+  return { ...api, works: undefined, because };
 }
 
 function vipOutcome(plane: ControlPlane): Outcome {
@@ -309,10 +309,10 @@ function schedulingOutcome(plane: ControlPlane): Outcome {
 /** Works when any node serves, as for a client that tries all of them. */
 function serviceAsAWhole(plane: ControlPlane): Outcome {
   const nodes = workloadNodes(plane).map((node) => serviceOn(node, plane.topology.observer.name, plane));
-  const serving = nodes.filter(({ settled }) => settled === true);
+  const serving = nodes.filter(({ works }) => works === true);
   const best = serving.toSorted((one, other) => one.transitionMs - other.transitionMs)[0];
   if (best) return best;
-  return outcome(anyOf(nodes.map(({ settled }) => settled)), nodes.map(({ because }) => because).join('; '));
+  return outcome(anyOf(nodes.map(({ works }) => works)), nodes.map(({ because }) => because).join('; '));
 }
 
 /** On a host that shuts down cleanly, a leader ends only some time after the host has stopped to answer. Then the election begins. */
@@ -322,7 +322,7 @@ function leavingMs({ quorum, damage, topology }: ControlPlane): number {
   return quorum.members.some(isShuttingDown) ? etcdShutdownMs(topology) : 0;
 }
 
-/** How long clients of a lost member take to switch to another: at once if it closed its connections, else after a timeout. */
+/** How long clients of a lost member take to switch to another: immediately if it closed its connections, else after a timeout. */
 function etcdChangeMs({ quorum, damage, topology, etcdLeader }: ControlPlane): number {
   // Without a quorum, switching to another member does not help.
   if (quorum.state === 'lost' || quorum.serving.length === quorum.members.length) return 0;

@@ -104,7 +104,7 @@ describe('a second fault after the first was healed', () => {
   test('has expectations that allow for remaining effects of the first', () => {
     expect(apiInSecondSpan([])).toMatchObject({
       expected: 'may-fail',
-      settled: undefined,
+      works: undefined,
       because: expect.stringContaining('an earlier fault may still have an effect') as string,
     });
   });
@@ -119,8 +119,8 @@ describe('a second fault after the first was healed', () => {
   test('has its own expectations if the cluster was steady in between', () => {
     const steady = { type: 'steady', ok: true, findings: [] } as const;
     const between: JournalEvent = { ...steady, atMs: SECOND_MS - 1_000, when: 'between' };
-    expect(apiInSecondSpan([between])).toMatchObject({ settled: true });
-    expect(apiInSecondSpan([{ ...between, ok: false }])?.settled).toBeUndefined();
-    expect(apiInSecondSpan([{ ...between, atMs: MOMENTS.healedMs - 5_000 }])?.settled).toBeUndefined();
+    expect(apiInSecondSpan([between])).toMatchObject({ works: true });
+    expect(apiInSecondSpan([{ ...between, ok: false }])?.works).toBeUndefined();
+    expect(apiInSecondSpan([{ ...between, atMs: MOMENTS.healedMs - 5_000 }])?.works).toBeUndefined();
   });
 });

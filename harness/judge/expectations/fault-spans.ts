@@ -137,13 +137,13 @@ function whileRecovering(
   return without.map((one) => {
     const all = [one, ...others.flat().filter(({ capability }) => capability === one.capability)];
     const transitionMs = Math.max(...all.map((each) => each.transitionMs));
-    const isSettled = all.every(({ settled }) => settled === one.settled);
-    const isSure = isSettled && (one.settled === false || (one.settled === true && transitionMs === 0));
+    const isSettled = all.every(({ works }) => works === one.works);
+    const isSure = isSettled && (one.works === false || (one.works === true && transitionMs === 0));
     if (isSure) return { ...one, transitionMs };
     const because = `an earlier fault may still have an effect; ${one.because}`;
     const { capability } = one;
     const atWorst = worstOfLosses(all);
-    return { capability, expected: 'may-fail', because, settled: undefined, transitionMs, atWorst };
+    return { capability, expected: 'may-fail', because, works: undefined, transitionMs, atWorst };
   });
 }
 

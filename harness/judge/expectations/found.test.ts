@@ -34,24 +34,24 @@ describe('with etcd stacked on the masters', () => {
     'the API needs two running masters (without power: %j)',
     (hostsDown) => {
       for (const capability of [...API, 'scheduling']) {
-        expect(predict(STACKED, [{ hostsDown }], capability).settled, capability).toBe(hostsDown.length < 2);
+        expect(predict(STACKED, [{ hostsDown }], capability).works, capability).toBe(hostsDown.length < 2);
       }
-      expect(predict(STACKED, [{ hostsDown }], 'vip').settled).toBe(hostsDown.length < 3);
+      expect(predict(STACKED, [{ hostsDown }], 'vip').works).toBe(hostsDown.length < 3);
     },
   );
 
   test('an apiserver fails if its own etcd member is down', () => {
     const effects = [etcdDies('cp-1')];
-    expect(predict(STACKED, effects, 'apiserver cp-1').settled).toBe(false);
+    expect(predict(STACKED, effects, 'apiserver cp-1').works).toBe(false);
     expect(predict(STACKED, effects, 'apiserver cp-1').because).toContain('2 are left');
     for (const other of ['cp-2', 'cp-3']) {
-      expect(predict(STACKED, effects, `apiserver ${other}`).settled).toBe(true);
+      expect(predict(STACKED, effects, `apiserver ${other}`).works).toBe(true);
     }
   });
 
   test('the VIP leaves a master whose etcd member is down', () => {
     const api = predict(STACKED, [etcdDies('cp-1')], 'api-write');
-    expect(api.settled).toBe(true);
+    expect(api.works).toBe(true);
     expect(api.because).toContain("moves to cp-2 after the holder's check fails");
   });
 
@@ -60,7 +60,7 @@ describe('with etcd stacked on the masters', () => {
       ...STACKED,
       cluster: { ...FOUND, etcd: { servers: { 'cp-1': STACKED_MASTERS } } },
     };
-    expect(predict(bySystemd, [etcdDies('cp-1')], 'apiserver cp-1').settled).toBe(true);
+    expect(predict(bySystemd, [etcdDies('cp-1')], 'apiserver cp-1').works).toBe(true);
   });
 
   test('an isolated master has no quorum, but the others accept writes', () => {
@@ -69,8 +69,8 @@ describe('with etcd stacked on the masters', () => {
       { from: 'cp-1', to: other, traffic: 'all' as const },
       { from: other, to: 'cp-1', traffic: 'all' as const },
     ]);
-    expect(predict(STACKED, [{ cuts }], 'etcd cp-1').settled).toBe(false);
-    expect(predict(STACKED, [{ cuts }], 'api-write').settled).toBe(true);
+    expect(predict(STACKED, [{ cuts }], 'etcd cp-1').works).toBe(false);
+    expect(predict(STACKED, [{ cuts }], 'api-write').works).toBe(true);
   });
 
   test('the loss of a member on another host affects an apiserver for one leader election at most', () => {
@@ -106,7 +106,7 @@ describe('with timers read from its programs', () => {
 
   test('an election of etcd takes as long as its timeout says', () => {
     const slow = withTimers({ etcdElection: sourced(5_000) });
-    expect(predict(slow, down, 'apiserver cp-2')).toMatchObject({ settled: true, transitionMs: 20_000 });
+    expect(predict(slow, down, 'apiserver cp-2')).toMatchObject({ works: true, transitionMs: 20_000 });
   });
 
   test('a new leader takes over as the times of the lease say', () => {
@@ -124,7 +124,7 @@ describe('with timers read from its programs', () => {
   test('nothing is judged by one that is unknown', () => {
     for (const capability of ['apiserver cp-2', 'scheduling', 'api']) {
       const prediction = predict(withTimers({}), down, capability);
-      expect(prediction, capability).toMatchObject({ settled: undefined, expected: 'may-fail' });
+      expect(prediction, capability).toMatchObject({ works: undefined, expected: 'may-fail' });
       expect(prediction.because).toContain('how long that takes is unknown');
       expect(predict(withTimers({}), [], capability).expected).toBe('must-not-fail');
     }
@@ -139,17 +139,17 @@ describe('an apiserver', () => {
 
   test('that lists all etcd members survives the loss of its own', () => {
     const all = withServers({ 'cp-1': STACKED_MASTERS });
-    expect(predict(all, [etcdDies('cp-1')], 'apiserver cp-1').settled).toBe(true);
+    expect(predict(all, [etcdDies('cp-1')], 'apiserver cp-1').works).toBe(true);
   });
 
   test('that lists one etcd member of another host needs that one', () => {
     const other = withServers({ 'cp-1': ['cp-2'] });
-    expect(predict(other, [etcdDies('cp-1')], 'apiserver cp-1').settled).toBe(true);
-    expect(predict(other, [etcdDies('cp-2')], 'apiserver cp-1').settled).toBe(false);
+    expect(predict(other, [etcdDies('cp-1')], 'apiserver cp-1').works).toBe(true);
+    expect(predict(other, [etcdDies('cp-2')], 'apiserver cp-1').works).toBe(false);
   });
 
   test('is not judged after the loss of a member if its own are unknown', () => {
-    expect(predict(withServers({}), [etcdDies('cp-2')], 'apiserver cp-1').settled).toBeUndefined();
+    expect(predict(withServers({}), [etcdDies('cp-2')], 'apiserver cp-1').works).toBeUndefined();
     expect(predict(withServers({}), [], 'apiserver cp-1').expected).toBe('must-not-fail');
   });
 
@@ -183,8 +183,8 @@ describe('with an endpoint that keepalived does not manage', () => {
       { cuts: [{ from: 'cp-1', to: 'observer', traffic: 'all' }] },
       undefined,
     ],
-  ])('%s', (_, effect, settled) => {
-    expect(predict(BALANCED, [effect], 'api-write').settled).toBe(settled);
+  ])('%s', (_, effect, works) => {
+    expect(predict(BALANCED, [effect], 'api-write').works).toBe(works);
   });
 });
 
@@ -200,7 +200,7 @@ describe('with kube-vip', () => {
     ['the apiserver of the holder is dead', lost('kube-apiserver', 'killed'), 10_400],
   ])('the VIP moves when the lease expires if %s', (_, effect, transitionMs) => {
     const api = predict(topology, [effect], 'api');
-    expect(api).toMatchObject({ settled: true, transitionMs });
+    expect(api).toMatchObject({ works: true, transitionMs });
     expect(api.because).toContain('the lease plndr-cp-lock expires, and the VIP moves to cp-2 or cp-3');
     expect(predict(topology, [effect], 'vip-unique').expected).toBe('must-not-fail');
   });
@@ -208,7 +208,7 @@ describe('with kube-vip', () => {
   test('the move is not judged if the times of the lease are unknown', () => {
     const vip = { by: 'kube-vip', lease: { ...lease, isGuess: true } } as const;
     const guessed: Plan = { ...STACKED, cluster: { ...FOUND, vip } };
-    expect(predict(guessed, [{ hostsDown: ['cp-1'] }], 'api').settled).toBeUndefined();
+    expect(predict(guessed, [{ hostsDown: ['cp-1'] }], 'api').works).toBeUndefined();
     expect(predict(guessed, [{ hostsDown: ['cp-2'] }], 'vip').expected).toBe('must-not-fail');
   });
 
@@ -218,12 +218,12 @@ describe('with kube-vip', () => {
 
   test('a hung kube-vip leaves the address on its host', () => {
     const unique = predict(topology, [lost('kube-vip', 'paused')], 'vip-unique');
-    expect(unique).toMatchObject({ settled: false });
+    expect(unique).toMatchObject({ works: false });
     expect(unique.because).toContain('cp-1 keeps the address because its kube-vip is gone');
   });
 
   test('without a quorum no node can renew the lease, so none holds the VIP', () => {
-    expect(predict(topology, [{ hostsDown: ['cp-2', 'cp-3'] }], 'vip').settled).toBe(false);
+    expect(predict(topology, [{ hostsDown: ['cp-2', 'cp-3'] }], 'vip').works).toBe(false);
   });
 });
 
@@ -248,10 +248,10 @@ describe('with a VIP that every node announces to routers', () => {
     ['a node that only clients do not reach may still get them', deaf, 18_000, undefined, 0],
     ['a worker gets none', { hostsDown: ['worker-1'] }, 'never', true, 0],
     ['the API needs a quorum', { hostsDown: ['cp-1', 'cp-2'] }, 18_000, false, 0],
-  ])('%s', (_, effect, hungMs, settled, leastMs) => {
+  ])('%s', (_, effect, hungMs, works, leastMs) => {
     const api = predict(announced(hungMs), [effect], 'api-write');
-    expect(api.settled).toBe(settled);
-    if (settled === true) expect(api.transitionMs).toBe(leastMs);
+    expect(api.works).toBe(works);
+    if (works === true) expect(api.transitionMs).toBe(leastMs);
   });
 
   test('nothing may fail without a fault, and no host holds the VIP alone', () => {
@@ -272,7 +272,7 @@ describe('with HAProxy behind the VIP', () => {
     const killed: FaultEffect = {
       processesDown: [{ host: 'cp-2', process: 'kube-apiserver', how: 'killed' }],
     };
-    expect(predict(topology, [killed], 'api')).toMatchObject({ settled: true, transitionMs: 3_000 });
+    expect(predict(topology, [killed], 'api')).toMatchObject({ works: true, transitionMs: 3_000 });
     expect(predict(STACKED, [killed], 'api').expected).toBe('must-not-fail');
   });
 
@@ -293,18 +293,18 @@ describe('with HAProxy behind the VIP', () => {
     ['unreachable host', unreachable, 12_000],
   ])('a %s causes errors until the checks time out', (_, effect, transitionMs) => {
     const api = predict(behind({ noticeMs: 12_000, hungMs: 36_000 }), [effect], 'api');
-    expect(api).toMatchObject({ settled: true, transitionMs });
+    expect(api).toMatchObject({ works: true, transitionMs });
   });
 
   test('a hung apiserver may cause errors until healed if the checks only open a connection', () => {
     const unnoticed = behind({ noticeMs: 3_000, hungMs: 'never' });
-    expect(predict(unnoticed, [paused], 'api').settled).toBeUndefined();
-    expect(predict(unnoticed, [{ hostsDown: ['cp-2'] }], 'api').settled).toBe(true);
+    expect(predict(unnoticed, [paused], 'api').works).toBeUndefined();
+    expect(predict(unnoticed, [{ hostsDown: ['cp-2'] }], 'api').works).toBe(true);
     expect(predict(unnoticed, [], 'api').expected).toBe('must-not-fail');
   });
 
   test('older records have one time for all faults', () => {
-    expect(predict(topology, [paused], 'api')).toMatchObject({ settled: true, transitionMs: 3_000 });
+    expect(predict(topology, [paused], 'api')).toMatchObject({ works: true, transitionMs: 3_000 });
   });
 });
 

@@ -81,7 +81,7 @@ describe('with a guard', () => {
     expect(budget.terms[0]?.name).toBe('guard (3 rounds)');
     const skew = successor ? skewMs(successor) : Number.NaN;
     expect(budget.totalMs).toBeCloseTo(GUARD_NOTICE_MS + skew + TAKEOVER_ALLOWANCE_MS, 6);
-    expect(predict(kubeletDown(HOLDER), 'api')).toMatchObject({ settled: true, expected: 'may-fail' });
+    expect(predict(kubeletDown(HOLDER), 'api')).toMatchObject({ works: true, expected: 'may-fail' });
     expect(predict(kubeletDown(HOLDER), 'vip-unique').expected).toBe('must-not-fail');
     expect(predict(kubeletDown(HOLDER), 'api', TOPOLOGY).expected).toBe('must-not-fail');
   });
@@ -99,7 +99,7 @@ describe('with a guard', () => {
   test('an isolated holder releases the VIP, which would otherwise have two holders', () => {
     expect(predict(isolated(HOLDER), 'vip-unique', TOPOLOGY).expected).toBe('must-fail');
     expect(predict(isolated(HOLDER), 'vip-unique')).toMatchObject({
-      settled: true,
+      works: true,
       expected: 'may-fail',
       transitionMs: GUARD_NOTICE_MS,
     });
@@ -112,7 +112,7 @@ describe('with a guard', () => {
 
   test('an isolated standby that took the VIP releases it', () => {
     expect(predict(isolated(THIRD), 'vip-unique', TOPOLOGY).expected).toBe('must-fail');
-    expect(predict(isolated(THIRD), 'vip-unique')).toMatchObject({ settled: true });
+    expect(predict(isolated(THIRD), 'vip-unique')).toMatchObject({ works: true });
     expect(predict(isolated(THIRD), 'api').expected).toBe('must-not-fail');
   });
 
@@ -127,7 +127,7 @@ describe('with a guard', () => {
   test('the last master with power keeps the VIP', () => {
     const effect = { hostsDown: [HOLDER, SUCCESSOR] };
     expect(predict(effect, 'vip')).toEqual(predict(effect, 'vip', TOPOLOGY));
-    expect(predict(effect, 'api').settled).toBe(true);
+    expect(predict(effect, 'api').works).toBe(true);
   });
 
   test('a keepalived stopped by the fault is not attributed to the guard', () => {
@@ -137,7 +137,7 @@ describe('with a guard', () => {
 
   test('a kubelet that restarts may cause a failover', () => {
     expect(predict(kubeletDown(HOLDER, { comesBack: true }), 'api')).toMatchObject({
-      settled: true,
+      works: true,
       expected: 'may-fail',
     });
   });

@@ -95,7 +95,7 @@ function withoutSilent(requests: string, silent: readonly string[], plane: Contr
  */
 export function newPodOutcome(plane: ControlPlane, writes: Outcome): Outcome {
   const { damage, topology } = plane;
-  if (writes.settled === false) return writes;
+  if (writes.works === false) return writes;
   if (damage.refusesPods) return outcome(undefined, 'the API rejects every new pod');
   const scheduler = processWorks(plane, 'kube-scheduler');
   if (scheduler === false) return outcome(false, 'no scheduler can write to the API');
@@ -116,7 +116,7 @@ export function newPodOutcome(plane: ControlPlane, writes: Outcome): Outcome {
   ];
   const longestMs = Math.max(changeMs > 0 ? CONNECTION_GIVEN_UP_MS : 0, lost.length > 0 ? removed.ms : 0);
   return outcome(
-    lost.length === nodes.length ? undefined : agreed([writes.settled, scheduler]),
+    lost.length === nodes.length ? undefined : agreed([writes.works, scheduler]),
     waits.join('; ') || 'the API, all schedulers and all nodes work',
     changeMs + longestMs,
   );

@@ -26,8 +26,8 @@ interface Bounded extends Outcome {
 export const GENEROUS_MS = 100_000;
 
 /** The longest outage that is allowed; undefined without a limit. */
-export function limitOf({ settled, transitionMs, atWorst }: Bounded): number | undefined {
-  return settled === true ? transitionMs : atWorst?.ms;
+export function limitOf({ works, transitionMs, atWorst }: Bounded): number | undefined {
+  return works === true ? transitionMs : atWorst?.ms;
 }
 
 /** While the VIP passes between two hosts that both serve, both have it until one hears the other (RFC 5798, section 6.4.3); at least a second. */
@@ -53,13 +53,13 @@ export function worstOfLosses(losses: readonly Bounded[]): WorstCase | undefined
 
 /** As long as an apiserver works, the endpoint has to lead clients there. */
 export function worstCaseOfApi(
-  { settled, transitionMs }: Outcome,
+  { works, transitionMs }: Outcome,
   planes: readonly ControlPlane[],
   effects: readonly FaultEffect[],
 ): { readonly atWorst?: WorstCase; readonly isAvoidable?: true } {
   const [plane] = planes;
-  if (settled === true || !plane || !planes.every(hasWorkingApiserver)) return {};
-  if (settled === false) {
+  if (works === true || !plane || !planes.every(hasWorkingApiserver)) return {};
+  if (works === false) {
     return plane.topology.hosts.some(({ name }) => concernsOnly(name, effects)) ? { isAvoidable: true } : {};
   }
   const reached = planes.flatMap((one) =>

@@ -84,7 +84,7 @@ function nodes(record: ScenarioRecord, checks: readonly CheckResult[]): NotJudge
   const spans = faultSpans(record);
   if ('unknown' in spans || checks.some(({ name }) => name === 'other-nodes-ready')) return [];
   const isAtRisk = spans.some(({ predictions }) => {
-    const lost = predictions.filter(({ settled }) => settled === false).map(({ capability }) => capability);
+    const lost = predictions.filter(({ works }) => works === false).map(({ capability }) => capability);
     return lost.some((name) => name.startsWith('apiserver ')) && !lost.includes('api-write');
   });
   if (!isAtRisk || otherNodes(record).length === 0) return [];

@@ -35,7 +35,7 @@ export function promisesOf(
     }
     const subject = { record, series, phase, prediction, predictionUnder };
     const pending = promised?.kind === 'limits' ? pendingDeadline(subject, promised) : undefined;
-    const wasLost = promised !== undefined && predictionIn(before)?.settled !== true;
+    const wasLost = promised !== undefined && predictionIn(before)?.works !== true;
     const back = phase.kind === 'return' && wasLost ? deadlineOfReturn(subject, promised) : undefined;
     promises.push(promiseOf(subject, [pending, back]));
   }
@@ -44,18 +44,18 @@ export function promisesOf(
 
 function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[]): Promised {
   const { series, phase, prediction } = subject;
-  const { settled, transitionMs, atWorst, because } = prediction;
+  const { works, transitionMs, atWorst, because } = prediction;
   const { capability } = series.definition;
   const isOfOneHost = capability === 'apiserver' || capability === 'etcd';
   if (prediction.isAvoidable) {
     return limitsOf(subject, [], [], `another apiserver works, so clients must get there, but ${because}`);
   }
-  if (settled === false) {
+  if (works === false) {
     // After the healing of another fault, it is uncertain from when.
     const fromMs = phase.kind === 'fault' ? phase.since.toMs + transitionMs + noticeOfLoss(series) : Infinity;
     return { kind: 'loss', fromMs, because };
   }
-  if (settled === undefined && !atWorst)
+  if (works === undefined && !atWorst)
     return { kind: 'not judged', because: `the design promises nothing: ${because}` };
   if (isOfOneHost && phase.kind !== 'fault' && !earlier.some((one) => one?.after === 'healing')) {
     return {
@@ -63,7 +63,7 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
       because: 'clients do not use it directly, and it does not have to come back',
     };
   }
-  const withinMs = atWorst?.kind === 'unknown' ? atWorst.ms : settled ? transitionMs : 0;
+  const withinMs = atWorst?.kind === 'unknown' ? atWorst.ms : works ? transitionMs : 0;
   const own: Deadline | undefined =
     withinMs > 0 && phase.kind === 'fault'
       ? {

@@ -26,7 +26,7 @@ export function designResult(
     const writes = expectationsOf(topology, instances, [effect]).find(
       ({ capability }) => capability === 'api-write',
     );
-    if (writes?.settled === undefined) return [];
-    return { lost, host, withinMs: writes.settled ? writes.transitionMs : undefined, reason: writes.because };
+    if (writes?.works === undefined) return [];
+    return { lost, host, withinMs: writes.works ? writes.transitionMs : undefined, reason: writes.because };
   });
 }

@@ -53,7 +53,7 @@ const PROVABLE: ReadonlyMap<string, string> = new Map([
 
 /** Expected failures that occurred, with their duration. */
 function provenIn(record: ScenarioRecord, span: FaultSpan): string[] {
-  const broken = span.predictions.filter(({ settled }) => settled === false);
+  const broken = span.predictions.filter(({ works }) => works === false);
   const findings = broken.flatMap((prediction) => {
     const what = PROVABLE.get(prediction.capability);
     const outage = what === undefined ? undefined : longestOutage(record, prediction, span);
@@ -105,7 +105,7 @@ function heldTwice(record: ScenarioRecord, spans: readonly FaultSpan[]): string[
   const twice = certainVipTimelineOf(record).stretches.filter(({ holders }) => holders.length > 1);
   const splits = spans.flatMap(({ fromMs, predictions }, index) => {
     const unique = predictions.find(
-      ({ capability, settled }) => capability === 'vip-unique' && settled === false,
+      ({ capability, works }) => capability === 'vip-unique' && works === false,
     );
     const twiceMs = totalMs(clipped(twice, { fromMs, toMs: spans[index + 1]?.fromMs ?? Infinity }));
     return unique && twiceMs > 0 ? [{ twiceMs, because: unique.because }] : [];

@@ -51,7 +51,7 @@ export async function unlessCrashing<T>(
 ): Promise<T> {
   const ended = new AbortController();
   const either = AbortSignal.any([signal, ended.signal]);
-  const looks = WATCHED.map((watched) => crashWatch(watched, host, either));
+  const looks = WATCHED.map((watched) => crashMonitor(watched, host, either));
   let timer: NodeJS.Timeout | undefined;
   const crashing = new Promise<never>((_, reject) => {
     // A host that does not answer is the problem of kubeadm's command.
@@ -69,7 +69,7 @@ export async function unlessCrashing<T>(
 }
 
 /** @returns a function that looks at the program, and throws once it has been crashing for too long */
-function crashWatch(watched: Watched, host: Host, signal: AbortSignal): () => Promise<void> {
+function crashMonitor(watched: Watched, host: Host, signal: AbortSignal): () => Promise<void> {
   const print = async (script: string): Promise<string> =>
     (await host.run(['sh', '-c', script], { signal, timeoutMs: 10_000 })).stdout.trim();
   let failures = Infinity;

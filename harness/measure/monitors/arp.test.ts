@@ -6,12 +6,12 @@ import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { clockOriginNow, runClock } from '../../util/clock.ts';
 import { waitFor } from '../../util/wait.ts';
-import { startArpWatch } from './arp.ts';
+import { startArpMonitor } from './arp.ts';
 
 const VIP = '10.10.102.21';
 const LINK = '02:42:0a:0a:66:5b';
 
-describe('startArpWatch', () => {
+describe('startArpMonitor', () => {
   it('reports the host of the entry, records interruptions, and restarts', async () => {
     const host = new ScriptedHost('observer');
     host.opening = () => [
@@ -21,7 +21,7 @@ describe('startArpWatch', () => {
     ];
     const events: JournalEvent[] = [];
     const clock = runClock(clockOriginNow());
-    const watch = await startArpWatch({
+    const watch = await startArpMonitor({
       host,
       vip: VIP,
       owners: new Map([[LINK, { host: 'a.master' }]]),

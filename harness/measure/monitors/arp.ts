@@ -4,9 +4,9 @@
 import type { Host } from '../../hosts/host.ts';
 import type { ArpEntry } from '../../record/events.ts';
 import { monitorCommand, type MonitorUpdate, MonitorView } from './monitor-view.ts';
-import { startStreamWatch, type Watch, type VipWatchOptions, type WatchedStream } from './stream.ts';
+import { startStreamMonitor, type Monitor, type VipMonitorOptions, type MonitoredStream } from './stream.ts';
 
-export interface ArpWatchOptions extends VipWatchOptions {
+export interface ArpMonitorOptions extends VipMonitorOptions {
   /** The host with the ARP entry. */
   readonly host: Host;
   /** By IP address and by link-layer address, lower case with colons. */
@@ -17,10 +17,10 @@ export interface ArpWatchOptions extends VipWatchOptions {
  * Resolves when the first snapshot is recorded.
  * @throws HoldfastError on timeout, with the last error of the host
  */
-export function startArpWatch(options: ArpWatchOptions): Promise<Watch> {
+export function startArpMonitor(options: ArpMonitorOptions): Promise<Monitor> {
   const { host, vip, owners, journal } = options;
   const argv = monitorCommand('neigh', '-o', '-4', 'neigh', 'show', 'to', vip);
-  const open: WatchedStream['open'] = (stamp) => {
+  const open: MonitoredStream['open'] = (stamp) => {
     const view = arpView(vip);
     return {
       read: (line) => {
@@ -36,7 +36,7 @@ export function startArpWatch(options: ArpWatchOptions): Promise<Watch> {
       },
     };
   };
-  return startStreamWatch(`first snapshot of the ARP entry of ${host.name}`, options, [
+  return startStreamMonitor(`first snapshot of the ARP entry of ${host.name}`, options, [
     { host, what: 'ARP monitor', argv, open },
   ]);
 }

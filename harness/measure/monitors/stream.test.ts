@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ScriptedHost } from '../../../test/support/hosts/scripted-host.ts';
 import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';
 import { clockOriginNow, runClock } from '../../util/clock.ts';
-import { startStreamWatch, type StreamReader, type WatchedStream } from './stream.ts';
+import { startStreamMonitor, type StreamReader, type MonitoredStream } from './stream.ts';
 
 const clock = runClock(clockOriginNow());
 const time = { clock, clocks: sharedClocks(clock) };
@@ -19,7 +19,7 @@ class ReadyReader implements StreamReader {
   }
 }
 
-test('a watch that cannot start reports the last error of each host and stops retrying', async () => {
+test('a monitor that cannot start reports the last error of each host and stops retrying', async () => {
   const refusing = new ScriptedHost('a');
   const refused = "tcpdump: eth0: You don't have permission to capture on that device";
   refusing.opening = () => {
@@ -28,13 +28,13 @@ test('a watch that cannot start reports the last error of each host and stops re
   };
   const off = new ScriptedHost('b');
   off.isOff = true;
-  const watched = (host: ScriptedHost): WatchedStream => ({
+  const watched = (host: ScriptedHost): MonitoredStream => ({
     host,
     what: 'capture',
     argv: ['tcpdump'],
     open: () => new ReadyReader(),
   });
-  const thrown: unknown = await startStreamWatch(
+  const thrown: unknown = await startStreamMonitor(
     'capture',
     time,
     [watched(refusing), watched(off)],
@@ -56,7 +56,7 @@ test('a permanent error is reported without waiting for the timeout', async () =
     return ['(socket: Operation not permitted)'];
   };
   const startedAt = performance.now();
-  const starting = startStreamWatch(
+  const starting = startStreamMonitor(
     'capture',
     time,
     [

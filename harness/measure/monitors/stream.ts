@@ -1,4 +1,4 @@
-// Commands that report events for the whole duration of a watch. A command is restarted when it, or its host, goes down.
+// Commands that report events for the whole duration of a monitor. A command is restarted when it, or its host, goes down.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host, HostStream, StreamEnd } from '../../hosts/host.ts';
 import type { JournalWriter } from '../../record/events.ts';
@@ -16,7 +16,7 @@ const SUMMARY_TIMEOUT_MS = 2_000;
 const WALL_CLOCK_RESOLUTION_MS = 1;
 
 /** For all watches on the VIP. */
-export interface VipWatchOptions {
+export interface VipMonitorOptions {
   /** Without prefix length. */
   readonly vip: string;
   readonly journal: JournalWriter;
@@ -28,7 +28,7 @@ export interface VipWatchOptions {
 export interface StreamReader {
   /** @returns whether the initial state is recorded */
   read(line: string): boolean;
-  /** @param end why the command ended; undefined if the watch was stopped */
+  /** @param end why the command ended; undefined if the monitor was stopped */
   finish(atMs: number, end: DescribedEnd | undefined): void;
 }
 
@@ -37,7 +37,7 @@ interface DescribedEnd extends StreamEnd {
   readonly text: string;
 }
 
-export interface WatchedStream {
+export interface MonitoredStream {
   readonly host: Host;
   /** Name of the command for messages, such as "address monitor". */
   readonly what: string;
@@ -50,7 +50,7 @@ export interface WatchedStream {
   readonly permanentErrors?: RegExp;
 }
 
-export interface Watch {
+export interface Monitor {
   /** Idempotent. Resolves when all output is recorded. */
   stop(): Promise<void>;
 }
@@ -60,18 +60,18 @@ export interface Watch {
  * @param what subject of the timeout message, such as "first snapshot of the addresses of …"
  * @throws HoldfastError on timeout, with the last error of each host as its cause
  */
-export async function startStreamWatch(
+export async function startStreamMonitor(
   what: string,
-  time: Pick<VipWatchOptions, 'clock' | 'clocks'>,
-  streams: readonly WatchedStream[],
+  time: Pick<VipMonitorOptions, 'clock' | 'clocks'>,
+  streams: readonly MonitoredStream[],
   timeoutMs = START_TIMEOUT_MS,
-): Promise<Watch> {
+): Promise<Monitor> {
   const stopping = new AbortController();
   const { signal } = stopping;
-  const failures = new Map<WatchedStream, Error>();
+  const failures = new Map<MonitoredStream, Error>();
   const ended: Promise<void>[] = [];
   const keepWatching = async (
-    stream: WatchedStream,
+    stream: MonitoredStream,
     onBegun: () => void,
     giveUp: (failure: Error) => void,
   ): Promise<void> => {
@@ -106,8 +106,8 @@ export async function startStreamWatch(
 }
 
 async function watchOnce(
-  { host, what, argv, open, endsWithSummary }: WatchedStream,
-  { clock, clocks }: Pick<VipWatchOptions, 'clock' | 'clocks'>,
+  { host, what, argv, open, endsWithSummary }: MonitoredStream,
+  { clock, clocks }: Pick<VipMonitorOptions, 'clock' | 'clocks'>,
   signal: AbortSignal,
   onBegun: () => void,
 ): Promise<void> {

@@ -1,12 +1,12 @@
-// The watch on several hosts that go down and come back, with scripted monitors.
+// The monitor on several hosts that go down and come back, with scripted monitors.
 import { describe, expect, it } from 'vitest';
 import { ScriptedHost } from '../../../test/support/hosts/scripted-host.ts';
 import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { runClock } from '../../util/clock.ts';
 import { waitFor } from '../../util/wait.ts';
-import type { Watch } from './stream.ts';
-import { startVipWatch } from './vip.ts';
+import type { Monitor } from './stream.ts';
+import { startVipMonitor } from './vip.ts';
 
 const VIP = '10.10.102.21';
 
@@ -33,7 +33,7 @@ class MonitoredHost extends ScriptedHost {
 
 interface Watched {
   readonly hosts: readonly [MonitoredHost, MonitoredHost];
-  readonly watch: Watch;
+  readonly monitor: Monitor;
   readonly events: readonly JournalEvent[];
   /** Waits for this number of events and sorts them by host, because the order between hosts is undefined. */
   readonly told: (count: number) => Promise<readonly string[]>;
@@ -45,7 +45,7 @@ async function watchTwo(): Promise<Watched> {
   const events: JournalEvent[] = [];
   const clock = runClock({ monotonicNs: String(process.hrtime.bigint()), epochMs: Date.now() });
   const journal = { append: (event: JournalEvent) => void events.push(event) };
-  const watch = await startVipWatch({ hosts, vip: VIP, journal, clock, clocks: sharedClocks(clock) });
+  const monitor = await startVipMonitor({ hosts, vip: VIP, journal, clock, clocks: sharedClocks(clock) });
   const told = (count: number): Promise<readonly string[]> =>
     waitFor(`${count} events told`, { timeoutMs: 5000, intervalMs: 10 }, () => {
       const lines = events.map(asLine).sort((one, other) => hostOf(one).localeCompare(hostOf(other)));
@@ -53,7 +53,7 @@ async function watchTwo(): Promise<Watched> {
         lines.length >= count ? { done: lines } : { missing: `only ${lines.join(', ')}` },
       );
     });
-  return { hosts, watch, events, told };
+  return { hosts, monitor, events, told };
 }
 
 function asLine(event: JournalEvent): string {
@@ -67,9 +67,9 @@ function hostOf(line: string): string {
 
 const BEGINNING = ['a.master snapshot true', 'b.master snapshot false'];
 
-describe('startVipWatch', () => {
+describe('startVipMonitor', () => {
   it('reports the initial VIP holder and every move, in run time', async () => {
-    const { hosts, watch, events, told } = await watchTwo();
+    const { hosts, monitor, events, told } = await watchTwo();
     hosts[0].changes('deletes');
     await told(3);
     hosts[1].changes('adds');
@@ -80,11 +80,11 @@ describe('startVipWatch', () => {
       'b.master event true',
     ]);
     for (const { atMs } of events) expect(Math.abs(atMs)).toBeLessThan(5000);
-    await watch.stop();
+    await monitor.stop();
   });
 
   it('reports a powered-off host as lost, and takes a new snapshot when it is back', async () => {
-    const { hosts, watch, told } = await watchTwo();
+    const { hosts, monitor, told } = await watchTwo();
     hosts[0].powersOff();
     await told(3);
     await waitFor('a second attempt', { timeoutMs: 5000, intervalMs: 20 }, () =>
@@ -97,11 +97,11 @@ describe('startVipWatch', () => {
       'a.master snapshot false',
       'b.master snapshot false',
     ]);
-    await watch.stop();
+    await monitor.stop();
   });
 
   it('does not report the VIP as lost if only the monitor has ended', async () => {
-    const { hosts, watch, told } = await watchTwo();
+    const { hosts, monitor, told } = await watchTwo();
     hosts[0].ends({ exitCode: 1, stderr: 'No buffer space available' });
     expect(await told(4)).toEqual([
       'a.master snapshot true',
@@ -109,13 +109,13 @@ describe('startVipWatch', () => {
       'a.master snapshot true',
       'b.master snapshot false',
     ]);
-    await watch.stop();
+    await monitor.stop();
   });
 
   it('records nothing when it is stopped, and does not restart', async () => {
-    const { hosts, watch, told } = await watchTwo();
-    await watch.stop();
-    await watch.stop();
+    const { hosts, monitor, told } = await watchTwo();
+    await monitor.stop();
+    await monitor.stop();
     expect(await told(2)).toEqual(BEGINNING);
     expect(hosts.map(({ attempts }) => attempts)).toEqual([1, 1]);
   });

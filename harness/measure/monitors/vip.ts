@@ -2,20 +2,20 @@
 // recorded as lost and watched again, starting with a new snapshot, as soon as it answers.
 import type { Host } from '../../hosts/host.ts';
 import { monitorCommand, type MonitorUpdate, MonitorView } from './monitor-view.ts';
-import { startStreamWatch, type Watch, type VipWatchOptions, type WatchedStream } from './stream.ts';
+import { startStreamMonitor, type Monitor, type VipMonitorOptions, type MonitoredStream } from './stream.ts';
 
 /**
  * Resolves when the first snapshot of every host is recorded.
  * @param options with the hosts that may hold the VIP, and what to do when one answers again
  * @throws HoldfastError on timeout, with the last error of each host
  */
-export function startVipWatch(
-  options: VipWatchOptions & { readonly hosts: readonly Host[]; readonly onReturn?: (host: Host) => void },
-): Promise<Watch> {
+export function startVipMonitor(
+  options: VipMonitorOptions & { readonly hosts: readonly Host[]; readonly onReturn?: (host: Host) => void },
+): Promise<Monitor> {
   const { hosts, vip, journal, onReturn } = options;
   const lost = new Set<Host>();
   const argv = monitorCommand('address', '-o', '-4', 'address', 'show');
-  const watched = (host: Host): WatchedStream => ({
+  const watched = (host: Host): MonitoredStream => ({
     host,
     what: 'address monitor',
     argv,
@@ -43,7 +43,7 @@ export function startVipWatch(
     },
   });
   const names = hosts.map(({ name }) => name).join(', ');
-  return startStreamWatch(`first snapshot of the addresses of ${names}`, options, hosts.map(watched));
+  return startStreamMonitor(`first snapshot of the addresses of ${names}`, options, hosts.map(watched));
 }
 
 type AddressChange = Pick<MonitorUpdate, 'epochMs' | 'source'> & { readonly present: boolean };

@@ -5,8 +5,8 @@ import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { clockOriginNow, runClock } from '../../util/clock.ts';
 import { waitFor } from '../../util/wait.ts';
-import type { Watch } from './stream.ts';
-import { startWireWatch } from './wire.ts';
+import type { Monitor } from './stream.ts';
+import { startWireMonitor } from './wire.ts';
 
 const VIP = '10.10.102.21';
 const LISTENING = 'listening on eth0, link-type EN10MB (Ethernet), snapshot length 256 bytes';
@@ -18,7 +18,7 @@ const gratuitous = (link: string): string =>
   `${Date.now() / 1000} ${link} > ff:ff:ff:ff:ff:ff, ethertype ARP (0x0806), length 42: Request who-has ${VIP} (ff:ff:ff:ff:ff:ff) tell ${VIP}, length 28`;
 
 interface Capture {
-  readonly watch: Watch;
+  readonly monitor: Monitor;
   readonly events: readonly JournalEvent[];
 }
 
@@ -30,7 +30,7 @@ async function capture(host: ScriptedHost): Promise<Capture> {
   ];
   const events: JournalEvent[] = [];
   const clock = runClock(clockOriginNow());
-  const watch = await startWireWatch({
+  const monitor = await startWireMonitor({
     host,
     vip: VIP,
     owners: new Map(['10.10.102.91', LINK].map((address) => [address, { host: 'a.master' }])),
@@ -38,7 +38,7 @@ async function capture(host: ScriptedHost): Promise<Capture> {
     clock,
     clocks: sharedClocks(clock),
   });
-  return { watch, events };
+  return { monitor, events };
 }
 
 async function told(events: readonly JournalEvent[], count: number): Promise<readonly JournalEvent[]> {
@@ -47,10 +47,10 @@ async function told(events: readonly JournalEvent[], count: number): Promise<rea
   );
 }
 
-describe('startWireWatch', () => {
+describe('startWireMonitor', () => {
   it('identifies the sender of adverts and gratuitous ARP, unless it is unknown', async () => {
     const host = new ScriptedHost('observer');
-    const { watch, events } = await capture(host);
+    const { monitor, events } = await capture(host);
     host.say(advert('10.10.102.91'));
     host.say(advert('10.10.102.99'));
     host.say(gratuitous(LINK));
@@ -65,22 +65,22 @@ describe('startWireWatch', () => {
     expect(events[2]).not.toHaveProperty('host');
     expect(events[4]).not.toHaveProperty('host');
     for (const { atMs } of events) expect(Math.abs(atMs)).toBeLessThan(5000);
-    await watch.stop();
+    await monitor.stop();
   });
 
   it('records the number of dropped packets at the end, if tcpdump reports it', async () => {
     const host = new ScriptedHost('observer');
     host.lastWords = ['3 packets captured', '7 packets dropped by kernel'];
-    const { watch, events } = await capture(host);
-    await watch.stop();
-    await watch.stop();
+    const { monitor, events } = await capture(host);
+    await monitor.stop();
+    await monitor.stop();
     expect(events.slice(1)).toMatchObject([{ type: 'capture', state: 'stopped', dropped: 7 }]);
     expect(host.attempts).toBe(1);
   });
 
   it('records the gap and the messages if tcpdump ends by itself, and restarts it', async () => {
     const host = new ScriptedHost('observer');
-    const { watch, events } = await capture(host);
+    const { monitor, events } = await capture(host);
     host.say('tcpdump: pcap_loop: The interface disappeared');
     host.ends({ exitCode: 1, stderr: '' });
     expect(await told(events, 3)).toMatchObject([
@@ -93,6 +93,6 @@ describe('startWireWatch', () => {
       { type: 'capture', state: 'started' },
     ]);
     expect(host.attempts).toBe(2);
-    await watch.stop();
+    await monitor.stop();
   });
 });

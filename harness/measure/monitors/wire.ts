@@ -1,7 +1,7 @@
 // Captures the VRRP adverts and gratuitous ARP of the VIP's hosts on the observer's interface. Missing packets mean something
 // only while the capture runs, so its start and end are recorded too.
-import type { ArpWatchOptions } from './arp.ts';
-import { startStreamWatch, type Watch, type WatchedStream } from './stream.ts';
+import type { ArpMonitorOptions } from './arp.ts';
+import { startStreamMonitor, type Monitor, type MonitoredStream } from './stream.ts';
 import { parseWireLine, wireFilter } from './wire-lines.ts';
 
 /** Number of other tcpdump messages to keep, for the error if it ends. */
@@ -25,10 +25,10 @@ exec tcpdump -n -l -e -tt --immediate-mode -s 256 -i "$device" "$2" 2>&1 </dev/n
  * Resolves when the capture is running.
  * @throws HoldfastError with the messages of tcpdump if it fails to start
  */
-export function startWireWatch(options: ArpWatchOptions): Promise<Watch> {
+export function startWireMonitor(options: ArpMonitorOptions): Promise<Monitor> {
   const { host, vip, owners, journal, clock } = options;
   const argv = ['sh', '-c', CAPTURE_SCRIPT, 'sh', vip, wireFilter(vip)];
-  const open: WatchedStream['open'] = (stamp) => {
+  const open: MonitoredStream['open'] = (stamp) => {
     let remarks: string[] = [];
     let dropped: number | undefined;
     let isListening = false;
@@ -63,7 +63,7 @@ export function startWireWatch(options: ArpWatchOptions): Promise<Watch> {
         }),
     };
   };
-  return startStreamWatch(`capture on ${host.name}`, options, [
+  return startStreamMonitor(`capture on ${host.name}`, options, [
     { host, what: 'capture', argv, open, endsWithSummary: true, permanentErrors: FORBIDDEN },
   ]);
 }

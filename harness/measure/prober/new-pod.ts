@@ -53,7 +53,7 @@ export function newPodProgram(setting: SeriesSetting): SeriesProgram {
       await sleep(LOOK_MS);
       const { status = {} } = podIn(await send(ask, `${pathname}/${name}`, 'GET'));
       phase = status.phase ?? phase;
-      // A program that ends at once has run, too.
+      // A program that ends immediately has run, too.
       if (phase === 'Running' || phase === 'Succeeded') return {};
       if (phase === 'Failed') return { failure: 'other', detail: status.message ?? 'the pod failed' };
     }

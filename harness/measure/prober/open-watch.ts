@@ -18,7 +18,7 @@ interface Watch {
 
 /**
  * A sample succeeds if, within its timeout, the watch is open and its connection answers a PING (RFC 9113 section 6.7). Servers end
- * watches every few minutes, and clients open them again at once, so that is no failure. An apiserver that keeps its watches open
+ * watches every few minutes, and clients open them again immediately, so that is no failure. An apiserver that keeps its watches open
  * without delivering events is not noticed here: it has lost etcd, and the series that read from there fail.
  */
 export class OpenWatch implements SeriesProgram {

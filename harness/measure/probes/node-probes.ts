@@ -8,13 +8,13 @@ import { asError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import {
-  startStreamWatch,
-  type VipWatchOptions,
-  type Watch,
-  type WatchedStream,
+  startStreamMonitor,
+  type VipMonitorOptions,
+  type Monitor,
+  type MonitoredStream,
 } from '../monitors/stream.ts';
 
-export interface NodeProbesOptions extends Omit<VipWatchOptions, 'vip'> {
+export interface NodeProbesOptions extends Omit<VipMonitorOptions, 'vip'> {
   /** After this time the probes end by themselves, in case holdfast is gone. */
   readonly maxDurationMs: number;
 }
@@ -59,7 +59,7 @@ export async function startNodeProbes(
   lab: Pick<Lab, 'host'>,
   definitions: readonly ProbeDefinition[],
   options: NodeProbesOptions,
-): Promise<Watch> {
+): Promise<Monitor> {
   const { journal, clock } = options;
   const working = await filterAsync(definitions, async (definition) => {
     const problem = await tryOnce(lab.host(definition.from ?? ''), definition);
@@ -71,7 +71,7 @@ export async function startNodeProbes(
   const streams = [...groupedBy(working, ({ from = '' }) => from)].map(([name, own]) =>
     streamOf(lab.host(name), own, options),
   );
-  return startStreamWatch('first samples of the API from workers', options, streams);
+  return startStreamMonitor('first samples of the API from workers', options, streams);
 }
 
 /** @returns why it failed */
@@ -99,7 +99,7 @@ function streamOf(
   host: Host,
   probes: readonly ProbeDefinition[],
   { journal, clock, maxDurationMs }: NodeProbesOptions,
-): WatchedStream {
+): MonitoredStream {
   return {
     host,
     what: 'curl',

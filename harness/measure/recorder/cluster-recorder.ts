@@ -10,7 +10,7 @@ import { LiveState } from '../../record/live-state.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { letTimePass } from '../../util/wait.ts';
 import type { ProbeSelection } from '../probes/index.ts';
-import { type Processes, startCpuWatch } from './cpu.ts';
+import { type Processes, startCpuMonitor } from './cpu.ts';
 import { type Measurement, startMeasurement } from './through-hosts.ts';
 import { Windows } from './windows.ts';
 
@@ -99,7 +99,7 @@ export class ClusterRecorder implements Measuring {
     this.#cleaning = undefined;
     windows.open(await this.#baseline(windows, Math.max(fromMs, startedMs, windows.endedMs)));
     const all = { ...processes, recorder: process.pid };
-    this.#closeWindow = startCpuWatch({ lab, journal: this.#journal, clock, processes: all });
+    this.#closeWindow = startCpuMonitor({ lab, journal: this.#journal, clock, processes: all });
   }
 
   /** @param next the probes of the next scenario, to which the measurement changes if it can */

@@ -11,7 +11,7 @@ const WINDOW_MS = 5_000;
 /** Process ids by name. */
 export type Processes = Readonly<Record<string, number>>;
 
-export interface CpuWatchOptions {
+export interface CpuMonitorOptions {
   readonly lab: Lab;
   readonly journal: JournalWriter;
   readonly clock: RunClock;
@@ -24,7 +24,7 @@ export interface CpuWatchOptions {
  * holdfast.
  * @returns a function that ends the watch. The last, incomplete window is not recorded.
  */
-export function startCpuWatch(options: CpuWatchOptions): () => void {
+export function startCpuMonitor(options: CpuMonitorOptions): () => void {
   const { lab, journal, clock, processes } = options;
   const sharesOfAll = measureCpu(processes);
   // Sequential, so a slow container engine only makes a window longer.
@@ -97,12 +97,12 @@ interface Counters {
   readonly harness: Seconds;
 }
 
-async function readCounters({ lab, processes }: CpuWatchOptions): Promise<Counters> {
+async function readCounters({ lab, processes }: CpuMonitorOptions): Promise<Counters> {
   const ofLab = (await lab.cpuSeconds?.()) ?? new Map<string, number>();
   return { atMs: performance.now(), idle: idleSeconds() ?? 0, lab: ofLab, harness: cpuSeconds(processes) };
 }
 
-function record({ journal, clock }: CpuWatchOptions, from: Counters, to: Counters): void {
+function record({ journal, clock }: CpuMonitorOptions, from: Counters, to: Counters): void {
   const seconds = (to.atMs - from.atMs) / 1000;
   const count = cpus().length;
   const coresOf = (what: 'lab' | 'harness'): number =>

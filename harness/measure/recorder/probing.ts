@@ -12,7 +12,7 @@ import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
 import type { HostClocks } from '../clock/host-clocks.ts';
-import type { Watch } from '../monitors/stream.ts';
+import type { Monitor } from '../monitors/stream.ts';
 import type { ProbeContext, ProbeSelection } from '../probes/index.ts';
 import { startNodeProbes } from '../probes/node-probes.ts';
 import type { NewPods } from '../probes/protocol.ts';
@@ -128,7 +128,7 @@ function startOnNodes(
   { lab, windows: journal, clock, maxDurationMs }: MeasuredCluster,
   definitions: readonly ProbeDefinition[],
   clocks: HostClocks,
-): Promise<Watch> {
+): Promise<Monitor> {
   const own = definitions.filter(({ kubeconfig }) => kubeconfig !== undefined);
   return startNodeProbes(lab, own, { journal, clock, clocks, maxDurationMs });
 }

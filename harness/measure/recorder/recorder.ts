@@ -4,7 +4,7 @@ import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
 import { Scope } from '../../util/scope.ts';
-import type { Watch } from '../monitors/stream.ts';
+import type { Monitor } from '../monitors/stream.ts';
 import type { Mark } from '../probes/protocol.ts';
 import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
 import type { Ledger } from './ledger.ts';
@@ -28,7 +28,7 @@ export class Recorder {
   }
 
   /** Stops it at the end of the measurement. */
-  keep(name: string, part: Watch): void {
+  keep(name: string, part: Monitor): void {
     this.#parts.push({ name: `stopping ${name}`, timeoutMs: STOP_TIMEOUT_MS, undo: () => part.stop() });
   }
 

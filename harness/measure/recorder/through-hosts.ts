@@ -6,10 +6,10 @@ import type { Description } from '../../model/description.ts';
 import { hasVipHolder } from '../../model/facts.ts';
 import { asError } from '../../util/errors.ts';
 import { type HostClocks, MeasuredClocks, sharedClock } from '../clock/host-clocks.ts';
-import { type ArpWatchOptions, startArpWatch } from '../monitors/arp.ts';
-import type { Watch } from '../monitors/stream.ts';
-import { startVipWatch } from '../monitors/vip.ts';
-import { startWireWatch } from '../monitors/wire.ts';
+import { type ArpMonitorOptions, startArpMonitor } from '../monitors/arp.ts';
+import type { Monitor } from '../monitors/stream.ts';
+import { startVipMonitor } from '../monitors/vip.ts';
+import { startWireMonitor } from '../monitors/wire.ts';
 import { Ledger } from './ledger.ts';
 import { type MarkProbes, type MeasuredCluster, startAllProbes } from './probing.ts';
 import { Recorder } from './recorder.ts';
@@ -34,7 +34,9 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
         : measuredClocks.of(host),
   };
   try {
-    const watching = hasVipHolder(cluster.topology) ? startVipWatches(measured, clocks, recorder) : undefined;
+    const watching = hasVipHolder(cluster.topology)
+      ? startVipMonitors(measured, clocks, recorder)
+      : undefined;
     const probing = startAllProbes(measured, clocks, recorder);
     // If one fails, the other must have kept its watches before they are stopped.
     await Promise.allSettled([watching, probing]);
@@ -60,7 +62,7 @@ function isWithoutLinux({ observer }: Description): boolean {
 }
 
 /** Watches the VIP from three sides: the kernels of its hosts, the wire, and the ARP entry of a client. */
-async function startVipWatches(
+async function startVipMonitors(
   { lab, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
   clocks: HostClocks,
   recorder: Recorder,
@@ -76,12 +78,12 @@ async function startVipWatches(
   };
   await readOwners(masters);
   const vip = topology.vip.address;
-  const options: ArpWatchOptions = { host: lab.observer, vip, owners, journal: windows, clock, clocks };
+  const options: ArpMonitorOptions = { host: lab.observer, vip, owners, journal: windows, clock, clocks };
   // Some hosts have another link address after each boot.
   const onReturn = (host: Host): void => void readOwners([host]).catch(() => undefined);
   recorder.keep(
-    "the watch of the VIP's addresses",
-    await startVipWatch({ ...options, hosts: masters, onReturn }),
+    "the monitor of the VIP's addresses",
+    await startVipMonitor({ ...options, hosts: masters, onReturn }),
   );
   if (isWithoutLinux(topology)) {
     const text =
@@ -89,14 +91,14 @@ async function startVipWatches(
     windows.append({ type: 'note', atMs: clock.now(), text });
     return undefined;
   }
-  const fromObserver = async <W extends Watch>(
+  const fromObserver = async <W extends Monitor>(
     what: string,
     starting: Promise<W>,
   ): Promise<W | undefined> => {
     try {
-      const watch = await starting;
-      recorder.keep(`the watch of ${what}`, watch);
-      return watch;
+      const monitor = await starting;
+      recorder.keep(`the monitor of ${what}`, monitor);
+      return monitor;
     } catch (thrown) {
       // The observer may not be allowed to capture packets. The addresses are enough.
       const text = `cannot watch ${what}: ${asError(thrown).message}`;
@@ -106,26 +108,26 @@ async function startVipWatches(
   };
   const [capture] = await Promise.all([
     fromObserver('VRRP and ARP packets', startCapture(options)),
-    fromObserver("the observer's ARP entry", startArpWatch(options)),
+    fromObserver("the observer's ARP entry", startArpMonitor(options)),
   ]);
   return capture;
 }
 
-interface Capture extends Watch {
+interface Capture extends Monitor {
   /** Resolves when the old capture has stopped. */
   restart(): Promise<void>;
 }
 
 /** Only a capture that stops reports its dropped packets, so each scenario has one of its own. */
-async function startCapture(options: ArpWatchOptions): Promise<Capture> {
-  let running = startWireWatch(options);
+async function startCapture(options: ArpMonitorOptions): Promise<Capture> {
+  let running = startWireMonitor(options);
   await running;
   const stop = async (): Promise<void> => (await running).stop();
   return {
     stop,
     restart: async () => {
       await stop();
-      running = startWireWatch(options);
+      running = startWireMonitor(options);
       running.catch(() => undefined);
     },
   };

@@ -1,6 +1,6 @@
 // Heals faults that crashed runs left behind.
 import { explainError } from '../../util/errors.ts';
-import { watched, type Watching } from '../caller.ts';
+import { withDefaults, type Caller } from '../caller.ts';
 import { CLUSTER_OPTIONS, type ClusterChoice } from '../labs/destroy.ts';
 import { isLabBusy, requireUnused } from '../labs/lab-leases.ts';
 import { findLabs, type FoundLab, pickCluster, withLab } from '../labs/labs.ts';
@@ -17,26 +17,23 @@ export interface HealedLab extends LabHealing {
  * What could not be healed is among the problems of each lab.
  * @throws UsageError, before healing anything, if a lab is in use and `force` is not set
  */
-export async function heal(
-  choice: ClusterChoice = {},
-  watching: Watching = {},
-): Promise<readonly HealedLab[]> {
+export async function heal(choice: ClusterChoice = {}, hooks: Caller = {}): Promise<readonly HealedLab[]> {
   requireOptions('heal', CLUSTER_OPTIONS, choice);
   const { cluster, force } = choice;
-  const watch = watched(watching);
-  const found = await findLabs(watch.note);
+  const caller = withDefaults(hooks);
+  const found = await findLabs(caller.note);
   const selected = cluster === undefined ? found : [pickCluster(found, cluster)];
   if (!force) await requireUnused(selected);
   const healed: HealedLab[] = [];
   for (const lab of selected) {
-    watch.signal.throwIfAborted();
-    healed.push(await healLab(lab, watch));
+    caller.signal.throwIfAborted();
+    healed.push(await healLab(lab, caller));
   }
-  watch.signal.throwIfAborted();
+  caller.signal.throwIfAborted();
   return healed;
 }
 
-async function healLab(lab: FoundLab, { phase, signal, note }: Required<Watching>): Promise<HealedLab> {
+async function healLab(lab: FoundLab, { phase, signal, note }: Required<Caller>): Promise<HealedLab> {
   const { runId: run } = lab.descriptor;
   try {
     const healing = await withLab(lab, async (attached) => {

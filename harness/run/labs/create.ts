@@ -9,7 +9,7 @@ import type { LabDescriptor } from '../../model/description.ts';
 import { describePlan } from '../../model/topology/topology.ts';
 import { newRunId } from '../../record/run-folder.ts';
 import type { StepTime } from '../../util/steps.ts';
-import { watched, type Watching } from '../caller.ts';
+import { withDefaults, type Caller } from '../caller.ts';
 import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
 import { requireOptions } from '../options/request.ts';
 import { requireCapacity } from './capacity.ts';
@@ -28,14 +28,14 @@ export interface Created {
 }
 
 /** @throws UsageError or EnvironmentError before anything is created */
-export function create(request: CreateRequest = {}, watching: Watching = {}): Promise<Created> {
+export function create(request: CreateRequest = {}, hooks: Caller = {}): Promise<Created> {
   requireOptions('create', CREATE_OPTIONS, request);
-  return withEngine(() => createLab(request, watched(watching)));
+  return withEngine(() => createLab(request, withDefaults(hooks)));
 }
 
 async function createLab(
   request: CreateRequest,
-  { note, phase, signal }: Required<Watching>,
+  { note, phase, signal }: Required<Caller>,
 ): Promise<Created> {
   const { instance, sequential = false, fresh = sequential, force = false } = request;
   const kind = providerKind(request.provider ?? CREATE_OPTIONS.provider.default);

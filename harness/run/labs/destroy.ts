@@ -6,7 +6,7 @@ import { dismantleLedger } from '../../measure/workload/ledger.ts';
 import { isLab } from '../../model/facts.ts';
 import { needsConsent } from '../../scenario/safety/policy.ts';
 import { asError } from '../../util/errors.ts';
-import { watched, type Watching } from '../caller.ts';
+import { withDefaults, type Caller } from '../caller.ts';
 import { describeHealing, healLeftovers } from '../healing/leftovers.ts';
 import { removeLoadRemains } from '../healing/load-remains.ts';
 import { requireOptions } from '../options/request.ts';
@@ -26,22 +26,19 @@ export interface ClusterChoice {
 export const CLUSTER_OPTIONS = { cluster: TEXT, force: SWITCH };
 
 /** @returns what was removed, such as hosts and networks */
-export async function destroy(
-  choice: ClusterChoice = {},
-  watching: Watching = {},
-): Promise<readonly string[]> {
+export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): Promise<readonly string[]> {
   requireOptions('destroy', CLUSTER_OPTIONS, choice);
   const { cluster, force } = choice;
-  const watch = watched(watching);
+  const caller = withDefaults(hooks);
   const providers = await openProviders();
   // A cluster in whose pod holdfast runs has no other record here. Its name does not mean a lab with the same name.
   const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;
-  const labs = clustersNamed(await findLabs(watch.note, providers), cluster).filter(
+  const labs = clustersNamed(await findLabs(caller.note, providers), cluster).filter(
     ({ descriptor }) => !isWithPods || !isLab(descriptor.topology),
   );
   if (!force) await requireUnused(labs);
   for (const found of labs) {
-    if (needsConsent(found.descriptor)) await withLab(found, (lab) => healKeptHosts(lab, watch));
+    if (needsConsent(found.descriptor)) await withLab(found, (lab) => healKeptHosts(lab, caller));
   }
   const removed: string[] = [];
   // Without a matching lab, there may still be containers of a run that was killed while it created them.
@@ -53,7 +50,7 @@ export async function destroy(
   for (const record of [...names].flatMap((name) => podsRecords(name))) {
     // Imported on demand, because the client of Kubernetes is slow to load.
     const { removePods } = await import('../pods/detach.ts');
-    removed.push(await removePods(record, { force, note: watch.note }));
+    removed.push(await removePods(record, { force, note: caller.note }));
   }
   const docker = await findEngine();
   if (docker && cluster === undefined) await removeBuildRemains(docker);
@@ -66,7 +63,7 @@ export async function destroy(
  * Hosts that holdfast did not create outlive the lab, so leftovers of crashed runs are healed before the lab is forgotten.
  * Problems are only reported: these faults heal themselves at their limit.
  */
-async function healKeptHosts(lab: Lab, { note, phase }: Required<Watching>): Promise<void> {
+async function healKeptHosts(lab: Lab, { note, phase }: Required<Caller>): Promise<void> {
   const { descriptor } = lab;
   const { name } = descriptor.topology;
   const keepNotes = await isLabBusy(descriptor.runId);

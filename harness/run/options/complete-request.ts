@@ -155,7 +155,7 @@ export function chosenScenarios(names: readonly string[]): readonly string[] {
 
 export function previewRequestOf(request: CompleteRequest): PreviewRequest {
   const { topology, providerName: provider, safety: policy, seed, durationMs } = request;
-  return { owned: { provider, topology }, policy, who: rolesByDesign(topology), seed, durationMs };
+  return { clusterRecord: { provider, topology }, policy, who: rolesByDesign(topology), seed, durationMs };
 }
 
 async function withSubstitutes(request: CompleteRequest): Promise<CompleteRequest> {
@@ -183,6 +183,6 @@ export async function requirePermitted(request: CompleteRequest): Promise<void> 
     const why = unobservableReason(parseAbortCondition(text), topology);
     if (why !== undefined) throw new UsageError(`--abort-when ${why}`);
   }
-  requireConsent(preview.owned, safety, scenarios.map(scenarioName).join(', '));
+  requireConsent(preview.clusterRecord, safety, scenarios.map(scenarioName).join(', '));
   await requirePossible(scenarios, preview);
 }

@@ -10,7 +10,7 @@ import { reproduceCommand } from '../../report/reporters/digest.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
 import { startOwnProcess } from '../../util/processes/own-process.ts';
 import { count } from '../../util/text.ts';
-import type { Watching } from '../caller.ts';
+import type { Caller } from '../caller.ts';
 import type { RunOutcome } from '../experiment.ts';
 import { labsThatFit } from '../labs/capacity.ts';
 import type { CompleteRequest } from '../options/complete-request.ts';
@@ -18,7 +18,7 @@ import type { RunRequest } from '../options/options.ts';
 import { merge } from './merge.ts';
 
 /** @throws UsageError or EnvironmentError if the user asked for more clusters than possible */
-export async function countWorkers(given: RunRequest, request: CompleteRequest): Promise<number> {
+export async function countLabs(given: RunRequest, request: CompleteRequest): Promise<number> {
   const { workers = 1, force } = given;
   if (workers === 1) return 1;
   const kind = providerKind(request.providerName);
@@ -46,13 +46,13 @@ export async function countWorkers(given: RunRequest, request: CompleteRequest):
  * @param given what was asked for, so that each part makes the same choices
  * @param start the program of a part, which gets its request as a message and sends its progress
  */
-export async function runOnWorkers(
+export async function runOnLabs(
   given: RunRequest,
   request: Pick<CompleteRequest, 'build' | 'scenarios' | 'seed' | 'reports' | 'command'>,
-  { workers, watch }: { readonly workers: number; readonly watch: Required<Watching> },
+  { workers, caller }: { readonly workers: number; readonly caller: Required<Caller> },
   start = (): ChildProcess => startOwnProcess('part', ['ignore', 'ignore', 'pipe', 'ipc']),
 ): Promise<RunOutcome> {
-  const { signal, phase, note } = watch;
+  const { signal, phase, note } = caller;
   const { build, scenarios, seed, command } = request;
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-workers-'));
   try {

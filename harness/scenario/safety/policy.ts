@@ -19,33 +19,36 @@ export interface SafetyPolicy {
   readonly abortWhen?: readonly string[] | undefined;
 }
 
-export type Owned = Pick<LabDescriptor, 'provider' | 'topology'>;
+export type ClusterRecord = Pick<LabDescriptor, 'provider' | 'topology'>;
 
 /** The provider for existing hosts, which holdfast did not create. */
 const FOREIGN_PROVIDER = 'inventory';
 
 /** Whether the cluster is attached or runs on existing hosts, so that stricter safety rules apply. */
-export function needsConsent({ provider, topology }: Owned): boolean {
+export function needsConsent({ provider, topology }: ClusterRecord): boolean {
   return provider === FOREIGN_PROVIDER || !isLab(topology);
 }
 
-export function hostLimit(owned: Owned, { allowHosts }: SafetyPolicy): number {
-  return allowHosts ?? (needsConsent(owned) ? 1 : Infinity);
+export function hostLimit(clusterRecord: ClusterRecord, { allowHosts }: SafetyPolicy): number {
+  return allowHosts ?? (needsConsent(clusterRecord) ? 1 : Infinity);
 }
 
 /** That of the level `busy`. */
 export const DEFAULT_LOAD_LIMIT = 50;
 
-export function loadLimit(owned: Owned, { allowLoad }: SafetyPolicy): number {
-  return allowLoad ?? (needsConsent(owned) ? DEFAULT_LOAD_LIMIT : Infinity);
+export function loadLimit(clusterRecord: ClusterRecord, { allowLoad }: SafetyPolicy): number {
+  return allowLoad ?? (needsConsent(clusterRecord) ? DEFAULT_LOAD_LIMIT : Infinity);
 }
 
 /** Stops scenarios on attached clusters, unless the user sets another condition for the API. */
 export const DEFAULT_ABORT_WHEN = 'api down 2m';
 
-export function abortConditions(owned: Owned, { abortWhen = [] }: SafetyPolicy): readonly string[] {
+export function abortConditions(
+  clusterRecord: ClusterRecord,
+  { abortWhen = [] }: SafetyPolicy,
+): readonly string[] {
   const saysApi = abortWhen.some((text) => /^\s*api\s/i.test(text));
-  return needsConsent(owned) && !saysApi ? [DEFAULT_ABORT_WHEN, ...abortWhen] : abortWhen;
+  return needsConsent(clusterRecord) && !saysApi ? [DEFAULT_ABORT_WHEN, ...abortWhen] : abortWhen;
 }
 
 /**
@@ -53,17 +56,18 @@ export function abortConditions(owned: Owned, { abortWhen = [] }: SafetyPolicy):
  * @param what the scenarios or the fault, such as "kill-process on 10-10-102-91.master"
  * @throws UsageError
  */
-export function requireConsent(owned: Owned, { yesBreak }: SafetyPolicy, what: string): void {
-  const { name } = owned.topology;
+export function requireConsent(clusterRecord: ClusterRecord, { yesBreak }: SafetyPolicy, what: string): void {
+  const { name } = clusterRecord.topology;
   const hint = `Add --yes-break ${name} to allow this. --dry-run shows what would be done on each host and how it is undone`;
-  const isMeant = yesBreak === name || (isLab(owned.topology) && currentName(yesBreak ?? '') === name);
+  const isMeant =
+    yesBreak === name || (isLab(clusterRecord.topology) && currentName(yesBreak ?? '') === name);
   if (yesBreak !== undefined && !isMeant) {
     throw new UsageError(
       `--yes-break ${yesBreak} does not match the cluster ${name}: ${what} did not run, and nothing was changed`,
       { hint },
     );
   }
-  if (yesBreak === undefined && needsConsent(owned)) {
+  if (yesBreak === undefined && needsConsent(clusterRecord)) {
     throw new UsageError(`${name} is not a lab created by holdfast, and this would break it: ${what}`, {
       hint,
     });

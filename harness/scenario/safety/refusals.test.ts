@@ -35,7 +35,7 @@ function planned(
 
 function onAttached(topology: Plan, more: Partial<Circumstances> = {}): Circumstances {
   return {
-    owned: { provider: 'inventory', topology },
+    clusterRecord: { provider: 'inventory', topology },
     policy: {},
     standing: [],
     losesQuorum: false,
@@ -44,7 +44,7 @@ function onAttached(topology: Plan, more: Partial<Circumstances> = {}): Circumst
 }
 
 function onLab(topology: Plan): Circumstances {
-  return { ...onAttached(topology), owned: { provider: 'containers', topology } };
+  return { ...onAttached(topology), clusterRecord: { provider: 'containers', topology } };
 }
 
 const reasons = (one: PlannedFault, circumstances: Circumstances): string[] =>

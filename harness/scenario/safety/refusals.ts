@@ -4,7 +4,7 @@ import { damageOf } from '../../judge/expectations/damage.ts';
 import { etcdQuorum, quorumInWords } from '../../judge/expectations/quorum.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import type { FaultEffect } from '../../record/events.ts';
-import { hostLimit, needsConsent, type Owned, type SafetyPolicy } from './policy.ts';
+import { hostLimit, needsConsent, type ClusterRecord, type SafetyPolicy } from './policy.ts';
 
 /** A fault to be injected, or in force. */
 export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
@@ -23,7 +23,7 @@ export function plannedFault(fault: Fault, plan: FaultPlan & Partial<Pick<FaultC
 }
 
 export interface Circumstances {
-  readonly owned: Owned;
+  readonly clusterRecord: ClusterRecord;
   readonly policy: SafetyPolicy;
   /** Faults already in force. */
   readonly standing: readonly PlannedFault[];
@@ -70,7 +70,7 @@ export function affectedHosts({ targets, effect, actions = [] }: PlannedFault): 
 /** Applies to labs too. */
 function affectsProtectedHosts(
   intended: PlannedFault,
-  { owned: { topology } }: Circumstances,
+  { clusterRecord: { topology } }: Circumstances,
 ): Refusal | undefined {
   const affected = affectedHosts(intended).filter((host) => topology.protect?.includes(host));
   if (affected.length === 0) return undefined;
@@ -81,10 +81,10 @@ function affectsProtectedHosts(
 
 function affectsTooManyHosts(
   intended: PlannedFault,
-  { owned, policy, standing }: Circumstances,
+  { clusterRecord, policy, standing }: Circumstances,
 ): Refusal | undefined {
   const affected = [...new Set([...standing, intended].flatMap(affectedHosts))];
-  const limit = hostLimit(owned, policy);
+  const limit = hostLimit(clusterRecord, policy);
   if (affected.length <= limit) return undefined;
   const others = standing.length === 0 ? '' : ', including those with faults already in force';
   return {
@@ -94,21 +94,24 @@ function affectsTooManyHosts(
 }
 
 /** Every host is affected, because none can start new pods. */
-function refusesPods({ effect }: PlannedFault, { owned, policy }: Circumstances): Refusal | undefined {
-  const hosts = owned.topology.hosts.length;
-  if (!effect.podsRefused || hostLimit(owned, policy) >= hosts) return undefined;
+function refusesPods(
+  { effect }: PlannedFault,
+  { clusterRecord, policy }: Circumstances,
+): Refusal | undefined {
+  const hosts = clusterRecord.topology.hosts.length;
+  if (!effect.podsRefused || hostLimit(clusterRecord, policy) >= hosts) return undefined;
   return { reason: 'the API would reject new pods for all hosts', flag: `--allow-hosts ${hosts}` };
 }
 
 /** On attached clusters, every fault must end even if holdfast is killed or loses its connection. */
 function hasNoWayBack(
   { effect, actions, isLasting: isMeant }: PlannedFault,
-  { owned }: Circumstances,
+  { clusterRecord }: Circumstances,
 ): Refusal | undefined {
-  if (!needsConsent(owned) || actions !== undefined || isMeant) return undefined;
+  if (!needsConsent(clusterRecord) || actions !== undefined || isMeant) return undefined;
   const { hostsDown = [], hostsComeBack = [], hostsFrozen = [] } = effect;
   const dark = [...hostsDown.filter((host) => !hostsComeBack.includes(host)), ...hostsFrozen];
-  const { hosts } = owned.topology;
+  const { hosts } = clusterRecord.topology;
   const stranded = dark.filter((host) => hosts.find(({ name }) => name === host)?.power === undefined);
   if (stranded.length > 0) {
     const reason = `no power commands configured to switch ${stranded.join(' and ')} on again ("power" in the topology)`;
@@ -120,25 +123,28 @@ function hasNoWayBack(
 
 function isLasting(
   { isLasting: isSo }: PlannedFault,
-  { owned, policy, hasLastingChanges }: Circumstances,
+  { clusterRecord, policy, hasLastingChanges }: Circumstances,
 ): Refusal | undefined {
   if (!isSo) return undefined;
-  if (hasLastingChanges || !needsConsent(owned)) return lastingRefusal(owned, policy);
+  if (hasLastingChanges || !needsConsent(clusterRecord)) return lastingRefusal(clusterRecord, policy);
   return { reason: 'it cannot be undone, and the scenario does not declare lastingChanges' };
 }
 
 /** Against everything that cannot be undone on this cluster. */
-export function lastingRefusal(owned: Owned, { allowLastingChanges }: SafetyPolicy): Refusal | undefined {
-  if (!needsConsent(owned) || allowLastingChanges) return undefined;
+export function lastingRefusal(
+  clusterRecord: ClusterRecord,
+  { allowLastingChanges }: SafetyPolicy,
+): Refusal | undefined {
+  if (!needsConsent(clusterRecord) || allowLastingChanges) return undefined;
   return { reason: 'it cannot be undone', flag: '--allow-lasting-changes' };
 }
 
 /** Assumes the worst: restarted processes and impaired hosts count as lost members. */
 function losesQuorum(
   { effect }: PlannedFault,
-  { owned, policy, standing, losesQuorum: isMeant }: Circumstances,
+  { clusterRecord, policy, standing, losesQuorum: isMeant }: Circumstances,
 ): Refusal | undefined {
-  if (!needsConsent(owned) || (isMeant && policy.allowQuorumLoss)) return undefined;
+  if (!needsConsent(clusterRecord) || (isMeant && policy.allowQuorumLoss)) return undefined;
   const refused = (reason: string): Refusal =>
     isMeant
       ? { reason, flag: '--allow-quorum-loss' }
@@ -146,7 +152,7 @@ function losesQuorum(
   // For clients this is worse: no majority can write either.
   if (effect.etcdRefusesWrites) return refused('etcd would refuse every write');
   const quorum = etcdQuorum(
-    hostsWithRole(owned.topology, 'etcd').map(({ name }) => name),
+    hostsWithRole(clusterRecord.topology, 'etcd').map(({ name }) => name),
     damageOf([...standing.map((one) => one.effect), effect].map(atWorst)),
   );
   if (quorum.members.length === 0 || quorum.state === 'kept') return undefined;

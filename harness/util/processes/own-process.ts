@@ -4,7 +4,10 @@ import { fileURLToPath } from 'node:url';
 
 const LAUNCHER = fileURLToPath(new URL('../../../bin/program.mjs', import.meta.url));
 
-export function startOwnProcess(program: 'recorder' | 'worker' | 'part', stdio: StdioOptions): ChildProcess {
+export function startOwnProcess(
+  program: 'recorder' | 'scenarios' | 'part',
+  stdio: StdioOptions,
+): ChildProcess {
   // A process group of its own: Ctrl-C reaches the run only, which then decides.
   return fork(LAUNCHER, [program], { detached: true, execArgv: [], stdio });
 }

@@ -70,7 +70,7 @@ function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | unde
   const waitMs = (some: Description): number => {
     const predictions = expectationsOf(some, instances, fault.effect ? [fault.effect] : [], host);
     const api = predictions.find(({ capability }) => capability === 'api');
-    return api?.settled === true ? api.transitionMs : Infinity;
+    return api?.works === true ? api.transitionMs : Infinity;
   };
   const [beforeMs, afterMs] = [waitMs(topology), waitMs(withAllEtcdServers(topology))];
   if (afterMs >= beforeMs) return undefined;

@@ -1,6 +1,6 @@
 // keepalived: a hanging apiserver keeps the VIP longer than a dead one.
 //
-// A dead apiserver refuses the connection of a health check at once. One that hangs accepts it, and the check lasts until its timeout, which
+// A dead apiserver refuses the connection of a health check immediately. One that hangs accepts it, and the check lasts until its timeout, which
 // is its interval unless set. keepalived starts no other check meanwhile (keepalived.conf(5), vrrp_script; vrrp_script_thread).
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';

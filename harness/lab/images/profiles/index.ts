@@ -1,15 +1,22 @@
 // All profiles, by name.
 import { unknownName } from '../../../util/suggest.ts';
+import { packagedSource } from './packaged.ts';
 import type { Profile } from './profile.ts';
 import { RELEASE, releaseProfile, versionOfRelease } from './release.ts';
-import { v1_34_3 } from './v1.34.3.ts';
 
 export type { Profile } from './profile.ts';
 export { RELEASE, releaseProfile } from './release.ts';
 
-export const PROFILES: readonly Profile[] = [v1_34_3];
+const PACKAGED = releaseProfile('v1.34.3');
+
 /** For tests, for hosts with Kubernetes, and if no newer release is available. */
-export const DEFAULT_PROFILE: Profile = v1_34_3;
+export const DEFAULT_PROFILE: Profile = {
+  ...PACKAGED,
+  name: PACKAGED.kubernetesVersion,
+  summary: 'the programs that conda-forge packages; needs no registry',
+  source: packagedSource(PACKAGED.kubernetesVersion) ?? PACKAGED.source,
+};
+export const PROFILES: readonly Profile[] = [DEFAULT_PROFILE];
 
 /**
  * Also accepts every release, as release-v1.31.4 or v1.31.4.

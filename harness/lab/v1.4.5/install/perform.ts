@@ -8,7 +8,7 @@ import { INIT_LOG } from '../plan/names.ts';
 import { type PlannedAction, type PlannedCommand, tokenIn, withToken } from '../plan/plan.ts';
 import { matchingFiles, readBundleFile } from './bundle-folder.ts';
 import { isDone } from './shell.ts';
-import { type ActionContext, runWatched } from './supervised.ts';
+import { type ActionContext, runSupervised } from './supervised.ts';
 
 const BRING_TIMEOUT_MS = 1_200_000;
 const COMMAND_TIMEOUT_MS = 60_000;
@@ -54,13 +54,17 @@ async function performCommand(action: PlannedCommand, host: Host, context: Actio
       `the expected output of "${command}" on ${host.name}`,
       { timeoutMs, signal, intervalMs: 500 },
       async () => {
-        const output = await runWatched({ ...action, command, timeoutMs: COMMAND_TIMEOUT_MS }, host, context);
+        const output = await runSupervised(
+          { ...action, command, timeoutMs: COMMAND_TIMEOUT_MS },
+          host,
+          context,
+        );
         return isAsExpected(action, output) ? { done: undefined } : { missing: `it printed\n${output}` };
       },
     );
     return;
   }
-  const output = await runWatched({ ...action, command, timeoutMs }, host, context);
+  const output = await runSupervised({ ...action, command, timeoutMs }, host, context);
   if (action.keepIn !== undefined) await host.upload(action.keepIn, output, { mode: 0o600 });
   if (!isAsExpected(action, output)) {
     throw new HoldfastError(

@@ -8,7 +8,7 @@ import type { Lab } from '../../../hosts/provider.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { planSeed } from '../plan/plan.ts';
 import { Repairs } from './repairs.ts';
-import { type ActionContext, runWatched } from './supervised.ts';
+import { type ActionContext, runSupervised } from './supervised.ts';
 
 const { topology } = loadTopology('seed');
 const MASTER = '10-10-102-91.master';
@@ -42,7 +42,7 @@ function setup(lingeringMs?: number, on = topology): Setup {
     ...{ hosts, repairs, lines },
     run: (row, name, command) => {
       const turn = { lab, repairs, progress, row, step: row, host: name, signal } as unknown as ActionContext;
-      return runWatched({ command, timeoutMs: 5_000 }, host(name), turn);
+      return runSupervised({ command, timeoutMs: 5_000 }, host(name), turn);
     },
   };
 }

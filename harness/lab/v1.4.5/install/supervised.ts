@@ -29,11 +29,11 @@ export interface ActionContext extends InstallContext {
   readonly signal: AbortSignal;
 }
 
-type WatchedCommand = Pick<PlannedCommand, 'command' | 'acceptExitCodes'> & { readonly timeoutMs: number };
+type SupervisedCommand = Pick<PlannedCommand, 'command' | 'acceptExitCodes'> & { readonly timeoutMs: number };
 
 /** @returns stdout and stderr, combined in order */
-export async function runWatched(
-  action: WatchedCommand,
+export async function runSupervised(
+  action: SupervisedCommand,
   host: Host,
   context: ActionContext,
 ): Promise<string> {
