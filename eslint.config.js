@@ -24,6 +24,8 @@ export default tseslint.config(
         'error',
         { considerDefaultExhaustiveForUnions: true },
       ],
+      // The models of @kubernetes/client-node are classes without behaviour, and its calls take literals.
+      '@typescript-eslint/no-unsafe-class-instance-assignment': 'off',
       // State lives on the hosts and in values handed on, never in a module.
       'no-restricted-syntax': [
         'error',

@@ -36,9 +36,10 @@ test.each(Object.entries(offered.flags))('holdfast %s has all its flags', async 
 });
 
 test.each(Object.entries(offered.flags))('variables set the flags of holdfast %s', async (name, flags) => {
+  const hidden = ['--run', '--opened', ...(name.startsWith('bundle') ? ['--profile'] : [])];
   const variables = flags
-    // The former name of --cluster, from before there were variables.
-    .filter((flag) => !WITHOUT_VARIABLE.includes(flag) && flag !== '--run')
+    // Hidden flags never had one, such as the former name of --cluster.
+    .filter((flag) => !WITHOUT_VARIABLE.includes(flag) && !hidden.includes(flag))
     .map((flag) => `HOLDFAST_${flag.slice(2).toUpperCase().replaceAll('-', '_')}`);
   for (const variable of variables) vi.stubEnv(variable, '1');
   onTestFinished(() => void vi.unstubAllEnvs());

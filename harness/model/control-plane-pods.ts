@@ -27,7 +27,7 @@ export function controlPlanePods(topology: Description, seen: ReadonlyMap<string
 
 /** "<namespace>/<name>". Without a survey, as kubeadm names them. */
 function podsOf(program: (typeof CONTROL_PLANE)[number], topology: Description): readonly string[] {
-  const found = (topology.cluster.components ?? []).filter((component) => component.program === program);
+  const found = topology.cluster.components.filter((component) => component.program === program);
   return found.length > 0
     ? found.flatMap(({ pod, namespace = 'kube-system' }) => (pod === undefined ? [] : `${namespace}/${pod}`))
     : hostsWithRole(topology, 'master').map(({ name }) => `kube-system/${program}-${name}`);

@@ -25,7 +25,7 @@ export async function readPages<T>(
 ): Promise<List<T>> {
   for (let restarts = 0; restarts <= RESTARTS_MAX; restarts += 1) {
     const items: T[] = [];
-    for (let page = await read(); page !== 'expired'; page = await read(page.metadata?.continue)) {
+    for (let page = await read(); page !== 'expired'; page = await read(page.metadata.continue)) {
       for (const item of page.items ?? []) items.push(item);
       if (!page.metadata?.continue) return { version: page.metadata?.resourceVersion ?? '', items };
     }

@@ -47,13 +47,11 @@ export interface LoadedRun {
 export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>> {
   const { lab, load, journal, clock, signal } = loaded;
   const { name: level, ...work } = load;
-  const { perS } = work;
   const objects = work.objects + work.stored;
   const note = (text: string): void => journal.append({ type: 'note', atMs: clock.now(), text });
   const cluster = await attachCluster(lab);
   const namespace = new OwnNamespace(cluster, ofThisProcess('load'));
-  const following = new AbortController();
-  const ending = new AbortController();
+  const [following, ending] = [new AbortController(), new AbortController()];
   let clients: Clients | undefined;
   let isCreated = false;
   const endClients = async (): Promise<void> => {
@@ -76,19 +74,18 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
     await requireSpace(lab, objects);
     isCreated = true;
     await namespace.create();
-    const { caPem, certPem, keyPem } = cluster.credentials;
+    const { caPem, ...client } = cluster.credentials;
     const config = {
       ...work,
       url: endpointUrl(cluster.topology),
       serverName: cluster.topology.cluster.endpointName,
-      caPem,
-      client: { certPem, keyPem },
+      ...{ caPem, client },
       namespace: namespace.name,
       maxDurationMs: LONGEST_MS,
     };
     clients = await startClients(lab, config, (report) => {
       reports.push(report);
-      journal.append({ type: 'load', atMs: clock.now(), level, perS, ...report });
+      journal.append({ type: 'load', atMs: clock.now(), level, perS: work.perS, ...report });
     });
     void clients.ended.catch(explainError).then((reason) => {
       if (!ending.signal.aborted) note(`the clients of --load ended by themselves: ${reason}`);

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
 import type { SshTarget } from '../../harness/hosts/ssh/target.ts';
+import { startLabContainer } from '../../harness/lab/providers/containers/lab-container.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { testImages } from './test-images.ts';
 
@@ -41,31 +42,30 @@ export interface SshdContainer {
   dispose(): Promise<void>;
 }
 
-/** @param options of sshd, such as "-o MaxSessions=2" */
-export async function startSshd(options = ''): Promise<SshdContainer> {
+/** @param settings of sshd, such as "-o MaxSessions=2" */
+export async function startSshd(settings = ''): Promise<SshdContainer> {
   const docker = new Docker();
   const runId = `test-${randomUUID().slice(0, 8)}`;
   const name = `holdfast-${runId}`;
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-ssh-'));
-  const container = await docker.createContainer({
+  const options = {
     name,
     Image: (await testImages()).host,
     Entrypoint: ['sh', '-c', SSHD],
     Cmd: [],
-    Env: [`SSHD_OPTIONS=${options}`],
+    Env: [`SSHD_OPTIONS=${settings}`],
     Labels: { holdfast: 'lab', 'holdfast.run': runId },
     HostConfig: { Tmpfs: { '/run': '', '/small': 'size=256k' }, NetworkMode: 'none', Init: true },
-  });
-  await container.start();
+  };
   const inside = new DockerExecHost({ docker, name, address: '127.0.0.1', container: name });
-  const direct = await makeKeys(inside, folder);
-  const proxyCommand = `docker exec -i ${name} socat - TCP:127.0.0.1:%p`;
-  const target = { ...direct, proxyCommand };
   const listening = (port: number): Promise<unknown> =>
     waitFor(`sshd listening on ${port}`, { timeoutMs: 10_000 }, async () => ({
       done: await inside.run(['sh', '-c', `socat - TCP:127.0.0.1:${port},connect-timeout=1 < /dev/null`]),
     }));
-  await listening(22);
+  await startLabContainer(options, () => listening(22));
+  const container = docker.getContainer(name);
+  const direct = await makeKeys(inside, folder);
+  const target = { ...direct, proxyCommand: `docker exec -i ${name} socat - TCP:127.0.0.1:%p` };
   return {
     container,
     inside,

@@ -14,7 +14,6 @@ export function comparisonJson(comparison: { readonly runs: readonly unknown[] }
 /** Of `holdfast attach`: the description of the cluster was called `found`. */
 export function attachedJson(topology: Description): object {
   const { cluster } = topology;
-  if (!cluster) return topology;
   const electionTimeoutMs = cluster.timers.etcdElection?.value;
   const etcd = { ...cluster.etcd, supervisor: supervisorOf('etcd', topology), electionTimeoutMs };
   const vip = { ...cluster.vip, supervisor: supervisorOf('keepalived', topology) };

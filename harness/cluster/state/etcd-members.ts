@@ -17,7 +17,7 @@ const NOT_FOUND = 127;
 
 /** For hosts that lack the client's certificate. Older records do not have it; the default is kubeadm's. */
 function metricsUrl({ cluster }: Description): string {
-  return cluster?.etcd.metricsUrl ?? 'http://127.0.0.1:2381';
+  return cluster.etcd.metricsUrl ?? 'http://127.0.0.1:2381';
 }
 
 function isAskedOnHosts(topology: Description): boolean {

@@ -22,7 +22,7 @@ export function networkParts(
   // Virtual addresses may end up on another master.
   const floating = new Set([vip.address, ...linesOf('keepalived.conf').flatMap(addressesIn)]);
   const isFloating = (own: string): boolean => own !== address && floating.has(own);
-  const hasKubeVip = cluster?.components.some(({ program }) => program === 'kube-vip') === true;
+  const hasKubeVip = cluster.components.some(({ program }) => program === 'kube-vip');
   const addresses = addressLines(linesOf).flatMap(([, name = '', , own = '', ...flags]) => {
     const changes = flags.includes('temporary') || (own.includes(':') && flags.includes('dynamic'));
     // keepalived and kube-vip add IPv6 addresses like this, and kube-vip those of Services.

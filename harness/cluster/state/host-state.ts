@@ -201,7 +201,7 @@ function withoutUnit(topology: Description): readonly ProcessName[] {
 
 /** With the units of distributions that run several programs in one, such as k3s. */
 function servicesOf({ cluster }: Description): readonly string[] {
-  const used = PARENT_UNITS.filter((parent) => cluster?.components.some(({ unit }) => unit === parent));
+  const used = PARENT_UNITS.filter((parent) => cluster.components.some(({ unit }) => unit === parent));
   return [...SERVICES, ...used.map((unit) => `${unit}.service`)];
 }
 

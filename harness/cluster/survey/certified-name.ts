@@ -1,5 +1,5 @@
 // Finds the name for which the certificate of an apiserver is valid. Those of kOps and OpenShift contain no addresses of hosts.
-import { KubeClient } from '../../kube/client.ts';
+import type { KubeClient } from '../../kube/client.ts';
 
 /** Pods use it, so every apiserver has it. */
 const SERVICE_NAME = 'kubernetes.default.svc';

@@ -88,7 +88,7 @@ const BETTER = [
 function remedyFor(topology: Description): string | undefined {
   const { cluster } = topology;
   const longer = BETTER.filter(({ timer, ms }) => (timerOf(topology, timer)?.value ?? 0) > ms);
-  if (!cluster || longer.length === 0) return undefined;
+  if (longer.length === 0) return undefined;
   const timers: ClusterTimers = {
     ...cluster.timers,
     ...Object.fromEntries(longer.map(({ timer, flag, ms }) => [timer, { value: ms, from: flag }])),

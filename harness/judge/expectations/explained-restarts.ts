@@ -48,7 +48,7 @@ export function explainedBy(record: ScenarioRecord): (host: string, unit: string
 }
 
 function unitOfProgram({ cluster }: Description, host: string, program: string): string | undefined {
-  return cluster?.components.find((one) => one.host === host && one.program === program)?.unit;
+  return cluster.components.find((one) => one.host === host && one.program === program)?.unit;
 }
 
 function explains(effect: FaultEffect, topology: Description, host: string, what: string): boolean {

@@ -40,8 +40,8 @@ export function lintKubeVip({ file, image, env, hasKubeconfig }: KubeVipManifest
 
 /** Of a running cluster. */
 export function lintRoutes({ cluster }: Pick<Description, 'cluster'>): readonly LintFinding[] {
-  const { vip, balancer } = cluster ?? {};
-  return vip?.bgp && balancer?.hungMs === 'never' ? [unchecked(balancer.from ?? 'kube-vip')] : [];
+  const { vip, balancer } = cluster;
+  return vip.bgp && balancer?.hungMs === 'never' ? [unchecked(balancer.from ?? 'kube-vip')] : [];
 }
 
 function unchecked(where: string): LintFinding {

@@ -130,7 +130,7 @@ export function imageSpecs(
     build('portable', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
     build('portable-observer', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: OBSERVER_PROGRAMS.join(' ') }),
     // Beside the Vagrantfile and what else virtual machines are made of.
-    build('machine', '../../../vagrant/box', { HOST_IMAGE: 'host' }),
+    build('machine', '../../vagrant/box', { HOST_IMAGE: 'host' }),
   ];
 }
 

@@ -1,9 +1,10 @@
-// The series that workers sample themselves (node-probes.ts), if their kubelets have a way of their own to the API.
-import type { Description, KubeletAccess } from '../../model/description.ts';
+// The series that workers sample themselves: in a pod, or with curl (node-probes.ts) if their kubelets have a way of their own to the API.
+import { type Description, hostsWithRole, type KubeletAccess } from '../../model/description.ts';
 import { releaseOf } from '../../model/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 
-type SeriesRequest = Omit<ProbeDefinition, 'name' | 'intervalMs' | 'timeoutMs'>;
+/** What a series requests; its name and cadence come from its probe and the selection. */
+export type SeriesRequest = Omit<ProbeDefinition, 'name' | 'intervalMs' | 'timeoutMs'>;
 
 /** All workers of a cluster are set up alike. */
 const MOST_NODES = 3;
@@ -20,4 +21,18 @@ export function fromNodes(
     return [{ kind: 'https', url, connection: 'new', capability, host: name, from: name, kubeconfig }];
   });
   return series.slice(0, MOST_NODES);
+}
+
+/** No series without the address that they request. */
+export function fromEachPod(
+  topology: Description,
+  address: string | undefined,
+  seriesTo: (address: string) => SeriesRequest,
+): readonly SeriesRequest[] {
+  if (address === undefined) return [];
+  return hostsWithRole(topology, 'node').map(({ name }) => ({
+    ...seriesTo(address),
+    host: name,
+    from: name,
+  }));
 }

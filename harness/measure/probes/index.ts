@@ -17,12 +17,9 @@ import type { ProbeDefinition } from '../../record/events.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 import { PROBE_OBJECT, recordsIn } from '../workload/ledger.ts';
 import { PODS } from '../workload/new-pod.ts';
-import { fromNodes } from './from-nodes.ts';
+import { fromEachPod, fromNodes, type SeriesRequest } from './from-nodes.ts';
 
 export type Cadence = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
-
-/** What a series requests; its name and cadence come from its probe and the selection. */
-export type SeriesRequest = Omit<ProbeDefinition, 'name' | keyof Cadence>;
 
 /** The cluster to be probed. */
 export interface ProbeContext {
@@ -337,18 +334,4 @@ function greetingFromEachNode(connection: 'new' | 'reused'): Probe['series'] {
       capability: 'service',
       host: name,
     }));
-}
-
-/** No series without the address that they request. */
-function fromEachPod(
-  topology: Description,
-  address: string | undefined,
-  seriesTo: (address: string) => SeriesRequest,
-): readonly SeriesRequest[] {
-  if (address === undefined) return [];
-  return hostsWithRole(topology, 'node').map(({ name }) => ({
-    ...seriesTo(address),
-    host: name,
-    from: name,
-  }));
 }

@@ -73,7 +73,9 @@ async function versionOf({ client, server: { context, url } }: ApiAccess): Promi
         hint: 'log in again; kubectl has to work with this context',
       });
     }
-    const why = status === undefined ? asError(thrown).message : `HTTP status ${status}`;
+    const { message } = asError(thrown);
+    const why =
+      status === undefined ? message.replace(/^connect ECONNREFUSED.*/, 'refused') : `HTTP status ${status}`;
     throw new EnvironmentError(`context ${context}: ${url} does not answer: ${why}`, {
       hint: 'check the server and the proxy of this context; kubectl has to work with it',
     });

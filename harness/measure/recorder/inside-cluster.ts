@@ -13,7 +13,7 @@ import { selectProbes } from '../probes/selection.ts';
 import { recordsIn } from '../workload/ledger.ts';
 import { withLogin } from './api-series.ts';
 import { Ledger } from './ledger.ts';
-import { Recorder } from './recorder.ts';
+import type { Recorder } from './recorder.ts';
 
 export interface InsideRequest {
   readonly writes?: boolean | undefined;

@@ -1,7 +1,7 @@
 // The writes of a measurement, in parts that are read back and removed while the next one is written.
 import { randomUUID } from 'node:crypto';
 import type { Api } from '../../kube/client.ts';
-import { OwnNamespace } from '../../kube/namespace.ts';
+import type { OwnNamespace } from '../../kube/namespace.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import type { ProberConfig } from '../probes/protocol.ts';

@@ -20,7 +20,7 @@ import { type ProbesOptions } from '../probes/sampler.ts';
 import { canSwitch, selectProbes } from '../probes/selection.ts';
 import { prepareLedger } from '../workload/ledger.ts';
 import { prepareNewPods } from './new-pods.ts';
-import { Recorder } from './recorder.ts';
+import type { Recorder } from './recorder.ts';
 import type { Windows } from './windows.ts';
 
 const NEW_POD = 'new-pod';
