@@ -11,7 +11,7 @@ const mayImport = {
   judge: DATA,
   report: ['judge', ...DATA],
   hosts: ['model', 'util'],
-  kube: ['hosts', 'model', 'util'],
+  kube: ['hosts', 'config', 'model', 'util'],
   faults: ACCESS,
   cluster: ACCESS,
   lab: ['cluster', ...ACCESS],

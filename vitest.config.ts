@@ -76,6 +76,7 @@ export default defineConfig({
         include: [
           '{harness,fixtures}/**/*.test.ts',
           'test/{unit,journals,undo,support,runner,compatibility,distributions}/**/*.test.ts',
+          'test/advice/*.test.ts',
           'test/night/parts.test.ts',
         ],
         exclude: TIMED,
@@ -105,6 +106,11 @@ export default defineConfig({
         include: ['test/night/diagrams.test.ts'],
         testTimeout: 600_000,
         hookTimeout: 900_000,
+      }),
+      project('remedies', {
+        include: ['test/advice/real/*.test.ts'],
+        testTimeout: 60_000,
+        hookTimeout: 120_000,
       }),
       project('power', { testTimeout: 600_000 }),
       // Machines that are emulated on a busy machine boot for minutes.

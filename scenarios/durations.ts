@@ -1,4 +1,4 @@
-// Seconds per scenario, with the time until the next one starts: the mean of two nights on two cores. Only --shard uses them.
+// Seconds per scenario, with the time until the next one starts: the mean of two nights on two cores. For --shard and --dry-run.
 export const SCENARIO_SECONDS: Readonly<Record<string, number>> = {
   'upgrade-control-plane': 450,
   'upgrade-after-moving-vip': 200,

@@ -40,6 +40,7 @@ export default scenario({
   faults: FAULTS,
   losesQuorum: true,
   needs: ['vrrp'],
+  plannedMs: (durationMs = DURATION_MS) => durationMs,
   async body({ cluster, durationMs = DURATION_MS, hosts, inject, note, observe, random }) {
     // Without a lab's dedicated etcd hosts, a seed gives the same schedule for two and for three etcd members.
     const included = await hosts(cluster.topology.cluster.isLab ? ['masters', 'nodes'] : 'all');

@@ -359,7 +359,7 @@ api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit i
 measured: 50 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
+what helps: Set --election-timeout=1000 and --heartbeat-interval=100 for etcd (timeout now 2500), if its network and disks answer within 100 ms: a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
 </testcase>
 <testcase classname="power-off-master" name="acknowledged-writes-kept" time="0.000">
@@ -462,7 +462,7 @@ api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × tim
 measured: 47 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
+what helps: Set --election-timeout=1000 and --heartbeat-interval=100 for etcd (timeout now 2500), if its network and disks answer within 100 ms: a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
 </testcase>
 <testcase classname="reboot-master" name="acknowledged-writes-kept" time="0.000">
@@ -562,7 +562,7 @@ api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × tim
 measured: 252 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
+what helps: Set --election-timeout=1000 and --heartbeat-interval=100 for etcd (timeout now 2500), if its network and disks answer within 100 ms: a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
 </testcase>
 <testcase classname="reboot-masters-in-turn" name="acknowledged-writes-kept" time="0.000">
@@ -978,7 +978,7 @@ cp-a and cp-c held the VIP at the same time for 1.1 s.
 measured: ≥ 1.1 s
 required: ≤ 250 ms at a time
 cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
 </failure>
 </testcase>
 <testcase classname="etcd-leader-down" name="one-holder-afterwards" time="0.000">
@@ -1358,7 +1358,7 @@ Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the
 measured: 48 comparisons
 required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
 </failure>
 </testcase>
 <testcase classname="hang-apiserver-on-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -1379,7 +1379,7 @@ cp-a and cp-c held the VIP at the same time for 2.2 s.
 measured: ≥ 2.2 s
 required: ≤ 250 ms at a time
 cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
 </failure>
 </testcase>
 <testcase classname="hang-apiserver-on-vip-holder" name="vip-moved-within-budget" time="18.015">
@@ -1477,7 +1477,7 @@ Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the
 measured: 49 comparisons
 required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
 </failure>
 </testcase>
 <testcase classname="isolate-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -1498,7 +1498,7 @@ cp-c and cp-b held the VIP at the same time for 4.1 s.
 measured: ≥ 4.1 s
 required: ≤ 250 ms at a time
 cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
 </failure>
 </testcase>
 <testcase classname="isolate-vip-holder" name="vip-moved-within-budget" time="17.531">
@@ -1691,7 +1691,7 @@ apiserver-cp-a was down for 3.4–3.8 s, starting 694 ms after the fault (18 × 
 measured: 48 comparisons
 required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
 </failure>
 </testcase>
 <testcase classname="flap-vip-holder-link" name="acknowledged-writes-kept" time="0.000">
@@ -1712,7 +1712,7 @@ cp-a and cp-c held the VIP at the same time for 11.1 s.
 measured: ≥ 11.1 s
 required: ≤ 250 ms at a time
 cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
 </failure>
 </testcase>
 <testcase classname="flap-vip-holder-link" name="one-holder-afterwards" time="0.000">
@@ -1903,7 +1903,7 @@ api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeo
 measured: 50 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
+what helps: Set --election-timeout=1000 and --heartbeat-interval=100 for etcd (timeout now 2500), if its network and disks answer within 100 ms: a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
 </testcase>
 <testcase classname="power-off-master2" name="acknowledged-writes-kept" time="0.000">
@@ -2190,7 +2190,7 @@ api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × tim
 measured: 40 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
+what helps: Set --election-timeout=1000 and --heartbeat-interval=100 for etcd (timeout now 2500), if its network and disks answer within 100 ms: a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.
 </failure>
 </testcase>
 <testcase classname="scale-logapi-while-master2-down" name="acknowledged-writes-kept" time="0.000">

@@ -3,10 +3,12 @@ import { certificatesOn } from '../cluster/inspection/certificates.ts';
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
 import { readWebhooks } from '../cluster/inspection/webhooks.ts';
 import type { Lab } from '../hosts/provider.ts';
+import { knownFrom } from '../judge/lint/known.ts';
 import { dayOf, lintCertificates } from '../judge/lint/lint-certificates.ts';
 import { databaseSize, lintEtcd } from '../judge/lint/lint-etcd.ts';
 import { lintInstances } from '../judge/lint/lint-keepalived.ts';
-import { lintLease, lintRoutes } from '../judge/lint/lint-kube-vip.ts';
+import { lintLease } from '../judge/lint/lint-kube-vip-lease.ts';
+import { lintRoutes } from '../judge/lint/lint-kube-vip.ts';
 import { lintWebhooks } from '../judge/lint/lint-webhooks.ts';
 import type { Api } from '../kube/client.ts';
 import { hasVrrp, keepalivedConf, vipLease } from '../model/facts.ts';
@@ -15,15 +17,7 @@ import { bySeverity, type LintFinding, lintTopology } from '../model/lint.ts';
 import { withCluster } from '../run/labs/labs.ts';
 import { EnvironmentError, explainError } from '../util/errors.ts';
 import { count } from '../util/text.ts';
-
-export interface ClusterReport {
-  readonly subject: string;
-  readonly findings: readonly LintFinding[];
-  /** What was checked, with its most important figures. */
-  readonly checked: readonly string[];
-  /** What could not be checked, and why. */
-  readonly notChecked: readonly string[];
-}
+import type { LintReport } from './lint-files.ts';
 
 export interface Part {
   readonly checked: string;
@@ -36,7 +30,7 @@ export interface Part {
 export async function inspect(
   subject: string,
   parts: Readonly<Record<string, () => Promise<Part>>>,
-): Promise<ClusterReport> {
+): Promise<LintReport> {
   const results = await Promise.all(
     Object.entries(parts).map(async ([name, check]) => {
       try {
@@ -60,7 +54,7 @@ function firstLine(thrown: unknown): string {
 }
 
 /** A lab or an attached cluster, whose hosts holdfast reaches. */
-export async function lintCluster(lab: Lab): Promise<ClusterReport> {
+export async function lintCluster(lab: Lab): Promise<LintReport> {
   const { topology } = lab.descriptor;
   const lease = vipLease(topology);
   return inspect(topology.name, {
@@ -89,7 +83,7 @@ export async function lintCluster(lab: Lab): Promise<ClusterReport> {
         'kube-vip': () =>
           Promise.resolve({
             checked: `lease of ${lease.durationS} s`,
-            findings: lintLease(lease, lease.from ?? 'kube-vip'),
+            findings: lintLease(topology, lease.from ?? 'kube-vip'),
           }),
       }),
     ...(topology.cluster.vip.bgp && {
@@ -103,7 +97,7 @@ export async function lintCluster(lab: Lab): Promise<ClusterReport> {
           const file = keepalivedConf(topology);
           return {
             checked: `${file} of ${count(new Set(instances.map(({ host }) => host)).size, 'host')}`,
-            findings: lintInstances(instances, ({ host }) => `${host}:${file}`),
+            findings: lintInstances(instances, ({ host }) => `${host}:${file}`, knownFrom(topology)),
           };
         }),
     }),

@@ -13,14 +13,8 @@ import { tlsMaterial } from '../measure/prober/tls-material.ts';
 import type { EtcdMemberState, UsedCertificate } from '../model/inspection.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { withTimeout } from '../util/wait.ts';
-import {
-  type ClusterReport,
-  inspect,
-  lintApiWebhooks,
-  lintUsed,
-  membersInWords,
-  type Part,
-} from './lint-cluster.ts';
+import { inspect, lintApiWebhooks, lintUsed, membersInWords, type Part } from './lint-cluster.ts';
+import type { LintReport } from './lint-files.ts';
 
 /** Its name changed in v1.26 and v1.28. */
 const SIZE =
@@ -30,7 +24,7 @@ const QUOTA_BYTES = 2 * 1024 ** 3;
 const HANDSHAKE_MS = 10_000;
 
 /** @throws UsageError or EnvironmentError without access to the API */
-export async function lintKubeconfig(choice: KubeconfigChoice): Promise<ClusterReport> {
+export async function lintKubeconfig(choice: KubeconfigChoice): Promise<LintReport> {
   const access = await openAccess(choice);
   const { client } = access;
   try {

@@ -1,13 +1,15 @@
 // The longest outages that a design allows in each scenario, without breaking anything.
 import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
-import { BETTER_TIMES } from '../judge/causes/vip/kube-vip-settings.ts';
+import { betterTimes } from '../judge/causes/vip/kube-vip-settings.ts';
 import { expectationsOf, type Prediction } from '../judge/expectations/expectations.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
 import { COMPARED } from '../judge/results/change.ts';
 import { plannedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
-import { missingRequirement } from '../model/facts.ts';
+import type { Description } from '../model/description.ts';
+import { missingRequirement, timerOf } from '../model/facts.ts';
+import { hostAliases } from '../model/topology/host-names.ts';
 import {
   type Change,
   type Design,
@@ -22,6 +24,7 @@ import type { FaultEffect } from '../record/events.ts';
 import { findLabs, pickCluster, withCluster, withLab } from '../run/labs/labs.ts';
 import { locateFaults } from '../run/scenario-preview.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
+import { type DeclaredFaults, describeTarget } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { formatDuration } from '../util/text.ts';
@@ -102,7 +105,9 @@ function usefulChanges(design: Design): readonly (readonly Change[])[] {
 
 /** Of kube-vip. All three times together, because each depends on the others. */
 function betterLease(design: Design): readonly Change[] {
-  const { durationS, renewDeadlineS, retryPeriodS } = BETTER_TIMES;
+  const { durationS, renewDeadlineS, retryPeriodS } = betterTimes(
+    timerOf(design.topology, 'etcdElection')?.value,
+  );
   const better = [
     ['vip.leaseDuration', durationS],
     ['vip.renewDeadline', renewDeadlineS],
@@ -152,19 +157,49 @@ export async function worstOutage(
 }
 
 async function predictionsOf(
-  { topology, instances }: Design,
+  { topology: whole, instances }: Design,
   scenarios: readonly string[],
 ): Promise<readonly { readonly scenario: string; readonly predictions: readonly Prediction[] }[]> {
   const rows: { scenario: string; predictions: readonly Prediction[] }[] = [];
-  for (const scenario of scenarios) {
-    const definition = await loadScenario(scenario);
+  const loaded = await Promise.all(scenarios.map(async (name) => [name, await loadScenario(name)] as const));
+  const topology = withFewWorkers(
+    whole,
+    loaded.map(([, { faults }]) => faults),
+  );
+  // Many scenarios have the same effect.
+  const known = new Map<string, readonly Prediction[]>();
+  const predicted = (effect: FaultEffect): readonly Prediction[] => {
+    const key = JSON.stringify(effect);
+    const predictions = known.get(key) ?? expectationsOf(topology, instances, [effect]);
+    known.set(key, predictions);
+    return predictions;
+  };
+  for (const [scenario, definition] of loaded) {
     if (missingRequirement(topology, definition.needs) !== undefined) continue;
     const effects = await effectsOf(definition, { topology, instances });
     if (effects.length === 0) continue;
-    const predictions = effects.flatMap((effect) => expectationsOf(topology, instances, [effect]));
+    const predictions = effects.flatMap(predicted);
     rows.push({ scenario: scenarioName(scenario), predictions });
   }
   return rows;
+}
+
+/** One that fails, and one that remains. */
+const WORKERS = 2;
+
+/** Hosts that are only workers are alike, so the first few stand for all. It keeps those up to the last one that a fault names. */
+function withFewWorkers(topology: Description, faults: readonly DeclaredFaults[]): Description {
+  const aliases = hostAliases(topology);
+  const named = new Set(
+    JSON.stringify(faults)
+      .split(/[^\w.-]+/)
+      .map((word) => aliases.get(word)),
+  );
+  const workers = topology.hosts.filter(({ roles }) => roles.join() === 'node');
+  const spare = new Set(
+    workers.slice(Math.max(WORKERS, workers.findLastIndex(({ name }) => named.has(name)) + 1)),
+  );
+  return { ...topology, hosts: topology.hosts.filter((host) => !spare.has(host)) };
 }
 
 function worstOf(predictions: readonly Prediction[], name: string): Prediction | undefined {
@@ -180,7 +215,8 @@ export async function effectsOf(
   const holder = electMaster(instances)?.host;
   const vipHolders = holder === undefined ? planned.vipHolders : () => Promise.resolve([holder]);
   const cluster = { ...planned, vipHolders };
-  const draws = topology.hosts.map((_, index, { length }) => index / length);
+  const isRandom = Object.values(definition.faults).some((one) => describeTarget(one).includes('random'));
+  const draws = isRandom ? topology.hosts.map((_, index, { length }) => index / length) : [0];
   const located = await Promise.all(
     draws.map((draw) => locateFaults(definition, { cluster, random: () => draw })),
   );

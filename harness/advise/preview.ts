@@ -6,13 +6,21 @@ import { withDefaults, type Caller } from '../run/caller.ts';
 import { findLabs, withCluster, withLab } from '../run/labs/labs.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
 import type { RunRequest } from '../run/options/options.ts';
-import { type PreviewRequest, previewScenario, type ScenarioPreview } from '../run/scenario-preview.ts';
+import {
+  type PreviewRequest,
+  previewScenario,
+  requireHosts,
+  type ScenarioPreview,
+} from '../run/scenario-preview.ts';
+import { countLabs } from '../run/shards/parallel-labs.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { abortConditions, needsConsent } from '../scenario/safety/policy.ts';
 import { asError } from '../util/errors.ts';
+import { durationOfRun, type RunDuration } from './duration.ts';
 import { designOf, type WorstOutage, worstOutage } from './predict.ts';
 
 export interface RunPreview {
+  readonly duration: RunDuration;
   readonly cluster: string;
   readonly provider: string;
   /** Whether --yes-break is required. */
@@ -70,17 +78,22 @@ function previewDesign(request: CompleteRequest, why: string): Promise<RunPrevie
 }
 
 async function previewOn(
-  { scenarios, safety, seed, durationMs, selection, limits, load }: CompleteRequest,
+  request: CompleteRequest,
   {
     design,
     ...on
   }: Pick<PreviewRequest, 'clusterRecord' | 'who' | 'lab'> & { readonly design: Design | undefined },
   roles: string,
 ): Promise<RunPreview> {
+  const { scenarios, safety, seed, durationMs, selection, limits, load } = request;
   const previews: ScenarioPreview[] = [];
-  for (const name of new Set(scenarios)) {
+  for (const name of scenarios) {
     previews.push(await previewScenario(name, { ...on, policy: safety, seed, durationMs }));
   }
+  requireHosts(previews);
+  const possible = scenarios.filter((_, index) => previews[index]?.unavailable === undefined);
+  const place = { labs: await countLabs(request), isRunning: on.lab !== undefined };
+  const duration = await durationOfRun({ ...request, scenarios: possible }, place);
   const { provider, topology } = on.clusterRecord;
   const worst = design && (await worstOutage(design, scenarios));
   return {
@@ -88,6 +101,7 @@ async function previewOn(
     abortWhen: abortConditions(on.clusterRecord, safety),
     ...(load !== undefined && { load: describeLoad(load) }),
     limits,
+    duration,
     ...(worst && { worst }),
     scenarios: previews,
     selection,

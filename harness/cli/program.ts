@@ -47,7 +47,7 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   },
   lint: {
     summary:
-      'check a running cluster, a topology, or files of keepalived and HAProxy, without breaking anything',
+      'check a running cluster, a topology, or files of keepalived, HAProxy, kube-vip and k0s, without breaking anything',
     load: () => import('./commands/lint.ts'),
   },
   init: {

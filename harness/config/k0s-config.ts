@@ -1,14 +1,19 @@
 // Reads what decides the availability of k0s from its configuration: a k0s.yaml, or a k0sctl.yaml that contains one.
 import { z } from 'zod';
-import { LocatedYaml } from '../model/located-yaml.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
+import type { YamlFile } from './kube-vip/manifests.ts';
+import { isUnknown } from './placeholders.ts';
+import { overlay } from './read-topology.ts';
+import { isMapping } from './yaml-documents.ts';
 
 /** Keys without a value count as absent, as for k0s. Others than those listed are its own business. */
 const mapping = <Shape extends z.core.$ZodLooseShape>(shape: Shape) =>
   z.object(shape, { error: 'a mapping' }).nullish();
 const list = <Item extends z.ZodType>(item: Item) => z.array(item, { error: 'a list' }).nullish();
 const text = z.string({ error: 'a text' });
-const number = z.int({ error: 'a whole number' }).nullish();
-const enabled = z.boolean({ error: 'true or false' }).nullish();
+const placeholder = text.refine(isUnknown, { abort: true });
+const number = z.union([z.int(), placeholder], 'a whole number').nullish();
+const enabled = z.union([z.boolean(), placeholder], 'true or false').nullish();
 
 const vrrpInstance = z.object(
   {
@@ -23,49 +28,139 @@ const vrrpInstance = z.object(
 );
 
 const spec = mapping({
-  api: mapping({ externalAddress: text.nullish() }),
-  storage: mapping({ type: text.nullish(), kine: mapping({ dataSource: text.nullish() }) }),
+  api: mapping({ address: text.nullish(), externalAddress: text.nullish() }),
+  storage: mapping({
+    type: text.nullish(),
+    etcd: mapping({ externalCluster: mapping({}) }),
+    kine: mapping({ dataSource: text.nullish() }),
+  }),
   network: mapping({
     nodeLocalLoadBalancing: mapping({ enabled }),
     controlPlaneLoadBalancing: mapping({
       enabled,
-      keepalived: mapping({ vrrpInstances: list(vrrpInstance), virtualServers: list(z.unknown()) }),
+      keepalived: mapping({
+        vrrpInstances: list(vrrpInstance),
+        virtualServers: list(z.unknown()),
+        disableLoadBalancer: enabled,
+      }),
     }),
   }),
 });
 
+const reached = mapping({ address: text.nullish() });
 const ofK0s = z.object({ spec });
 const ofK0sctl = z.object({
   spec: mapping({
-    hosts: list(mapping({ role: text.nullish() })),
+    hosts: list(
+      mapping({
+        role: text.nullish(),
+        privateAddress: text.nullish(),
+        ssh: reached,
+        openSSH: reached,
+        installFlags: list(z.unknown()),
+      }),
+    ),
     k0s: mapping({ config: mapping({ spec }) }),
   }),
 });
 
+export interface K0sHost {
+  readonly isController: boolean;
+  readonly isWorker: boolean;
+  readonly addresses: readonly string[];
+}
+
 export interface K0sConfig {
-  readonly file: string;
+  readonly files: readonly string[];
   readonly spec: z.infer<typeof spec>;
-  /** Only k0sctl lists them. */
-  readonly controllers: number | undefined;
+  /** Only k0sctl lists them. It gives all controllers the same configuration. */
+  readonly hosts: readonly K0sHost[] | undefined;
 }
 
-/** @returns undefined for any other file. @throws UsageError with the place of every invalid value */
-export function parseK0sConfig(content: string, file: string): K0sConfig | undefined {
-  const own = documentOf('k0s', content, file)?.parse(ofK0s);
-  const cluster = documentOf('k0sctl', content, file)?.parse(ofK0sctl);
-  if (!own && !cluster) return undefined;
-  const { hosts, k0s } = cluster?.spec ?? {};
-  const controllers = hosts?.filter((host) => host?.role !== 'worker').length;
-  return { file, spec: (own ?? k0s?.config)?.spec, controllers };
+/** Of the first VRRP instance; further ones count upwards. */
+const FIRST_ROUTER_ID = 51;
+
+/**
+ * One for each cluster of k0sctl, which merges ClusterConfig documents into its own configuration, and one for each other k0s.yaml.
+ * @throws UsageError with the place of every invalid value
+ */
+export function k0sConfigsIn(files: readonly YamlFile[]): readonly K0sConfig[] {
+  const documents = files.flatMap(({ file, documents: all }) => all.map((document) => ({ file, document })));
+  const of = (program: string): typeof documents =>
+    documents.filter(({ document }) => programOf(document.value) === program);
+  const [clusters, own] = [of('k0sctl'), of('k0s')];
+  // Several files of k0s beside one of k0sctl are those that its controllers have.
+  const isOnePair = clusters.length === 1 && own.length === 1;
+  const merged = clusters.map(({ file, document }): K0sConfig => {
+    const { hosts, k0s } = document.parse(ofK0sctl).spec ?? {};
+    const parts = own.filter((one) => isOnePair || one.file === file);
+    return {
+      files: [...new Set([file, ...parts.map((one) => one.file)])],
+      spec: parts.reduce(
+        (below, one) => overlay(below, one.document.parse(ofK0s).spec ?? {}) as K0sConfig['spec'],
+        k0s?.config?.spec,
+      ),
+      hosts: (hosts ?? []).map((host) => ({
+        isController: host?.role !== 'worker',
+        isWorker: host?.role !== 'controller' || host.installFlags?.includes('--enable-worker') === true,
+        addresses: [host?.privateAddress, host?.ssh?.address, host?.openSSH?.address].flatMap(
+          (one) => one ?? [],
+        ),
+      })),
+    };
+  });
+  const single = own.filter(({ file }) => !merged.some((one) => one.files.includes(file)));
+  return [
+    ...merged,
+    ...single.map(({ file, document }) => ({
+      files: [file],
+      spec: document.parse(ofK0s).spec,
+      hosts: undefined,
+    })),
+  ];
 }
 
-function documentOf(program: 'k0s' | 'k0sctl', content: string, file: string): LocatedYaml | undefined {
-  const apiVersion = new RegExp(`^apiVersion: *["']?${program}\\.k0sproject\\.io/`, 'm');
-  const documents = content.split(/^(?=---)/m);
-  const index = documents.findIndex((one) => apiVersion.test(one));
-  if (index < 0) return undefined;
-  // Those before it are blanked, so that line numbers stay.
-  const before = documents.slice(0, index).join('').replaceAll(/[^\n]/g, '');
-  const kind = { what: `configuration of ${program}`, hint: 'correct the value, or remove its key' };
-  return new LocatedYaml(`${before}${documents[index] ?? ''}`, file, kind);
+/** k0s merges a file over its defaults, so it needs no apiVersion. */
+function programOf(document: unknown): string | undefined {
+  if (!isMapping(document)) return undefined;
+  const { apiVersion, kind = 'ClusterConfig', spec: given } = document;
+  if (typeof apiVersion === 'string') return /^(k0s|k0sctl)\.k0sproject\.io\//.exec(apiVersion)?.[1];
+  return kind === 'ClusterConfig' &&
+    isMapping(given) &&
+    ['api', 'network', 'storage'].some((key) => key in given)
+    ? 'k0s'
+    : undefined;
+}
+
+type Keepalived = NonNullable<
+  NonNullable<
+    NonNullable<NonNullable<K0sConfig['spec']>['network']>['controlPlaneLoadBalancing']
+  >['keepalived']
+>;
+
+/** Empty unless it is enabled. */
+export function keepalivedOf(config: K0sConfig): Keepalived {
+  const balancing = config.spec?.network?.controlPlaneLoadBalancing;
+  return (balancing?.enabled === true && balancing.keepalived) || {};
+}
+
+/** Whether the proxy of k0s is behind its VIP. */
+export function hasK0sProxy(config: K0sConfig): boolean {
+  const { vrrpInstances, virtualServers, disableLoadBalancer } = keepalivedOf(config);
+  return Boolean(vrrpInstances?.length) && !virtualServers?.length && !disableLoadBalancer;
+}
+
+/** As k0s configures keepalived on one controller. */
+export function k0sInstances(config: K0sConfig, host: string, address = '0.0.0.0'): readonly VrrpInstance[] {
+  return (keepalivedOf(config).vrrpInstances ?? []).map((one, index) => ({
+    ...{ host, address, name: `vrrpInstances[${index}]` },
+    ...{ state: 'BACKUP', priority: 200, preempt: true, trackScripts: [] },
+    virtualRouterId: Number(one.virtualRouterID) || FIRST_ROUTER_ID + index,
+    advertIntervalS: Number(one.advertIntervalSeconds) || 1,
+    virtualAddresses: one.virtualIPs ?? [],
+    authentication: String(one.authPass ?? ''),
+    ...(one.unicastSourceIP && { sourceAddress: one.unicastSourceIP }),
+    ...(one.unicastPeers?.length && { unicastPeers: one.unicastPeers }),
+    ...(Object.values(one).flat().some(isUnknown) && { incomplete: true }),
+  }));
 }

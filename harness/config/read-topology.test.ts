@@ -146,7 +146,7 @@ describe('schema errors', () => {
     [
       'an unknown key of keepalived',
       'keepalived:\n  priority: 1',
-      /^lab\.yaml:2:3: keepalived\.priority: unknown key.*remove it/m,
+      /^lab\.yaml:2:3: keepalived\.priority: unknown key\. Valid keys/m,
     ],
     [
       'an unknown key of a host',

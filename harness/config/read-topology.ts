@@ -9,15 +9,17 @@ import { type SshSettings, vipHosts } from '../model/description.ts';
 import { currentName } from '../model/former-names.ts';
 import { KUBE_VIP_IMAGE, KUBE_VIP_OF_PROGRAM, KUBE_VIP_TIMES } from '../model/kube-vip.ts';
 import { etcdFindings } from '../model/lint.ts';
-import { LocatedYaml } from '../model/located-yaml.ts';
 import { API_PORT } from '../model/ports.ts';
 import { type Problem, problemsOf, type Purpose } from '../model/topology/rules.ts';
 import { type kubeVip, kubeVipTopologySchema, topologySchema } from '../model/topology/schema.ts';
 import { describePlan, type Plan, type Topology } from '../model/topology/topology.ts';
-import { asError, UsageError } from '../util/errors.ts';
+import { UsageError } from '../util/errors.ts';
 import { isStaticProgram } from '../util/processes/static-program.ts';
 import { nearestName } from '../util/suggest.ts';
 import { apiBalancerIn } from './haproxy/balancer.ts';
+import { LocatedYaml } from './located-yaml.ts';
+import { readUserFile } from './user-file.ts';
+import { isMapping } from './yaml-documents.ts';
 
 const TOPOLOGIES = fileURLToPath(new URL('../../fixtures/topologies/', import.meta.url));
 const REFERENCE = join(TOPOLOGIES, 'reference.yaml');
@@ -34,11 +36,11 @@ export interface LoadedTopology {
  * @throws UsageError with every problem at its file:line:column
  */
 export function loadTopology(nameOrPath = 'reference', purpose: Purpose = 'analysis'): LoadedTopology {
-  const isPath = /[\\/]|\.ya?ml$/.test(nameOrPath);
+  const isPath = /[\\/]|\.(ya?ml|json)$/.test(nameOrPath);
   const name = currentName(nameOrPath);
   if (!isPath && !listTopologies().includes(name)) throw unknownTopology(nameOrPath);
   const path = isPath ? nameOrPath : join(TOPOLOGIES, `${name}.yaml`);
-  return parseTopology(readText(path), path, purpose);
+  return parseTopology(readUserFile(path, 'topology'), path, purpose);
 }
 
 /** Names of the built-in topologies. */
@@ -59,8 +61,11 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
     hint: 'see docs/topology.md for all keys and fixtures/topologies/reference.yaml for a complete example',
     leftOut: ' (default value: this file does not set it)',
   });
-  const defaults = { ...(parse(readText(REFERENCE)) as { readonly vip: string }), name: nameOf(fileName) };
-  const hasKubeVip = isPlainObject(file.value) && isPlainObject(file.value['vip']);
+  const defaults = {
+    ...(parse(readFileSync(REFERENCE, 'utf8')) as { readonly vip: string }),
+    name: nameOf(fileName),
+  };
+  const hasKubeVip = isMapping(file.value) && isMapping(file.value['vip']);
   const data = hasKubeVip
     ? file.parse(
         kubeVipTopologySchema,
@@ -76,23 +81,22 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
   return { topology, warnings: etcdFindings(topology).map(({ what }) => what) };
 }
 
-/** The default name of a topology or inventory: its file name without the extension. */
-export function nameOf(fileName: string): string {
-  return basename(fileName).replace(/\.ya?ml$/, '');
+/** The default name of a topology: its file name without the extension, in the characters that names may have. */
+function nameOf(fileName: string): string {
+  const name = basename(fileName)
+    .toLowerCase()
+    .replace(/\.(ya?ml|json)$/, '');
+  return name.replaceAll(/[^a-z0-9.-]+/g, '-').replace(/^[-.]+/, '') || 'cluster';
 }
 
 /** Merges mappings key by key; any other value replaces the one below. */
-function overlay(below: unknown, above: unknown): unknown {
-  if (!isPlainObject(below) || !isPlainObject(above)) return above;
+export function overlay(below: unknown, above: unknown): unknown {
+  if (!isMapping(below) || !isMapping(above)) return above;
   const merged: Record<string, unknown> = { ...below };
   for (const [key, value] of Object.entries(above)) {
     merged[key] = key in below ? overlay(below[key], value) : value;
   }
   return merged;
-}
-
-function isPlainObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 type TopologyFile = z.infer<typeof topologySchema> | z.infer<typeof kubeVipTopologySchema>;
@@ -186,12 +190,4 @@ function unknownTopology(name: string): UsageError {
   return new UsageError(`unknown topology ${name}`, {
     hint: `${meant ? `did you mean ${meant}? ` : ''}built-in topologies: ${names.join(', ')}; for your own, give the path of a YAML file`,
   });
-}
-
-export function readText(path: string, what = 'topology'): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (thrown) {
-    throw new UsageError(`cannot read the ${what} ${path}`, { cause: asError(thrown) });
-  }
 }

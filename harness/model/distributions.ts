@@ -146,3 +146,10 @@ export const MANIFEST_FOLDERS: readonly string[] = [
 export const PARENT_UNITS: readonly string[] = [
   ...new Set(ROWS.flatMap(({ units = {} }) => Object.keys(units))),
 ];
+
+/** In a path or a name, such as /etc/rancher/k3s or rke2_api. */
+export function distributionNamedIn(text: string): DistributionName | undefined {
+  return (['RKE2', 'k3s', 'k0s', 'Talos'] as const).find((name) =>
+    text.toLowerCase().includes(name.toLowerCase()),
+  );
+}

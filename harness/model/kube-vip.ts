@@ -18,11 +18,27 @@ export const KUBE_VIP_IMAGE = 'ghcr.io/kube-vip/kube-vip:v1.2.3';
 /** That holdfast makes from a program. */
 export const KUBE_VIP_OF_PROGRAM = 'localhost/kube-vip:lab';
 
-/** undefined if the image has no version, such as ":latest". */
+/** "1.2.3"; undefined if the image has no version, such as ":latest". */
+export function kubeVipVersion(image: string): string | undefined {
+  return /:v?(\d+\.\d+(\.\d+)?)[^/]*$/.exec(image)?.[1];
+}
+
+/** Whether it has this version or a later one; undefined if that is unknown. */
+export function isKubeVipFrom(image: string, version: string): boolean | undefined {
+  const own = kubeVipVersion(image);
+  return own === undefined ? undefined : own.localeCompare(version, 'en', { numeric: true }) >= 0;
+}
+
+/** Several if the image has no version, the newest first. */
+export function possibleKubeVipDefaults(image: string): readonly KubeVipTimes[] {
+  const defaults = kubeVipDefaults(image);
+  return defaults ? [defaults] : [KUBE_VIP_TIMES, BEFORE_1_1];
+}
+
+/** undefined if the image has no version. */
 export function kubeVipDefaults(image: string): KubeVipTimes | undefined {
-  const [, major, minor] = /:v?(\d+)\.(\d+)[^/]*$/.exec(image) ?? [];
-  if (major === undefined) return undefined;
-  return Number(major) > 1 || (major === '1' && Number(minor) >= 1) ? KUBE_VIP_TIMES : BEFORE_1_1;
+  if (kubeVipVersion(image) === undefined) return undefined;
+  return isKubeVipFrom(image, '1.1') ? KUBE_VIP_TIMES : BEFORE_1_1;
 }
 
 interface WrongTime {
@@ -36,6 +52,7 @@ export function wrongTimeOf({
   renewDeadlineS,
   retryPeriodS,
 }: KubeVipTimes): WrongTime | undefined {
+  if (retryPeriodS <= 0) return { time: 'retryPeriodS', text: `found ${retryPeriodS}, expected more than 0` };
   if (durationS <= renewDeadlineS) {
     const text = `found ${durationS}, expected more than the renew deadline of ${renewDeadlineS} s`;
     return { time: 'durationS', text };
@@ -43,15 +60,6 @@ export function wrongTimeOf({
   if (renewDeadlineS > 1.2 * retryPeriodS) return undefined;
   const text = `found ${renewDeadlineS}, expected more than 1.2 times the retry period of ${retryPeriodS} s`;
   return { time: 'renewDeadlineS', text };
-}
-
-/**
- * Whether kube-vip reaches the API through the Service "kubernetes" if it has no kubeconfig, as in a DaemonSet (kube-vip, pkg/manager).
- * @param env its variables
- */
-export function usesService(env: Readonly<Record<string, string>>): boolean {
-  const host = env['KUBERNETES_SERVICE_HOST'] ?? '';
-  return env['k8s_config_file'] === undefined && !/^(127\.|localhost$|::1$)/.test(host);
 }
 
 /**

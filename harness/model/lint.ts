@@ -19,13 +19,24 @@ export interface LintFinding {
   readonly seenIn?: readonly string[];
 }
 
+/** The findings in some files, and how far they were read. */
+export interface FileReading {
+  /** Those in which something could be checked. */
+  readonly files: readonly string[];
+  readonly findings: readonly LintFinding[];
+  /** What was recognised, with its most important figures. */
+  readonly checked: readonly string[];
+  /** What could not be checked, and why. */
+  readonly notChecked: readonly string[];
+}
+
 const ORDER: readonly Severity[] = ['mistake', 'weakness', 'note'];
 
 /** Most severe first. Identical findings are merged into one that lists all places. */
 export function bySeverity(findings: readonly LintFinding[]): LintFinding[] {
   const merged = new Map<string, LintFinding>();
   for (const finding of findings) {
-    const key = `${finding.id} ${finding.what}`;
+    const key = `${finding.id} ${finding.what} ${finding.remedy}`;
     const known = merged.get(key);
     const where = known && known.where !== finding.where ? `${known.where}, ${finding.where}` : finding.where;
     merged.set(key, { ...finding, where });
@@ -98,7 +109,10 @@ export function lintTopology(topology: Description): LintFinding[] {
 
 /** Reports an etcd cluster that tolerates no failure, or has a member that adds no tolerance. */
 export function etcdFindings(topology: Description): LintFinding[] {
-  const members = hostsWithRole(topology, 'etcd').length;
+  return lintMemberCount(hostsWithRole(topology, 'etcd').length);
+}
+
+export function lintMemberCount(members: number): LintFinding[] {
   const tolerated = toleratedFailures(members);
   const isEven = members % 2 === 0;
   if (tolerated > 0 && !isEven) return [];

@@ -49,7 +49,7 @@ export async function run(request: RunRequest = {}, hooks: Caller = {}): Promise
   for (const text of complete.selection) caller.note(text);
   await requirePermitted(complete);
   for (const text of complete.warnings) caller.note(text);
-  const workers = await countLabs(request, complete);
+  const workers = await countLabs(complete);
   caller.signal.throwIfAborted();
   return withEngine(() =>
     workers > 1 ? runOnLabs(request, complete, { workers, caller }) : perform(complete, caller),

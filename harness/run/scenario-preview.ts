@@ -5,7 +5,7 @@ import { completeParams } from '../faults/parameters.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import { isLab, missingRequirement } from '../model/facts.ts';
-import { type DeclaredFault, describeFault, describeTarget } from '../scenario/declared-faults.ts';
+import { type DeclaredFault, describeFault, describeTarget, withHosts } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { faultLimitMs } from '../scenario/execute.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
@@ -25,7 +25,12 @@ import {
   refusalsOf,
   refusalText,
 } from '../scenario/safety/refusals.ts';
-import { resolveTargets, type RoleLookup, type TargetContext } from '../scenario/targets.ts';
+import {
+  MissingHostError,
+  resolveTargets,
+  type RoleLookup,
+  type TargetContext,
+} from '../scenario/targets.ts';
 import { asError, UsageError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
 
@@ -53,6 +58,8 @@ interface UnresolvedFault {
   readonly name: string;
   /** The fault, and why its target currently has no host. */
   readonly unresolved: string;
+  /** It will not have one later either. */
+  readonly isMissing?: true;
 }
 
 export interface ScenarioPreview {
@@ -142,16 +149,21 @@ async function locate(
 ): Promise<LocatedFault | UnresolvedFault> {
   const { target, oneOf } = declared;
   const fault = faultNamed(declared.fault);
-  const params = completeParams(fault, declared.params ?? {});
+  const place = declared.at === undefined ? '' : `${declared.at}: `;
   try {
+    const params = await withHosts(completeParams(fault, declared.params ?? {}), (to) =>
+      resolveTargets(context, to),
+    );
     const hosts = await resolveTargets(context, oneOf ?? target);
     const { topology } = context.cluster;
     const choices = oneOf === undefined ? [hosts] : hosts.map((host) => [host]);
     const planned = choices.map((targets) => plannedFault(fault, { topology, targets, params }));
     return { name, declared, params, choices: planned };
   } catch (thrown) {
-    if (thrown instanceof UsageError) throw thrown;
-    return { name, unresolved: `${describeFault(declared)}: ${asError(thrown).message}` };
+    if (thrown instanceof UsageError)
+      throw new UsageError(`${place}${thrown.message}`, { ...(thrown.hint && { hint: thrown.hint }) });
+    const unresolved = `${place}${describeFault(declared)}: ${asError(thrown).message}`;
+    return { name, unresolved, ...(thrown instanceof MissingHostError && { isMissing: true }) };
   }
 }
 
@@ -231,6 +243,7 @@ export function whyImpossible({ unavailable, faults, refused = [] }: ScenarioPre
 /** @throws UsageError for unknown names, and on attached clusters for scenarios that need another flag */
 export async function requirePossible(names: readonly string[], request: PreviewRequest): Promise<void> {
   const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
+  requireHosts(previews);
   if (!needsConsent(request.clusterRecord)) return;
   const missingFlags = previews.flatMap(({ scenario, faults, refused: own = [] }) => {
     const refusals = [own, ...faults.map((fault) => ('preview' in fault ? fault.preview.refused : []))];
@@ -243,6 +256,17 @@ export async function requirePossible(names: readonly string[], request: Preview
     `some scenarios are not allowed on ${request.clusterRecord.topology.name}:\n${missingFlags.join('\n')}`,
     { hint: 'add these flags or leave out these scenarios; no changes were made' },
   );
+}
+
+/** @throws UsageError if nothing would run, because every scenario names a host that the cluster lacks */
+export function requireHosts(previews: readonly ScenarioPreview[]): void {
+  const missing = previews.map(({ faults }) =>
+    faults.flatMap((one) => ('isMissing' in one ? one.unresolved : [])),
+  );
+  if (missing.length > 0 && missing.every((reasons) => reasons.length > 0))
+    throw new UsageError(missing.flat().join('\n'), {
+      hint: 'name another host, or a role that holdfast list shows',
+    });
 }
 
 /** What the scenario would do in one line, such as "kill-process on 10-10-102-91.master". */

@@ -5,7 +5,7 @@ import { HoldfastError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 import type { Wanted } from './injections.ts';
 import { faultHeadline } from './safety/preview.ts';
-import type { Targets } from './targets.ts';
+import { isRole, type Target, type Targets } from './targets.ts';
 
 type ParameterName<F> = F extends { readonly parameters?: infer Parameters }
   ? keyof NonNullable<Parameters>
@@ -22,8 +22,10 @@ type FaultWithParams<F extends KnownFault = KnownFault> = F extends KnownFault
   : never;
 
 /** Injected on all hosts of `target`, or on one host of `oneOf`, which the body chooses. */
-export type DeclaredFault = FaultWithParams &
-  (
+export type DeclaredFault = FaultWithParams & {
+  /** file:line, for errors. */
+  readonly at?: string;
+} & (
     | { readonly target: Targets; readonly oneOf?: never }
     | { readonly oneOf: Targets; readonly target?: never }
   );
@@ -53,13 +55,32 @@ export async function declaredInjection(
 ): Promise<Omit<Wanted, 'limitMs'>> {
   const declared = faults[name];
   if (!declared) throw unknownName('fault of this scenario', name, Object.keys(faults));
-  const { fault: kind, params = {}, target, oneOf } = declared;
+  const { fault: kind, target, oneOf } = declared;
+  const params = await withHosts(declared.params ?? {}, hosts);
   if (target !== undefined && chosen === undefined) return { kind, params, targets: await hosts(target) };
-  if (oneOf !== undefined && chosen !== undefined && (await hosts(oneOf)).includes(chosen)) {
-    return { kind, params, targets: [chosen] };
+  if (oneOf !== undefined && chosen !== undefined) {
+    const [allowed, targets] = [await hosts(oneOf), await hosts(chosen as Target)];
+    if (targets.length === 1 && targets.every((host) => allowed.includes(host)))
+      return { kind, params, targets };
   }
   const where = chosen === undefined ? 'without a host' : `on ${chosen}`;
   throw new HoldfastError(
     `cannot inject ${name} ${where}: the scenario declares it for ${describeTarget(declared)}`,
   );
+}
+
+/** The other end of a link may be any target, but a fault knows only the hosts that the topology can tell. */
+export async function withHosts(
+  params: FaultParams,
+  hosts: (target: Targets) => Promise<readonly string[]>,
+): Promise<FaultParams> {
+  const { to } = params;
+  if (typeof to !== 'string') return params;
+  const parts = to.split(',').map((part) => part.trim());
+  const named = await Promise.all(
+    parts.map(async (part) =>
+      isRole(part) && !['masters', 'nodes', 'all'].includes(part) ? hosts(part) : part,
+    ),
+  );
+  return { ...params, to: named.flat().join() };
 }

@@ -54,6 +54,8 @@ export interface ScenarioDefinition<FaultName extends string = string> {
    * own limits.
    */
   readonly bodyTimeoutMs?: number;
+  /** About how long the body takes, for --dry-run. @param durationMs from `--for` */
+  readonly plannedMs?: (durationMs: number | undefined) => number;
   body(stage: Stage<FaultName>): Promise<void>;
 }
 

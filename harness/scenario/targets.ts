@@ -61,6 +61,9 @@ export type Target = keyof typeof SELECTORS | `master${number}` | `node${number}
 export type Targets = Target | readonly Target[];
 const PLACE = /^(master|node)\d+$/;
 
+/** The topology lacks a place such as master7. */
+export class MissingHostError extends EnvironmentError {}
+
 export const SELECTOR_SUMMARIES = Object.entries(SELECTORS).map(([name, [summary]]) => ({ name, summary }));
 
 /**
@@ -96,7 +99,7 @@ function partsOf(text: string): readonly string[] {
   return text.split(',').map((part) => part.trim());
 }
 
-function isRole(text: string): text is keyof typeof SELECTORS {
+export function isRole(text: string): text is keyof typeof SELECTORS {
   return Object.hasOwn(SELECTORS, text);
 }
 
@@ -108,7 +111,7 @@ async function resolveOne(context: TargetContext, part: string): Promise<readonl
   const { topology } = context.cluster;
   const named = hostAliases(topology).get(part);
   if (named !== undefined) return [named];
-  if (PLACE.test(part)) throw new EnvironmentError(`${topology.name} has no ${part}`);
+  if (PLACE.test(part)) throw new MissingHostError(`${topology.name} has no ${part}`);
   if (!isRole(part)) throw unknownTarget(topology, part);
   const [summary, select] = SELECTORS[part];
   const hosts = await select(context);

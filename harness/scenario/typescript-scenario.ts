@@ -34,6 +34,7 @@ const KEYS = {
     lastingChanges: true,
     setting: true,
     bodyTimeoutMs: true,
+    plannedMs: true,
     body: true,
   },
   besides: true,

@@ -21,8 +21,8 @@ export function escapeMarkdown(text: string): string {
       .replaceAll(/[\\`*[\]|~]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/gu, String.raw`\$&`)
       .replaceAll('&', '&amp;')
       .replaceAll('<', '&lt;')
-      // GitHub ignores a backslash before the "$" of a formula.
-      .replaceAll('$', '<span>$$</span>')
+      // GitHub ignores a backslash before the "$" of a formula, the "@" of a mention and the "#" of an issue.
+      .replaceAll(/\$|(?<!\w)@(?=\w)|#(?=\d)/g, '<span>$&</span>')
       // At the beginning, these would start a list, heading or quotation.
       .replace(/^(?:[-+](?=[\s-]|$)|#(?=[#\s]|$)|[>=])/, String.raw`\$&`)
       .replace(/^(\d+)([.)])(?=\s|$)/, String.raw`$1\$2`)

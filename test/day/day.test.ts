@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { ClusterReport } from '../../harness/advise/lint-cluster.ts';
+import type { LintReport } from '../../harness/advise/lint-files.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
@@ -148,7 +148,7 @@ describe("a user's day", () => {
     test('lint finds that two etcd members tolerate no failure', async () => {
       const { exitCode, stdout, stderr } = await stranger.holdfast('lint', ...CLUSTER, '--json');
       expect(exitCode, stderr).toBe(1);
-      const [report] = JSON.parse(stdout) as ClusterReport[];
+      const [report] = JSON.parse(stdout) as LintReport[];
       expect(report?.notChecked).toEqual([]);
       expect(JSON.stringify(report?.findings)).toContain('tolerates no failure');
     });

@@ -54,6 +54,12 @@ export const PARTS: readonly NightPart[] = [
   { name: 'random', minutes: 4, argv: vitest('unit'), env: { HOLDFAST_TEST_SEED: 'new' } },
   { name: 'diagrams', minutes: 4, argv: vitest('diagrams') },
   { name: 'packaging', minutes: 10, argv: vitest('release') },
+  {
+    name: 'remedies',
+    minutes: 3,
+    argv: program('test/advice/real/main.ts'),
+    packages: ['haproxy', 'keepalived', 'curl', 'openssl', 'iproute2'],
+  },
   onCluster('lab', 10, 'clusters/run'),
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),

@@ -82,6 +82,9 @@ test('a kubeconfig shows certificate, size of etcd and webhooks', LIMIT, async (
   expect(found?.map(({ id, where }) => `${id} ${where}`)).toEqual([
     'webhook-without-backend validatingwebhookconfigurations/blocks (blocks.example.com)',
     'etcd-nearly-full etcd',
+    'etcd-watch-misses-delete cp-1',
+    'etcd-snapshot-in-defragmentation cp-1',
+    'etcd-stale-after-pause cp-1',
     'etcd-before-3.6 cp-1',
   ]);
   expect(found?.[0]?.consequence).toContain('pods in kube-system; pods in policy, its own namespace');

@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { lint } from '../../advise/lint-files.ts';
 import { UsageError } from '../../util/errors.ts';
-import { defineCommand, lint, renderLint } from './lint.ts';
+import { defineCommand, renderLint } from './lint.ts';
 
 const CONF = (priority: number): string => `vrrp_script check {
   script "curl -fsk -m 1 https://127.0.0.1:6443/healthz"
@@ -24,6 +25,7 @@ const CFG = `listen apiserver
   bind :8443
   option httpchk GET /readyz
   server cp-1 10.0.0.11:6443 check check-ssl verify none
+  server cp-2 10.0.0.12:6443 check check-ssl verify none
 `;
 
 function folderWith(files: Readonly<Record<string, string>>): string {
@@ -63,9 +65,9 @@ describe('lint', () => {
     const text = renderLint(lint([join(folder, 'bad.conf'), 'seed']));
     expect(text.indexOf('Weaknesses')).toBeLessThan(text.indexOf('Mistakes'));
     expect(text).toContain('check-ignores-errors');
-    expect(text).toContain('    → add -f\n');
+    expect(text).toContain('    → add -f. If the apiservers answer 401');
     expect(renderLint(lint([join(folderWith({ 'good.conf': CONF(100) }), 'good.conf')]))).toMatch(
-      /good.conf: no findings\n$/,
+      /good.conf: no findings\nChecked: .*vrrp_instance VI_1\n/,
     );
   });
 
@@ -123,8 +125,8 @@ describe('holdfast lint', () => {
 
   test('says that an haproxy.cfg for something else was not checked', async () => {
     const path = join(folderWith({ 'haproxy.cfg': 'backend db\n  server a 10.0.0.1:3306\n' }), 'haproxy.cfg');
-    expect(await run(path)).toEqual({
-      code: undefined,
+    expect(await run(path)).toMatchObject({
+      code: 2,
       reports: [{ subject: path, findings: [], unrelated: [path] }],
     });
     expect(renderLint(lint([path]))).toContain(`no backend in ${path} serves the Kubernetes API`);
@@ -136,11 +138,11 @@ describe('holdfast lint', () => {
   });
 
   test.each([
-    ['nginx-site.conf', 'include /etc/nginx/modules/*.conf;\n', /neither a topology nor/],
+    ['nginx-site.conf', 'include /etc/nginx/modules/*.conf;\n', /configuration of nginx/],
     ['empty.conf', '', /is empty/],
     ['comments.cfg', '# haproxy\n\n', /is empty/],
     ['empty.yaml', '---\n', /neither a topology nor/],
-    ['nginx.conf', 'worker_processes auto;\nevents {\n}\n', /neither a topology nor/],
+    ['nginx.conf', 'worker_processes auto;\nevents {\n}\n', /configuration of nginx/],
     [
       'kubeadm.yaml',
       'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n',
@@ -193,7 +195,7 @@ describe('lint of k0s', () => {
     return lint(Object.keys(files).map((name) => join(folder, name))).flatMap(({ findings }) => findings);
   };
   const k0sctl = (role: string): string =>
-    `apiVersion: k0sctl.k0sproject.io/v1beta1\nspec: { hosts: [{ role: controller+worker }, { role: ${role} }] }\n`;
+    `apiVersion: k0sctl.k0sproject.io/v1beta1\nspec: { hosts: [{ role: controller+worker }, { role: ${role} }, { role: ${role} }] }\n`;
   const OWN_BALANCERS = 'network: { nodeLocalLoadBalancing: { enabled: true } }';
 
   test.each([
@@ -203,7 +205,7 @@ describe('lint of k0s', () => {
     [k0s(`{ ${OWN_BALANCERS}, storage: { type: kine } }`), ['k0s-sqlite']],
     [k0s(`{ ${OWN_BALANCERS}, storage: { type: kine, kine: { dataSource: 'postgres://db' } } }`), []],
     [k0sctl('controller'), ['k0s-workers-use-one-controller']],
-    [k0sctl('worker'), []],
+    [k0sctl('worker'), ['etcd-tolerates-nothing']],
     [`${k0sctl('controller')}---\n${k0s(`{ ${OWN_BALANCERS} }`)}`, []],
     [withVip('authPass: one'), ['k0s-proxy-keeps-lost-apiserver']],
     [

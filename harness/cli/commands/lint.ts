@@ -1,33 +1,23 @@
-// holdfast lint: checks a topology, files of keepalived and HAProxy, or a running cluster. Changes nothing.
-import { basename } from 'node:path';
+// holdfast lint: checks a topology, the files of hosts, or a running cluster. Changes nothing.
 import type { Command } from 'commander';
-import type { ClusterReport } from '../../advise/lint-cluster.ts';
-import { includesOf } from '../../config/keepalived/keepalived-includes.ts';
-import { lintHaproxyFiles } from '../../judge/lint/lint-haproxy.ts';
-import { lintK0s } from '../../judge/lint/lint-k0s.ts';
-import { type ConfFile, lintConfFiles } from '../../judge/lint/lint-keepalived.ts';
-import { lintKubeVip, lintLease } from '../../judge/lint/lint-kube-vip.ts';
+import { lint, type LintReport } from '../../advise/lint-files.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
-import { plannedConfs } from '../../lab/build/keepalived.ts';
-import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
-import { vipLease } from '../../model/facts.ts';
-import { bySeverity, type LintFinding, lintTopology, type Severity } from '../../model/lint.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import { type LintFinding, type Severity } from '../../model/lint.ts';
 import { findLabs, pickCluster, withLab } from '../../run/labs/labs.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { count } from '../../util/text.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
-import { readK0s, readKubeVip, readSubject, type Subject } from './lint-subject.ts';
 
 const HELP = `
-Files are recognised by their content. Pass the files of all hosts together to check them against each other.
+Files are recognised by their content. Pass the files of all hosts together to check them against each other. The output says
+what was read, and what was not (docs/lint.md).
 
 With --cluster, holdfast reads certificates, etcd, admission webhooks and keepalived on the hosts of a lab or an attached cluster. With
 --kubeconfig or --context, it reads what the API shows of them. Neither changes anything.
 
-Exit code: 0 without findings or with notes only, 1 for weaknesses or mistakes, 2 if a part of a cluster could not be checked, 3 if a
-subject is something else or cannot be read.
+Exit code: 0 without findings or with notes only, 1 for weaknesses or mistakes, 2 if a part of a cluster or a whole file could not be
+checked, 3 if a subject is something else or cannot be read.
 
 Examples:
   holdfast lint                                          check the default topology
@@ -39,18 +29,6 @@ Examples:
   holdfast lint --cluster prod                           check a running cluster, see holdfast attach
   holdfast lint --context prod                           the same with a kubeconfig alone, as far as it goes`;
 
-/** `subject`: a topology, or all files together. */
-export interface LintReport {
-  readonly subject: string;
-  readonly findings: readonly LintFinding[];
-  /** HAProxy files in which nothing was checked, because no backend serves the Kubernetes API. */
-  readonly unrelated?: readonly string[];
-  /** Of a running cluster: what was checked, with its most important figures. */
-  readonly checked?: readonly string[];
-  /** Parts of a running cluster that could not be checked, and why. */
-  readonly notChecked?: readonly string[];
-}
-
 interface LintFlags extends ProgressFlags, KubeconfigChoice {
   readonly cluster?: string;
 }
@@ -59,7 +37,7 @@ export function defineCommand(command: Command): void {
   command
     .argument(
       '[subject...]',
-      'topology name or file, keepalived.conf and haproxy.cfg files, the manifest of kube-vip, or k0s.yaml files (default: reference)',
+      'topology name or file, or files of keepalived, HAProxy, kube-vip and k0s (default: reference)',
     )
     .option(CLUSTER_FLAG, 'check the running cluster with this name or run ID')
     .option('--context <name>', 'check the running cluster of this context of the kubeconfig')
@@ -72,7 +50,7 @@ export function defineCommand(command: Command): void {
       print(flags.output, reports, renderLint(reports));
       if (reports.some(({ findings }) => findings.some(({ severity }) => severity !== 'note'))) {
         process.exitCode = EXIT_CODES.fail;
-      } else if (running && running.notChecked.length > 0) {
+      } else if (running ? running.notChecked.length > 0 : reports.some(({ unrelated }) => unrelated)) {
         process.exitCode = EXIT_CODES.inconclusive;
       }
     });
@@ -82,7 +60,7 @@ export function defineCommand(command: Command): void {
 async function lintRunning(
   subjects: readonly string[],
   { cluster, context, kubeconfig, quiet }: LintFlags,
-): Promise<ClusterReport | undefined> {
+): Promise<LintReport | undefined> {
   const hasKubeconfig = context !== undefined || kubeconfig !== undefined;
   if (cluster === undefined && !hasKubeconfig) return undefined;
   if (subjects.length > 0 || (cluster !== undefined && hasKubeconfig)) {
@@ -99,57 +77,6 @@ async function lintRunning(
   return withLab(found, lintCluster);
 }
 
-/**
- * Checks each topology by itself, and all files of keepalived and HAProxy together, and all of k0s.
- * @throws UsageError for a subject that cannot be read
- */
-export function lint(names: readonly string[]): LintReport[] {
-  const manifests = names.flatMap((name) => readKubeVip(name) ?? []);
-  const k0s = names.flatMap((name) => readK0s(name) ?? []);
-  const known = [...manifests, ...k0s].map(({ file }) => file);
-  const subjects = names.filter((name) => !known.includes(name)).map(readSubject);
-  const files = subjects.filter((subject) => subject.kind !== 'topology');
-  return [
-    ...subjects.flatMap((subject) =>
-      subject.kind === 'topology' ? [{ subject: subject.name, findings: lintPlan(subject.topology) }] : [],
-    ),
-    ...(files.length > 0 ? [lintFiles(files)] : []),
-    ...manifests.map((manifest) => ({ subject: manifest.file, findings: lintKubeVip(manifest) })),
-    ...(k0s.length > 0 ? [{ subject: k0s.map(({ file }) => file).join(' '), findings: lintK0s(k0s) }] : []),
-  ];
-}
-
-/** Checks the topology and the keepalived.conf files generated from it. */
-function lintPlan(topology: Plan): LintFinding[] {
-  return bySeverity([
-    ...lintTopology(topology),
-    ...lintLease(vipLease(topology), 'vip'),
-    ...lintConfFiles(plannedConfs(topology, DEFAULT_PROFILE)),
-  ]);
-}
-
-function lintFiles(files: readonly Exclude<Subject, { kind: 'topology' }>[]): LintReport {
-  const names = files.map(({ file }) => basename(file));
-  const confs = files
-    .filter(({ kind }) => kind === 'keepalived')
-    .map(({ file, text }): ConfFile => {
-      // Files of several hosts usually have the same name, so the path identifies the host.
-      const isAlone = names.filter((name) => name === basename(file)).length === 1;
-      const host = isAlone ? basename(file) : file;
-      return { text, host, address: UNKNOWN_ADDRESS, file, readInclude: includesOf(file) };
-    });
-  const balancers = files.filter(({ kind }) => kind === 'haproxy');
-  const { findings, unrelated } = lintHaproxyFiles(balancers, confs);
-  return {
-    subject: files.map(({ file }) => file).join(' '),
-    findings: bySeverity([...lintConfFiles(confs), ...findings]),
-    ...(unrelated.length > 0 && { unrelated }),
-  };
-}
-
-/** keepalived.conf does not contain the host's address; it only matters for equal priorities. */
-const UNKNOWN_ADDRESS = '0.0.0.0';
-
 const HEADINGS: Readonly<Record<Severity, string>> = {
   mistake: 'Mistakes (do not work as intended)',
   weakness: 'Weaknesses (can cost availability when something fails)',
@@ -160,19 +87,13 @@ export function renderLint(reports: readonly LintReport[]): string {
   return reports.map(renderReport).join('\n');
 }
 
-function renderReport({
-  subject,
-  findings,
-  unrelated = [],
-  checked = [],
-  notChecked = [],
-}: LintReport): string {
+function renderReport({ subject, findings, checked, notChecked }: LintReport): string {
   const skipped = [
     ...checked.map((text) => `Checked: ${text}\n`),
     ...notChecked.map((text) => `Not checked: ${text}\n`),
-    ...unrelated.map((file) => `Not checked: no backend in ${file} serves the Kubernetes API.\n`),
   ].join('');
-  if (findings.length === 0) return `${subject}: no findings\n${skipped}`;
+  if (findings.length === 0)
+    return `${subject}: ${checked.length === 0 ? 'nothing could be checked' : 'no findings'}\n${skipped}`;
   const groups = Object.entries(HEADINGS).map(([severity, heading]) => {
     const own = findings.filter((finding) => finding.severity === severity).map(renderFinding);
     return own.length === 0 ? '' : `\n${heading}\n${own.join('')}`;

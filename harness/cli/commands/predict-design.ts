@@ -1,31 +1,45 @@
 // What holdfast predict needs to know about a cluster: from a topology, and from its configuration files if they are given.
-import { existsSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { isIPv4 } from 'node:net';
 import { designOf } from '../../advise/predict.ts';
+import { type ClusterFiles, readClusterFiles, type TextFile } from '../../config/cluster-files.ts';
 import { apiBalancerIn, noticedWithinMs } from '../../config/haproxy/balancer.ts';
+import { hasK0sProxy, type K0sConfig, k0sInstances, keepalivedOf } from '../../config/k0s-config.ts';
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
+import { filesAround } from '../../config/keepalived/keepalived-scripts.ts';
+import { apiWayOf } from '../../config/kube-vip/api-way.ts';
+import type { KubeVipManifest } from '../../config/kube-vip/manifests.ts';
+import { isOn, leaseIn } from '../../config/kube-vip/settings.ts';
 import { loadTopology } from '../../config/read-topology.ts';
+import { lintK0s } from '../../judge/lint/lint-k0s.ts';
+import { lintKubeVip } from '../../judge/lint/lint-kube-vip.ts';
 import { type HostPlan, vipHosts } from '../../model/description.ts';
+import { DISTRIBUTIONS } from '../../model/distributions.ts';
+import { KUBE_VIP_IMAGE } from '../../model/kube-vip.ts';
+import type { FileReading } from '../../model/lint.ts';
 import type { Design } from '../../model/topology/settings.ts';
 import { describePlan, type Plan } from '../../model/topology/topology.ts';
-import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
+import type { VrrpInstance } from '../../model/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
-import { readSubject, type Subject } from './lint-subject.ts';
 
-type ConfFile = Exclude<Subject, { kind: 'topology' }>;
+type ConfFile = TextFile & ReturnType<typeof filesAround>;
 
 /**
  * @param names of topologies; one topology can be followed by the keepalived.conf of each host and an haproxy.cfg
  * @throws UsageError when a subject cannot be read or the files do not fit the topology
  */
 export function designsOf(names: readonly string[]): readonly Design[] {
-  const subjects = names.map(readSubject);
-  const topologies = subjects.flatMap((one) => (one.kind === 'topology' ? [one.topology] : []));
-  const files = subjects.filter((one) => one.kind !== 'topology');
-  if (files.length === 0) return topologies.map(designOf);
-  const [topology, another] = topologies;
+  const files = readClusterFiles(names);
+  const { keepalived, haproxy, kubeVip, k0s } = files;
+  const topologies = files.topologies.map((one) => one.topology);
+  if (keepalived.length + haproxy.length + kubeVip.length === 0)
+    return [...topologies.map(designOf), ...k0s.map(designOfK0s)];
+  if ([keepalived, kubeVip, k0s].filter(({ length }) => length > 0).length > 1 || k0s.length > 0)
+    throw new UsageError('these files describe several ways to the API', {
+      hint: 'pass either those of keepalived, of kube-vip, or of k0s',
+    });
+  const [topology = kubeVip.length > 0 ? loadTopology('kube-vip').topology : undefined, another] = topologies;
   if (!topology || another) {
-    throw new UsageError('files of keepalived and HAProxy need one topology, which lists the hosts', {
+    throw new UsageError('the files of hosts need one topology, which lists the hosts', {
       hint: 'example: holdfast predict prod.yaml cp-1/keepalived.conf cp-2/keepalived.conf cp-3/keepalived.conf haproxy.cfg',
     });
   }
@@ -36,10 +50,10 @@ export function designOfTopology(name: string): Design {
   return designOf(loadTopology(name).topology);
 }
 
-function configured(planned: Plan, files: readonly ConfFile[]): Design {
-  const confs = files.filter(({ kind }) => kind === 'keepalived');
-  const cfgs = files.filter(({ kind }) => kind === 'haproxy');
+function configured(planned: Plan, { keepalived, scripts, haproxy: cfgs, kubeVip }: ClusterFiles): Design {
+  const confs = keepalived.map((one) => ({ ...one, ...filesAround(one.file, scripts) }));
   const topology = cfgs.length === 0 ? planned : describePlan({ ...planned, ...balancedBy(cfgs) });
+  if (kubeVip.length > 0) return withKubeVip(topology, kubeVip);
   if (confs.length === 0) return designOf(topology);
   const instances = hostsOf(confs, vipHosts(topology)).map(([conf, host]) =>
     instanceIn(conf, host, topology),
@@ -48,7 +62,7 @@ function configured(planned: Plan, files: readonly ConfFile[]): Design {
 }
 
 /** The slowest counts if hosts differ. */
-function balancedBy(cfgs: readonly ConfFile[]): Pick<Plan, 'balancer'> {
+function balancedBy(cfgs: readonly TextFile[]): Pick<Plan, 'balancer'> {
   const found = cfgs.map(({ file, text }) => {
     const balancer = apiBalancerIn(text);
     if (balancer) return balancer;
@@ -91,23 +105,107 @@ function wordsIn(file: string): readonly string[] {
   ]);
 }
 
-function instanceIn({ file, text }: ConfFile, { name, address }: HostPlan, { vip }: Plan): VrrpInstance {
-  const instances = parseKeepalivedConf(text, { host: name, address, file });
+function instanceIn(
+  { file, text, ...around }: ConfFile,
+  { name, address }: HostPlan,
+  { vip }: Plan,
+): VrrpInstance {
+  const instances = parseKeepalivedConf(text, { host: name, address, file, ...around });
   const found = instances.find(({ virtualAddresses }) =>
     virtualAddresses.some((one) => one.split('/')[0] === vip.address),
   );
-  if (found) {
-    return { ...found, trackScripts: found.trackScripts.map((script) => withContent(script, dirname(file))) };
-  }
+  if (found) return found;
   const others = instances.flatMap(({ virtualAddresses }) => virtualAddresses).join(', ') || 'none';
   throw new UsageError(`${file}: expected the VIP ${vip.address} of the topology, found ${others}`, {
     hint: 'set vip in the topology to the address of the API',
   });
 }
 
-/** The script file decides what a check means. On hosts it is usually next to the keepalived.conf. */
-function withContent(script: TrackScript, folder: string): TrackScript {
-  const [program = ''] = script.command.replaceAll('"', '').split(/\s+/);
-  const path = join(folder, basename(program));
-  return program !== '' && existsSync(path) ? { ...script, content: readFileSync(path, 'utf8') } : script;
+/** The longest lease counts if hosts differ. */
+function withKubeVip(topology: Plan, manifests: readonly KubeVipManifest[]): Design {
+  const leases = manifests.flatMap((manifest) => {
+    const { file, line, settings, image, unread } = manifest;
+    requireNoMistake(lintKubeVip(manifest, {}), file);
+    if (!isOn(settings['cp_enable']) || !isOn(settings['vip_arp'])) return [];
+    const lease = leaseIn(settings, unread.length > 0 ? '' : image, `${file}:${line}`);
+    return lease.isGuess
+      ? []
+      : [{ ...lease, ...(apiWayOf(manifest).through === 'service' && { isThroughService: true as const }) }];
+  });
+  const [lease] = leases.toSorted((one, other) => other.durationS - one.durationS);
+  if (!lease) {
+    throw new UsageError(
+      `${manifests[0]?.file ?? ''}: found no kube-vip for the API in ARP mode whose times are known`,
+      {
+        hint: 'describe it in a topology, with vip: { by: kube-vip, leaseDurationS: 15 }, or use holdfast predict --cluster',
+      },
+    );
+  }
+  const { durationS, retryPeriodS, renewDeadlineS = durationS - 1 } = lease;
+  const plan = describePlan({
+    ...topology,
+    kubeVip: { image: KUBE_VIP_IMAGE, durationS, renewDeadlineS, retryPeriodS },
+  });
+  return designOf({
+    ...plan,
+    name: `${topology.name} with ${manifests[0]?.file ?? ''}`,
+    cluster: { ...plan.cluster, vip: { by: 'kube-vip', lease } },
+  });
+}
+
+function designOfK0s(config: K0sConfig): Design {
+  const [name = ''] = config.files;
+  requireNoMistake(lintK0s([config]), name);
+  const { storage } = config.spec ?? {};
+  const hosts = (config.hosts ?? []).map(({ isController, isWorker, addresses }, index): HostPlan => ({
+    name: `host-${index + 1}`,
+    // Only to decide between equal priorities.
+    address: addresses.find((one) => isIPv4(one)) ?? `0.0.0.${index % 256}`,
+    roles: isController ? ['master', 'etcd'] : ['node'],
+    ...(!isWorker && { isNode: false }),
+  }));
+  const instances = vipHosts({ hosts }).flatMap((host) =>
+    k0sInstances(config, host.name, host.address).slice(0, 1),
+  );
+  const [address] = instances[0]?.virtualAddresses[0]?.split('/') ?? [];
+  if (address === undefined || storage?.type === 'kine' || storage?.etcd?.externalCluster) {
+    throw new UsageError(
+      `${name}: predict needs the hosts of a k0sctl.yaml, with their own etcd and a VIP (controlPlaneLoadBalancing)`,
+      {
+        hint: 'describe the cluster in a topology (docs/topology.md), or attach it and use holdfast predict --cluster',
+      },
+    );
+  }
+  const plan = describePlan({
+    ...loadTopology().topology,
+    name,
+    hosts,
+    vip: { address, prefixLength: 32 },
+    etcdServers: 'local',
+  });
+  const balancer = { noticeMs: DISTRIBUTIONS.k0s.proxyNoticeMs, from: 'the source of k0s' };
+  const isBalanced = !keepalivedOf(config).disableLoadBalancer;
+  const cluster = {
+    ...plan.cluster,
+    isLab: false,
+    distribution: 'k0s' as const,
+    ...(isBalanced && { balancer }),
+  };
+  // The times of virtualServers are unknown, as those of any other load balancer.
+  const isKnown = hasK0sProxy(config) || !isBalanced;
+  return isKnown
+    ? { topology: { ...plan, cluster }, instances }
+    : {
+        topology: { ...plan, cluster: { ...plan.cluster, isLab: false, vip: { by: 'other' } } },
+        instances: [],
+      };
+}
+
+/** A prediction would be about a program that does not work. */
+function requireNoMistake({ findings }: FileReading, file: string): void {
+  const mistake = findings.find(({ severity }) => severity === 'mistake');
+  if (mistake)
+    throw new UsageError(`${mistake.where}: ${mistake.what}`, {
+      hint: `holdfast lint ${file} shows the remedy`,
+    });
 }

@@ -9,7 +9,7 @@ import { designsOf } from './predict-design.ts';
 const HELP = `
 Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design sets no
 limit, and "until healed" that it does not recover by itself. The values follow from the topology and the configuration of
-keepalived and HAProxy (see docs/measuring.md). Pass these files after the topology to use them instead of its settings. A run
+keepalived, HAProxy, kube-vip or k0s (see docs/measuring.md). Pass these files after the topology to use them instead of its settings. A run
 shows its measurements next to them, in tolerance.md.
 
 With several topologies, or with --changes, only the outage of the API is shown, to compare them. holdfast run --change tries a change
@@ -34,7 +34,7 @@ export function defineCommand(command: Command): void {
   command
     .argument(
       '[topology...]',
-      'topology names or files, or one topology with keepalived.conf and haproxy.cfg files (default: reference)',
+      'topology names or files, one topology with files of keepalived, HAProxy or kube-vip, or a k0sctl.yaml (default: reference)',
     )
     .option(CLUSTER_FLAG, 'use this running or attached cluster instead')
     .option('--changes', 'show also what single changes of the design would improve')

@@ -1,5 +1,6 @@
 // Flags that every command has, and environment variables as defaults of flags.
 import { Command, Option } from 'commander';
+import { durationOf } from '../../util/duration.ts';
 import type { OutputFormat } from '../terminal/outputs.ts';
 
 /** Consent has to be given in each command line. The others are read where an empty value has a meaning (profile-flags.ts). */
@@ -20,7 +21,12 @@ export class CommandWithVariables extends Command {
     const value = process.env[variable];
     const isOff = option.isBoolean() && value === '0';
     const mayBeSet = !option.hidden && !WITHOUT_VARIABLE.includes(option.long ?? '');
-    if (value && !isOff && mayBeSet) option.env(variable);
+    // For inject, --limit is a duration. A variable that is set for all commands is meant for only one of them.
+    const isForOthers =
+      option.flags === '--limit <duration>'
+        ? /\s/.test(value ?? '')
+        : option.long === '--limit' && durationOf(value ?? '') !== undefined;
+    if (value && !isOff && !isForOthers && mayBeSet) option.env(variable);
     super.addOption(option);
     const former = FORMER_NAMES[option.long ?? ''];
     if (former !== undefined) {

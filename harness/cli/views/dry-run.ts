@@ -1,7 +1,7 @@
 // holdfast run --dry-run: previews scenarios on the running cluster, or from the topology if there is none.
+import type { RunDuration } from '../../advise/duration.ts';
 import type { RunPreview } from '../../advise/preview.ts';
 import { renderScenarioPreview, summaryOf, whyImpossible } from '../../run/scenario-preview.ts';
-import { secondsOf } from '../../run/shards/shards.ts';
 import { formatDuration } from '../../util/text.ts';
 import { runJson } from '../terminal/former-keys.ts';
 import { aligned, type OutputFormat, print } from '../terminal/outputs.ts';
@@ -40,7 +40,7 @@ function factsOf(
   preview: RunPreview,
   settings: string | undefined,
 ): readonly (readonly [label: string, text: string])[] {
-  const { cluster, needsConsent: isAttached, roles, abortWhen, limits, worst, scenarios, load } = preview;
+  const { cluster, needsConsent: isAttached, roles, abortWhen, limits, scenarios, load } = preview;
   const faults = scenarios.flatMap((one) =>
     one.faults.flatMap((fault) => ('preview' in fault ? [fault] : [])),
   );
@@ -48,14 +48,13 @@ function factsOf(
   const lasting = scenarios.flatMap(({ lastingChanges = [] }) => lastingChanges);
   const hosts = faults.flatMap(({ choices, preview: { targets } }) => choices ?? targets);
   const longestMs = Math.max(0, ...faults.map(({ preview: { limitMs } }) => limitMs));
-  const seconds = scenarios.reduce((sum, { scenario }) => sum + secondsOf(scenario), 0);
+
   const own = unique([...limits, ...scenarios.flatMap((one) => one.limits ?? [])]);
   return [
     ['scenarios', namesOf(preview)],
-    ['duration', `about ${Math.max(1, Math.round(seconds / 60))} min`],
+    ['duration', durationText(preview.duration)],
     ['hosts', unique(hosts).join(', ')],
-    // The cost of steps that are not faults is unknown before they run.
-    ['at worst', worst && lasting.length === 0 ? `${outageText(worst.outage)} (${worst.scenario})` : ''],
+    ['at worst', worstText(preview)],
     ['undone', longestMs === 0 ? '' : `by the scenario, or by the hosts after ${formatDuration(longestMs)}`],
     ['other changes', changing.length > 0 ? `in ${namesIn(changing.map(({ scenario }) => scenario))}` : ''],
     ['not undone', [...new Set(lasting)].join('; ')],
@@ -66,6 +65,25 @@ function factsOf(
     ['targets', roles],
     ['needs', isAttached ? `--yes-break ${cluster}` : ''],
   ];
+}
+
+function durationText({ aboutMs, atMostMs }: RunDuration): string {
+  const rounded = (ms: number): string => {
+    const minutes = Math.max(1, Math.round(ms / 60_000));
+    return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+  };
+  return atMostMs === undefined
+    ? `about ${rounded(aboutMs)}`
+    : `up to ${rounded(atMostMs)}, by the time limits of your scenarios`;
+}
+
+/** The cost of steps that are no declared faults is unknown before they run. */
+function worstText({ worst, scenarios }: RunPreview): string {
+  const unknown = scenarios.filter((one) => !one.unavailable && (one.lastingChanges ?? one.undecided));
+  return [
+    ...(worst ? [`${outageText(worst.outage)} (${worst.scenario})`] : []),
+    ...(unknown.length > 0 ? [`unknown in ${namesIn(unknown.map(({ scenario }) => scenario))}`] : []),
+  ].join('; ');
 }
 
 function namesOf({ scenarios }: RunPreview): string {

@@ -1,10 +1,8 @@
 // Reads the check scripts that keepalived.conf refers to (kubeadm's high-availability guide uses such
 // a file). Expectations depend on what the script checks.
+import { MOST_SCRIPT_BYTES, programOf } from '../../config/keepalived/keepalived-scripts.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
-
-/** Larger files are programs, not scripts. */
-const MOST_BYTES = 20_000;
 
 /** Adds the content of track scripts that are script files on the host. */
 export async function withScriptContents(
@@ -20,10 +18,11 @@ export async function withScriptContents(
 }
 
 async function withContent(host: Host, script: TrackScript): Promise<TrackScript> {
-  // OpenShift: "/usr/bin/timeout 1.9 /etc/keepalived/chk_ocp_script.sh"
-  const [path = ''] = script.command.replace(/^["']?(\S*\btimeout +[\d.]+s? +)?/, '').split(/[\s"']/);
+  const path = programOf(script.command);
   if (!path.startsWith('/')) return script;
-  const argv = ['sh', '-c', `[ ! -f "$1" ] || head -c ${MOST_BYTES} "$1"`, 'sh', path];
+  const argv = ['sh', '-c', `[ ! -f "$1" ] || head -c ${MOST_SCRIPT_BYTES} "$1"`, 'sh', path];
   const { stdout } = await host.run(argv, { timeoutMs: 10_000 });
-  return stdout.startsWith('#!') && stdout.length < MOST_BYTES ? { ...script, content: stdout } : script;
+  return stdout.startsWith('#!') && stdout.length < MOST_SCRIPT_BYTES
+    ? { ...script, content: stdout }
+    : script;
 }

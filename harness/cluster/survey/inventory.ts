@@ -1,12 +1,14 @@
 // Reads the inventory of an existing cluster: a short YAML file, or an ssh_config.
+import { isIPv4 } from 'node:net';
 import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
-import { completedSsh, nameOf, readText } from '../../config/read-topology.ts';
+import { LocatedYaml } from '../../config/located-yaml.ts';
+import { completedSsh } from '../../config/read-topology.ts';
+import { readUserFile } from '../../config/user-file.ts';
 import { hostsOfConfig } from '../../hosts/ssh/openssh.ts';
 import type { ObserverPlan, PowerCommands, SshSettings, UpgradePlan } from '../../model/description.ts';
-import { LocatedYaml } from '../../model/located-yaml.ts';
 import { checkProtected, type Problem } from '../../model/topology/rules.ts';
-import { address, clusterName, inventoryName, power, ssh, upgrade } from '../../model/topology/schema.ts';
+import { clusterName, inventoryName, power, ssh, upgrade } from '../../model/topology/schema.ts';
 import { UsageError } from '../../util/errors.ts';
 
 export interface Inventory {
@@ -25,6 +27,11 @@ export interface Inventory {
   readonly endpoint?: string;
   readonly upgrade?: UpgradePlan;
 }
+
+const AN_ADDRESS = 'an IPv4 address or a DNS name, such as 10.0.0.11';
+const address = z
+  .string(AN_ADDRESS)
+  .refine((value) => isIPv4(value) || /^(?![\d.]+$)[a-z\d][\w.-]*$/i.test(value), AN_ADDRESS);
 
 const host = z.strictObject(
   {
@@ -67,12 +74,13 @@ export const inventorySchema = z.strictObject(
 const LOCAL: Inventory['observer'] = { name: 'this-machine', address: '127.0.0.1', local: true };
 
 /**
- * @param path of a .yaml file, or of an ssh_config, of which all hosts are used
+ * @param path of a file in YAML or JSON, or of an ssh_config, of which all hosts are used
  * @throws UsageError with every problem at its file:line:column
  */
 export function loadInventory(path: string): Inventory {
-  const text = readText(path, 'inventory');
-  return /\.ya?ml$/.test(path) ? parseInventory(text, path) : inventoryOfSshConfig(path);
+  const text = readUserFile(path, 'inventory');
+  const isYaml = /\.(ya?ml|json)$/.test(path) || /^\s*(\{|hosts:)/m.test(text);
+  return isYaml ? parseInventory(text, path) : inventoryOfSshConfig(path);
 }
 
 export function parseInventory(text: string, fileName: string): Inventory {
@@ -83,7 +91,7 @@ export function parseInventory(text: string, fileName: string): Inventory {
   const data = file.parse(inventorySchema);
   const problems = inventoryProblems(data);
   if (problems.length > 0) throw file.unusable(problems);
-  return inventoryFrom(data, nameOf(fileName), dirname(resolve(fileName)));
+  return inventoryFrom(data, basename(fileName).replace(/\.(ya?ml|json)$/, ''), dirname(resolve(fileName)));
 }
 
 type InventoryFile = z.infer<typeof inventorySchema>;
@@ -109,13 +117,19 @@ export function inventoryFrom(data: InventoryFile, name: string, folder: string)
   return {
     name,
     ...rest,
-    hosts: data.hosts.map((one) => ({ ...one, ssh: sshOf(one.ssh) })),
+    hosts: data.hosts.map((one) => reachedBy({ ...one, ssh: sshOf(one.ssh) })),
     // The observer needs no root, so the common sudo setting does not apply to it.
     observer:
       observedFrom === 'local'
         ? LOCAL
-        : { ...observedFrom, ssh: sshOf({ sudo: false, ...observedFrom.ssh }) },
+        : reachedBy({ ...observedFrom, ssh: sshOf({ sudo: false, ...observedFrom.ssh }) }),
   };
+}
+
+/** A DNS name is for SSH. Faults need the address, which the survey finds. */
+function reachedBy(host: Inventory['hosts'][number]): Inventory['hosts'][number] {
+  const { address: name, ...rest } = host;
+  return name === undefined || isIPv4(name) ? host : { ...rest, ssh: { host: name, ...host.ssh } };
 }
 
 function inventoryOfSshConfig(path: string): Inventory {

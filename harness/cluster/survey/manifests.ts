@@ -1,7 +1,8 @@
 // Programs as static pod manifests start them: images, commands and arguments of the containers. And as their processes show them.
 import { posix } from 'node:path';
-import type { V1Pod, V1PodSpec } from '@kubernetes/client-node';
+import type { V1Pod } from '@kubernetes/client-node';
 import { parse } from 'yaml';
+import { parseYaml } from '../../config/yaml-documents.ts';
 
 export interface StaticPod {
   readonly name: string;
@@ -25,21 +26,16 @@ export interface RunningProgram {
   readonly config?: string;
 }
 
-type SpecOrTemplate = Partial<V1PodSpec> & { readonly template?: { readonly spec?: V1PodSpec } };
-
-/** Reads YAML or JSON, of a DaemonSet too; returns nothing for a file that is neither. */
+/** Reads YAML or JSON; returns nothing for a file that is neither. */
 export function podsIn(manifest: string): readonly StaticPod[] {
-  let pod: (Pick<V1Pod, 'metadata'> & { readonly spec?: SpecOrTemplate }) | null;
-  try {
-    pod = parse(manifest) as typeof pod;
-  } catch {
-    return [];
-  }
-  const { containers = [], volumes = [] } = pod?.spec?.template?.spec ?? pod?.spec ?? {};
+  const [document] = parseYaml(manifest, true).documents;
+  if (!document) return [];
+  const pod = document.value as V1Pod;
+  const { containers = [], volumes = [] } = pod.spec ?? {};
   return [
     {
-      name: pod?.metadata?.name ?? '',
-      ...(pod?.metadata?.namespace !== undefined && { namespace: pod.metadata.namespace }),
+      name: pod.metadata?.name ?? '',
+      ...(pod.metadata?.namespace !== undefined && { namespace: pod.metadata.namespace }),
       images: containers.flatMap(({ image }) => image ?? []),
       words: containers.flatMap(({ command, args }) => [...(command ?? []), ...(args ?? [])]),
       env: Object.fromEntries(

@@ -1,4 +1,6 @@
 // Recognises the backends of an haproxy.cfg that serve the Kubernetes API (docs/measuring.md).
+import type { DistributionName } from '../../model/description.ts';
+import { distributionNamedIn } from '../../model/distributions.ts';
 import type { Backend } from './haproxy-cfg.ts';
 
 /** Of kubeadm and nearly all distributions, and of MicroK8s. */
@@ -27,5 +29,23 @@ function isApiName(name: string): boolean {
   return (
     /apiserver/i.test(name) ||
     (/kube|k8s|k3s|rke|openshift|okd|ocp/i.test(name) && /api|master|control/i.test(name))
+  );
+}
+
+/** Ports that only one distribution has: for nodes that join, konnectivity, and the API of Talos. */
+const OWN_PORTS: Readonly<Record<number, DistributionName>> = { 9345: 'RKE2', 8132: 'k0s', 50000: 'Talos' };
+
+/** By these ports, or by the names of the API's backends. */
+export function distributionBehind(backends: readonly Backend[]): DistributionName | undefined {
+  const serving = backends.filter(servesApi);
+  // One HAProxy may serve several clusters.
+  if (serving.length !== 1) return undefined;
+  const names = serving.flatMap((one) => [one, ...one.frontends, ...one.servers]).map(({ name }) => name);
+  return (
+    distributionNamedIn(names.join()) ??
+    backends
+      .flatMap(({ servers }) => servers)
+      .map(({ port = 0 }) => OWN_PORTS[port])
+      .find(Boolean)
   );
 }

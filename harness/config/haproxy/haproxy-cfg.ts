@@ -26,6 +26,8 @@ export interface HaproxyCfg {
   /** Those with servers. */
   readonly backends: readonly Backend[];
   readonly gaps: readonly CfgGap[];
+  /** Whether the certificates of servers are verified by default: none or required. */
+  readonly verify: string;
 }
 
 /** A frontend, backend or listen section with the settings of its defaults sections. */
@@ -51,7 +53,9 @@ export function parseHaproxyCfg(text: string): HaproxyCfg {
   const listening = proxies.filter(({ kind }) => kind !== 'backend');
   const balancing = proxies.filter((proxy) => proxy.kind !== 'frontend' && !isDisabled(proxy));
   const backends = balancing.map((proxy) => backendOf(proxy, listening));
-  return { backends: withTracked(backends).filter(({ servers }) => servers.length > 0), gaps };
+  const statements = sections.flatMap((section) => section.statements);
+  const verify = statements.findLast(({ words }) => words[0] === 'ssl-server-verify')?.words[1] ?? 'required';
+  return { verify, backends: withTracked(backends).filter(({ servers }) => servers.length > 0), gaps };
 }
 
 /** A server that tracks another one is checked if that one is. */

@@ -18,6 +18,10 @@ export interface Server {
   readonly isCheckedElsewhere: boolean;
   /** HAProxy has a client certificate. */
   readonly hasCertificate: boolean;
+  /** Its option verify, unless it has a CA file. Empty: the global default. */
+  readonly verifyWithoutCa?: string;
+  /** A template, a placeholder, or the apiserver of each host that has this file. */
+  readonly mayBeSeveral: boolean;
   readonly sendsProxyHeader: boolean;
   /** Connections are closed when the server is marked down. */
   readonly endsSessions: boolean;
@@ -83,6 +87,8 @@ export function serversIn(statements: readonly CfgStatement[], timeouts: CheckTi
       isDisabled: own.has('disabled'),
       usesTls: own.has('ssl'),
       hasCertificate: own.has('crt'),
+      ...(!own.has('ca-file') && { verifyWithoutCa: own.get('verify') ?? '' }),
+      mayBeSeveral: keyword === 'server-template' || /[{$]|^(127\.|localhost)/.test(`${address}${name}`),
       sendsProxyHeader: [...own.keys()].some((option) => option.startsWith('send-proxy')),
       endsSessions: own.get('on-marked-down') === 'shutdown-sessions',
     });

@@ -145,7 +145,7 @@ describe('keepalived.conf', () => {
     [edit('priority 100', 'priority ${PRIORITY}'), 22, 'expected a value, found the placeholder ${PRIORITY}'],
     [edit('priority 100', 'priority {{ priority }}'), 22, 'found the placeholder {{ priority }}'],
     [edit('vrrp_script check_k8s_master', 'vrrp_script'), 11, 'expected a value after vrrp_script'],
-    [edit('priority 100', '$A=x $A\n$A'), 23, 'found a loop'],
+    [edit('priority 100', '$A=x $A\n$A'), 23, 'one may contain itself'],
     [
       'frontend api\n  bind :6443',
       1,

@@ -20,6 +20,8 @@ export interface ConfSource {
   readonly configId?: string;
   /** Without it, included files are not read. */
   readonly readInclude?: ReadInclude;
+  /** The content of the script file that the command of a check runs. */
+  readonly readScript?: (command: string) => string | undefined;
 }
 
 export interface KeepalivedConf {
@@ -62,10 +64,20 @@ export function readKeepalivedConf(text: string, source: ConfSource): Keepalived
     ({ keyword, words: [name = ''], file: at, line }) => [`${keyword} ${name}`, `${at}:${line}`] as const,
   );
   return {
-    instances: withSyncGroups(instances, unique(nodes, 'vrrp_sync_group', remark), nodes, remark),
+    instances: withSyncGroups(instances, unique(nodes, 'vrrp_sync_group', remark), nodes, remark).map((one) =>
+      withScripts(one, source),
+    ),
     findings,
     places: new Map(places.toReversed()),
   };
+}
+
+function withScripts(instance: VrrpInstance, { readScript }: ConfSource): VrrpInstance {
+  const trackScripts = instance.trackScripts.map((script) => {
+    const content = readScript?.(script.command);
+    return content === undefined ? script : { ...script, content };
+  });
+  return { ...instance, trackScripts };
 }
 
 /** Everything that keepalived knows outside of blocks. */

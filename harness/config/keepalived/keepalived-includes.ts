@@ -1,6 +1,7 @@
 // Finds the files that a keepalived.conf on this machine includes.
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative } from 'node:path';
+import { readUserFile } from '../user-file.ts';
 import type { ReadInclude } from './keepalived-lines.ts';
 
 /** keepalived's own folder. What a copy of its file includes from there is expected next to the copy. */
@@ -18,7 +19,7 @@ export function includesOf(main: string): ReadInclude {
         : join(dirname(from), pattern);
     return alternatives(path)
       .flatMap(filesMatching)
-      .map((file) => ({ file, text: readFileSync(file, 'utf8') }));
+      .map((file) => ({ file, text: readUserFile(file) }));
   };
 }
 

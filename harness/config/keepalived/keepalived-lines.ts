@@ -52,6 +52,8 @@ class Expansion implements ExpandedConf {
   /** The lines of the variable whose definition continues. */
   #definition: string[] | undefined;
   #count = 0;
+  /** The file that is being read, after those that include it. */
+  readonly #reading: string[] = [];
 
   constructor(options: ExpandOptions) {
     this.#options = options;
@@ -64,6 +66,7 @@ class Expansion implements ExpandedConf {
   }
 
   read(text: string, file: string, depth: number): void {
+    this.#reading.push(file);
     const folder = file.slice(0, Math.max(0, file.lastIndexOf('/')));
     for (const [index, raw] of text.split(/\r?\n/).entries()) {
       this.#variables.set('_PWD', [folder]);
@@ -74,13 +77,17 @@ class Expansion implements ExpandedConf {
       if (this.#definition) this.#continueDefinition(this.#definition, line);
       else this.#expand(line, place, depth);
     }
+    this.#reading.pop();
   }
 
   #expand(line: string, place: ConfPlace, depth: number): void {
     this.#count += 1;
-    if (depth > DEEPEST || this.#count > MOST_LINES || line.length > MOST_CHARACTERS) {
-      throw new UsageError(`${place.file}:${place.line}: includes or variables that end, found a loop`);
-    }
+    const excess = [
+      depth > DEEPEST && `variables nested more than ${DEEPEST} levels deep; one may contain itself`,
+      this.#count > MOST_LINES && `more than ${MOST_LINES} lines, with includes and repetitions`,
+      line.length > MOST_CHARACTERS && `a line of more than ${MOST_CHARACTERS} characters`,
+    ].find(Boolean);
+    if (excess) throw new UsageError(`${place.file}:${place.line}: found ${excess}`);
     if (line.startsWith('@')) {
       const [, not = '', id, rest] = /^@(\^?)(\S*)\s+(.+)$/.exec(line) ?? [];
       const applies = (id === this.#options.configId) === (not === '');
@@ -157,7 +164,15 @@ class Expansion implements ExpandedConf {
     }
     const files = this.#options.readInclude?.(pattern, place.file) ?? [];
     if (files.length === 0) this.unread.push({ text: pattern, ...place });
-    for (const { file, text: content } of files) this.read(content, file, depth + 1);
+    for (const { file, text: content } of files) {
+      if (this.#reading.includes(file)) {
+        const loop = [...this.#reading.slice(this.#reading.indexOf(file)), file].join(' → ');
+        throw new UsageError(`${place.file}:${place.line}: the includes form a loop: ${loop}`, {
+          hint: 'include each file once',
+        });
+      }
+      this.read(content, file, depth + 1);
+    }
   }
 }
 

@@ -72,7 +72,10 @@ function run(
       hint: `check the commands of "Match exec" in your ssh_config, then try: ${command}`,
     });
   }
-  throw new UsageError(`${name}: OpenSSH rejects the SSH settings:\n${stderr.trim()}`, {
-    hint: `correct them, then try: ${command}`,
-  });
+  throw new UsageError(
+    `${name}: OpenSSH rejects the SSH settings:\n${stderr.replaceAll(/^(debug\d:|OpenSSH_).*\s*/gm, '').trim()}`,
+    {
+      hint: `correct them, then try: ${command}`,
+    },
+  );
 }

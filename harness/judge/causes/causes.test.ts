@@ -59,8 +59,8 @@ describe('nine failures with kube-vip', () => {
 
   test('have remedies with the present values, and what they improve', () => {
     expect(causes.map(({ remedy }) => remedy)).toEqual([
-      'Set vip_leaseduration=18 (now 15), vip_renewdeadline=8 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 23.4 s instead of 24.8 s.',
-      'Set --election-timeout=1000 for etcd (now 2500): a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.',
+      'Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.',
+      'Set --election-timeout=1000 and --heartbeat-interval=100 for etcd (timeout now 2500), if its network and disks answer within 100 ms: a renewal then waits for up to 7 s instead of 10 s, and the holder keeps the VIP.',
     ]);
   });
 
@@ -147,7 +147,7 @@ test.each([
   ],
   [
     'v1.34.3-long-lease',
-    'Set --leader-elect-lease-duration=15s (now 90s), --leader-elect-renew-deadline=10s (now 60s), --leader-elect-retry-period=1s (now 2s) for kube-controller-manager and kube-scheduler: another one takes over within 20.4 s instead of 1 min 40 s.',
+    'Set --leader-elect-lease-duration=15s (now 90s), --leader-elect-renew-deadline=10s (now 60s), --leader-elect-retry-period=1s (now 2s) for kube-controller-manager and kube-scheduler: another one takes over within 20.4 s instead of 1 min 40 s. In return, they restart whenever the API is away for longer than the renew deadline.',
   ],
 ])('%s has a remedy', (name, remedy) => {
   expect(judgeRun(recorded(name)).causes?.map((cause) => cause.remedy)).toEqual([remedy]);
@@ -231,7 +231,7 @@ test('kube-vip has ended on all hosts, and kubelet does not restart it yet', () 
   const cause = causes.find(({ name }) => name === 'restart-back-off');
   expect(cause?.steps.map(({ log }) => log?.host)).toEqual(['cp-a', 'cp-b', 'cp-c']);
   expect(cause?.remedy).toBe(
-    'Set vip_leaseduration=18 (now 5), vip_renewdeadline=8 and vip_retryperiod=1: kube-vip then ends less often, and kubelet does not delay its restart for up to 20.0 s.',
+    'Set vip_leaseduration=24 (now 5), vip_renewdeadline=11 and vip_retryperiod=1: kube-vip then ends less often, and kubelet does not delay its restart for up to 20.0 s.',
   );
 });
 
@@ -282,7 +282,9 @@ describe('kube-vip as a DaemonSet', () => {
   test('keeps the VIP on a host whose apiserver was killed', () => {
     const [cause, ...others] = judgeRun(recorded(name)).causes ?? [];
     expect([cause?.name, others]).toEqual(['kube-vip-keeps-lease', []]);
-    expect(cause?.remedy).toContain('KUBERNETES_SERVICE_HOST=127.0.0.1 and KUBERNETES_SERVICE_PORT=6443');
+    expect(cause?.remedy).toMatch(
+      /KUBERNETES_SERVICE_HOST from the field status.hostIP .* KUBERNETES_SERVICE_PORT=6443/,
+    );
   });
 
   test('is not blamed for that if it uses the apiserver on its own host', () => {

@@ -78,7 +78,7 @@ describe('kubelet', () => {
     expect(cause?.scenarios).toEqual(['kill-apiserver-on-vip-holder']);
     expect(cause?.steps.map(({ log }) => log?.host)).toEqual(['cp-a', 'cp-b']);
     expect(cause?.effectMs).toBe(80_000);
-    expect(cause?.remedy).toMatch(/^Set vip_leaseduration=18 \(now 15\)/);
+    expect(cause?.remedy).toMatch(/^Set vip_leaseduration=24 \(now 15\)/);
   });
 
   test('is no cause if another host could take the VIP, or if nothing misses the program', () => {

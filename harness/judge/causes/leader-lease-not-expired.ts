@@ -98,5 +98,5 @@ function remedyFor(topology: Description): string | undefined {
   const settings = longer.map(
     ({ timer, flag, ms }) => `${flag}=${ms / 1000}s (now ${(timerOf(topology, timer)?.value ?? 0) / 1000}s)`,
   );
-  return `Set ${settings.join(', ')} for kube-controller-manager and kube-scheduler: another one takes over within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}.`;
+  return `Set ${settings.join(', ')} for kube-controller-manager and kube-scheduler: another one takes over within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. In return, they restart whenever the API is away for longer than the renew deadline.`;
 }

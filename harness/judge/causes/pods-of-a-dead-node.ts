@@ -90,5 +90,5 @@ function remedyFor({ run: { topology } }: ScenarioRecord, { fault, node }: Failu
   if (!now || now.value <= BETTER_GRACE_MS) return undefined;
   const beforeMs = endpointsRemoved(topology).ms;
   const afterMs = beforeMs - now.value + BETTER_GRACE_MS;
-  return `Set --node-monitor-grace-period=${BETTER_GRACE_MS / 1000}s (now ${now.value / 1000}s) for every kube-controller-manager: requests then fail for up to ${formatDuration(afterMs)} after a node has died, instead of ${formatDuration(beforeMs)}.`;
+  return `Set --node-monitor-grace-period=${BETTER_GRACE_MS / 1000}s (now ${now.value / 1000}s) for every kube-controller-manager: requests then fail for up to ${formatDuration(afterMs)} after a node has died, instead of ${formatDuration(beforeMs)}. Only if kubelets are never without the API for more than 10 s, also in a failover: otherwise healthy nodes become NotReady.`;
 }

@@ -1,6 +1,7 @@
 // Finds problems of a running etcd from its own status.
 import type { EtcdMemberState, EtcdState } from '../../model/inspection.ts';
 import type { LintFinding } from '../../model/lint.ts';
+import { lintVersion } from './etcd-defects.ts';
 
 const MIB = 1024 * 1024;
 /** Of the quota. */
@@ -11,10 +12,6 @@ const ONE_BY_ONE = 'one member at a time, the leader last, because a member does
 
 const FULL = ['https://github.com/k3s-io/k3s/issues/4787', 'https://github.com/beclab/Olares/issues/3142'];
 const INCONSISTENT = ['https://github.com/etcd-io/etcd/issues/13766'];
-const ZOMBIES = [
-  'https://github.com/etcd-io/etcd/issues/20967',
-  'https://github.com/k3s-io/k3s/issues/13485',
-];
 
 export function lintEtcd({
   members,
@@ -50,7 +47,10 @@ export function lintEtcd({
     ),
     ...(versions.length > 1 ? [differ] : []),
     ...alarms.map(lintAlarm),
-    ...members.flatMap((member) => [...lintSize(member), ...lintVersion(member)]),
+    ...members.flatMap((member) => [
+      ...lintSize(member),
+      ...lintVersion(member, members.length + silent.length === 1),
+    ]),
   ];
 }
 
@@ -101,37 +101,6 @@ export function lintSize({
         ? `only ${mebibytes(usedBytes)} are in use: defragment (${ONE_BY_ONE})`
         : 'find out which objects fill it, or raise --quota-backend-bytes (etcd recommends at most 8 GiB)',
       seenIn: FULL,
-    },
-  ];
-}
-
-function lintVersion({ host, version }: EtcdMemberState): readonly LintFinding[] {
-  const [, patch = ''] = /^3\.5\.(\d+)/.exec(version) ?? [];
-  if (patch === '') return [];
-  if (Number(patch) <= 2) {
-    return [
-      {
-        id: 'etcd-loses-consistency',
-        severity: 'mistake',
-        where: host,
-        what: `etcd has version ${version}`,
-        consequence: 'if it is killed under load, its data can differ from that of the other members',
-        remedy: 'upgrade to the latest 3.5',
-        seenIn: INCONSISTENT,
-      },
-    ];
-  }
-  if (Number(patch) >= 26) return [];
-  return [
-    {
-      id: 'etcd-before-3.6',
-      severity: 'note',
-      where: host,
-      what: `etcd has version ${version}`,
-      consequence:
-        'an upgrade to 3.6, which comes with Kubernetes v1.34, can bring back members that were removed long ago, and cost the quorum',
-      remedy: 'upgrade to 3.5.26 or newer first (etcd.io: "Avoiding Zombie Cluster Members")',
-      seenIn: ZOMBIES,
     },
   ];
 }

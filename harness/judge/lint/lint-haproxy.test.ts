@@ -33,7 +33,7 @@ const idsIn = (text: string, ...confs: readonly string[]): readonly string[] =>
   findingsIn(text, ...confs).findings.map(({ severity, id }) => `${severity} ${id}`);
 
 test('a good configuration has no findings', () => {
-  expect(findingsIn(GOOD)).toEqual({ findings: [], unrelated: [] });
+  expect(findingsIn(GOOD)).toMatchObject({ findings: [], files: ['haproxy.cfg'] });
 });
 
 test.each([
@@ -97,30 +97,27 @@ describe('only backends that serve the API are checked', () => {
     ['k8s-dashboard-api', '10.0.0.11:8443', false],
     ['k0s-api-join', '10.0.0.11:9443', false],
   ])('%s with %s: %s', (name, server, isApi) => {
-    const { findings, unrelated } = findingsIn(backend(name, server));
+    const { findings, files } = findingsIn(backend(name, server));
     expect(findings.some(({ id }) => id === 'balancer-without-check')).toBe(isApi);
-    expect(unrelated).toEqual(isApi ? [] : ['haproxy.cfg']);
+    expect(files).toEqual(isApi ? ['haproxy.cfg'] : []);
   });
 
   test.each([
     [
       'a frontend with port 6443',
-      'frontend in\n bind :6443\n use_backend lb\nbackend lb\n server a 10.0.0.11:443\n',
+      'frontend in\n bind :6443\n use_backend lb\nbackend lb\n server a 10.0.0.11:443\n server b 10.0.0.12:443\n',
     ],
-    ['a server without a port', 'listen lb\n bind 10.0.0.1:6443\n server a 10.0.0.11\n'],
+    ['a server without a port', 'listen lb\n bind 10.0.0.1:6443\n server a 10.0.0.11\n server b 10.0.0.12\n'],
     [
       'a check of /readyz',
-      'backend lb\n option httpchk GET /readyz\n server a 10.0.0.11:443\n server b 10.0.0.12:443 check check-ssl\n',
+      'backend lb\n option httpchk GET /readyz\n server a 10.0.0.11:443\n server b 10.0.0.12:443 check check-ssl verify none\n',
     ],
   ])('%s identifies it', (_, text) => {
     expect(idsIn(text)).toEqual(['weakness balancer-without-check']);
   });
 
   test('servers in a peers section are no backend', () => {
-    expect(findingsIn('peers lb\n  server lb1 10.0.0.1:6443\n')).toEqual({
-      findings: [],
-      unrelated: ['haproxy.cfg'],
-    });
+    expect(findingsIn('peers lb\n  server lb1 10.0.0.1:6443\n')).toMatchObject({ findings: [], files: [] });
   });
 });
 

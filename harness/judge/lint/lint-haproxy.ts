@@ -2,19 +2,16 @@
 import { servesApi } from '../../config/haproxy/api-backends.ts';
 import { type Backend, parseHaproxyCfg } from '../../config/haproxy/haproxy-cfg.ts';
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
-import type { LintFinding } from '../../model/lint.ts';
-import { lintHealthCheck } from './lint-health-check.ts';
+import type { FileReading, LintFinding } from '../../model/lint.ts';
+import { count } from '../../util/text.ts';
+import { IS_HEALTH_PUBLIC, type Known, withCondition } from './known.ts';
+import { HAPROXY_CERTIFICATE, hasCredentials, lintHealthCheck } from './lint-health-check.ts';
 import type { ConfFile } from './lint-keepalived.ts';
+import { CURL_CERTIFICATE } from './lint-requests.ts';
 
 export interface CfgFile {
   readonly file: string;
   readonly text: string;
-}
-
-export interface HaproxyFindings {
-  readonly findings: readonly LintFinding[];
-  /** Files without a backend that serves the API. */
-  readonly unrelated: readonly string[];
 }
 
 /** The lease of controller-manager and scheduler: until then, none of them has to be replaced. */
@@ -23,17 +20,35 @@ const SLOW_MS = 15_000;
 const KEEPALIVE_MS = 30_000;
 
 /** @param confs keepalived.conf files of the same hosts, if there are any */
-export function lintHaproxyFiles(files: readonly CfgFile[], confs: readonly ConfFile[]): HaproxyFindings {
-  const unrelated: string[] = [];
+export function lintHaproxyFiles(
+  files: readonly CfgFile[],
+  confs: readonly ConfFile[],
+  known: Known = {},
+): FileReading {
+  const [read, checked, notChecked]: [string[], string[], string[]] = [[], [], []];
   const findings = files.flatMap(({ file, text }) => {
-    const { backends, gaps } = parseHaproxyCfg(text);
+    const { backends, gaps, verify } = parseHaproxyCfg(text);
     const serving = backends.filter(servesApi);
-    if (serving.length === 0) unrelated.push(file);
+    if (serving.length === 0) notChecked.push(`no backend in ${file} serves the Kubernetes API`);
+    else read.push(file);
+    for (const backend of serving) {
+      const { name, line, servers, check } = backend;
+      checked.push(
+        `${file}:${line}: HAProxy's ${name} with ${count(servers.length, 'server')}${known.distribution ? ` of ${known.distribution}` : ''}`,
+      );
+      if (check.kind === 'other' || servers.some((one) => one.isCheckedElsewhere))
+        notChecked.push(`what the health checks of ${name} prove`);
+      else if (check.kind === 'http' && !hasCredentials(backend) && known.isHealthPublic === undefined)
+        notChecked.push(IS_HEALTH_PUBLIC);
+    }
     return [
       ...serving.flatMap((backend) =>
-        lintBackend(backend).map((finding) => ({ ...finding, where: `${file}:${backend.line}` })),
+        [...lintServers(backend, verify, gaps.length > 0), ...lintBackend(backend, known)].map((finding) => ({
+          ...finding,
+          where: `${file}:${backend.line}`,
+        })),
       ),
-      ...lintKeepalivedCheck(serving, file, confs),
+      ...lintKeepalivedCheck(serving, file, confs, known),
       ...gaps.map(({ line, what }): LintFinding => ({
         id: 'not-read',
         severity: 'note',
@@ -44,16 +59,48 @@ export function lintHaproxyFiles(files: readonly CfgFile[], confs: readonly Conf
       })),
     ];
   });
-  return { findings, unrelated };
+  return { files: read, findings, checked, notChecked };
 }
 
 type Finding = Omit<LintFinding, 'where'>;
 
-function lintBackend(backend: Backend): Finding[] {
+/** @param isPartial some lines of the file were not read */
+function lintServers({ name, servers, check }: Backend, verify: string, isPartial: boolean): Finding[] {
+  const findings: Finding[] = [];
+  const encrypted = servers.filter(
+    ({ usesTls, checksTls, isChecked }) =>
+      usesTls || (isChecked && (checksTls || check.connect?.tls === true)),
+  );
+  if (
+    encrypted.some(
+      ({ verifyWithoutCa }) => verifyWithoutCa !== undefined && (verifyWithoutCa || verify) === 'required',
+    )
+  ) {
+    findings.push({
+      id: 'balancer-does-not-start',
+      severity: 'mistake',
+      what: `${name} uses TLS to its servers, with neither ca-file nor verify none`,
+      consequence: 'HAProxy rejects the file and does not start',
+      remedy: "add ca-file with the cluster's CA to the servers, or verify none",
+    });
+  }
+  if (servers.length === 1 && !isPartial && !servers.some(({ mayBeSeveral }) => mayBeSeveral)) {
+    findings.push({
+      id: 'balancer-one-server',
+      severity: 'weakness',
+      what: `${name} has only one server`,
+      consequence: 'clients have no API while that apiserver is down',
+      remedy: 'add a server line for every control-plane node',
+    });
+  }
+  return findings;
+}
+
+function lintBackend(backend: Backend, known: Known): Finding[] {
   const { name, servers } = backend;
   const unchecked = servers.filter(({ isChecked }) => !isChecked).map((server) => server.name);
   if (unchecked.length === 0) {
-    return [...lintHealthCheck(backend), ...lintNotice(backend), ...lintTransport(backend)];
+    return [...lintHealthCheck(backend, known), ...lintNotice(backend), ...lintTransport(backend)];
   }
   return [
     {
@@ -61,7 +108,11 @@ function lintBackend(backend: Backend): Finding[] {
       severity: 'weakness',
       what: `${name} does not check ${unchecked.join(', ')}`,
       consequence: 'clients are still sent there when it is down',
-      remedy: 'add check to the server, with option httpchk GET /readyz',
+      remedy: withCondition(
+        'use option httpchk GET /readyz, and check check-ssl verify none on-marked-down shutdown-sessions on all servers',
+        HAPROXY_CERTIFICATE,
+        known,
+      ),
     },
     ...lintTransport(backend),
   ];
@@ -79,7 +130,9 @@ function lintNotice({ name, check, servers }: Backend): Finding[] {
       severity: isSilentSlow ? 'weakness' : 'note',
       what: `${name} notices a ${isSilentSlow ? 'silent host' : 'hanging apiserver'} after up to ${(isSilentSlow ? silentMs : hungMs) / 1000} s`,
       consequence: 'until then, some new clients are sent to it and wait',
-      remedy: isSilentSlow ? 'shorten the checks, for example inter 2s fall 3' : 'set timeout check 2s',
+      remedy: isSilentSlow
+        ? 'shorten the checks, for example inter 2s fall 3 and timeout check 2s'
+        : 'set timeout check 2s',
     });
   }
   if (!servers.every(({ endsSessions }) => endsSessions)) {
@@ -133,12 +186,15 @@ function lintKeepalivedCheck(
   serving: readonly Backend[],
   file: string,
   confs: readonly ConfFile[],
+  known: Known,
 ): LintFinding[] {
   const ports = serving.flatMap(({ frontends }) => frontends.flatMap((frontend) => frontend.ports));
   const scripts = confs.flatMap(({ text, ...source }) =>
     parseKeepalivedConf(text, source).flatMap(({ trackScripts }) => trackScripts),
   );
-  const ignores = scripts.filter(({ command }) => ignoresBalancer(command, ports));
+  const ignores = scripts.filter(
+    ({ command, content }) => !content?.includes('$') && ignoresBalancer(content ?? command, ports),
+  );
   if (serving.length === 0 || scripts.length === 0 || ignores.length < scripts.length) return [];
   return [
     {
@@ -147,12 +203,16 @@ function lintKeepalivedCheck(
       where: file,
       what: 'no check script of keepalived looks at HAProxy',
       consequence: 'the VIP stays on a host whose HAProxy is down, and no client reaches the API',
-      remedy: `let a vrrp_script request https://127.0.0.1:${ports[0] ?? 8443}/readyz`,
+      remedy: withCondition(
+        `if HAProxy listens on 127.0.0.1, let a vrrp_script request https://127.0.0.1:${ports[0] ?? 8443}/readyz`,
+        CURL_CERTIFICATE,
+        known,
+      ),
     },
   ];
 }
 
-/** Only commands that name what they look at can be judged. The content of a script file is unknown. */
+/** Only commands that name what they look at can be judged. A variable in a script may stand for the port. */
 function ignoresBalancer(command: string, ports: readonly number[]): boolean {
   if (/haproxy/i.test(command) || ports.some((port) => new RegExp(`\\b${port}\\b`).test(command)))
     return false;

@@ -2,16 +2,32 @@
 import type { Backend } from '../../config/haproxy/haproxy-cfg.ts';
 import type { CheckRequest } from '../../config/haproxy/haproxy-checks.ts';
 import type { LintFinding } from '../../model/lint.ts';
+import { isPublicPath, type Known, withCondition } from './known.ts';
 
 type Finding = Omit<LintFinding, 'where'>;
 
-/** What Kubernetes allows clients without credentials to read: ClusterRole system:public-info-viewer. */
-const PUBLIC_PATH = /^\/(healthz|livez|readyz|version\/?)(\?|$)/;
 const REMEDY =
-  'use option httpchk, http-check send meth GET uri /readyz, and check-ssl verify none on the servers';
+  'replace the check by option httpchk, http-check send meth GET uri /readyz, and check-ssl verify none on the servers';
+export const HAPROXY_CERTIFICATE = 'crt on the servers';
 
 /** @param backend whose servers are all checked */
-export function lintHealthCheck({ name, check, servers }: Backend): Finding[] {
+export function lintHealthCheck(backend: Backend, known: Known): Finding[] {
+  const needs = hasCredentials(backend) ? { isHealthPublic: true } : known;
+  return flawsOf(backend, known).map((one) => ({
+    ...one,
+    remedy: withCondition(one.remedy, HAPROXY_CERTIFICATE, needs),
+  }));
+}
+
+export function hasCredentials({ check, servers }: Backend): boolean {
+  return (
+    check.request?.headers.includes('authorization') === true ||
+    servers.every((server) => server.hasCertificate)
+  );
+}
+
+function flawsOf(backend: Backend, known: Known): Finding[] {
+  const { name, check, servers } = backend;
   const { kind, request, accepts, connect } = check;
   // What answers on another port is unknown.
   const isElsewhere = servers.some(({ port, isCheckedElsewhere }) =>
@@ -25,7 +41,7 @@ export function lintHealthCheck({ name, check, servers }: Backend): Finding[] {
         'balancer-check-encrypted-twice',
         `${name} has option ssl-hello-chk and servers with check-ssl or ssl`,
         'the TLS hello is sent inside another TLS connection',
-        'remove option ssl-hello-chk, and add option httpchk GET /readyz',
+        'replace option ssl-hello-chk by option httpchk GET /readyz',
       ),
     ];
   }
@@ -43,9 +59,7 @@ export function lintHealthCheck({ name, check, servers }: Backend): Finding[] {
       ),
     ];
   }
-  const hasCredentials =
-    request.headers.includes('authorization') || servers.every((server) => server.hasCertificate);
-  const refusal = usesTls ? refusalOf(request, hasCredentials) : PLAIN_HTTP;
+  const refusal = usesTls ? refusalOf(request, hasCredentials(backend), known) : PLAIN_HTTP;
   if (refusal && !accepts(refusal.status)) {
     return [
       alwaysFails(refusal.id, `the HTTP checks of ${name} ${refusal.what}`, refusal.why, refusal.remedy),
@@ -84,13 +98,14 @@ const PLAIN_HTTP: Refusal = {
   id: 'balancer-check-without-tls',
   what: 'do not use TLS',
   why: 'an apiserver refuses them',
-  remedy: 'add check-ssl verify none to the servers',
+  remedy: 'add check-ssl verify none to the servers, and request GET /readyz',
 };
 
 /** How an apiserver with default settings refuses this request. */
 function refusalOf(
   { method, path, version, headers }: CheckRequest,
-  hasCredentials: boolean,
+  isKnownClient: boolean,
+  { isHealthPublic, distribution }: Known,
 ): Refusal | undefined {
   const id = 'balancer-check-refused';
   if (/^HTTP\/1\.[1-9]/.test(version) && !headers.includes('host')) {
@@ -102,7 +117,12 @@ function refusalOf(
       remedy: `remove ${version}, or add http-check send hdr Host kubernetes`,
     };
   }
-  if (hasCredentials || (method === 'GET' && PUBLIC_PATH.test(path))) return undefined;
+  if (isKnownClient) return undefined;
+  if (isHealthPublic === false) {
+    const why = `${distribution ?? 'this cluster'} answers 401, unless anonymous requests were enabled`;
+    return { status: 401, id, what: 'have no credentials', why, remedy: 'request GET /readyz' };
+  }
+  if (method === 'GET' && isPublicPath(path)) return undefined;
   return {
     status: 403,
     id,

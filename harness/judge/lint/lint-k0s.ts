@@ -1,39 +1,79 @@
 // Finds settings of k0s with which workers or clients depend on a single controller.
-import type { K0sConfig } from '../../config/k0s-config.ts';
+import ipaddr from 'ipaddr.js';
+import {
+  hasK0sProxy,
+  type K0sConfig,
+  type K0sHost,
+  k0sInstances,
+  keepalivedOf,
+} from '../../config/k0s-config.ts';
+import { isUnknown } from '../../config/placeholders.ts';
+import { isMapping } from '../../config/yaml-documents.ts';
 import { DISTRIBUTIONS } from '../../model/distributions.ts';
-import { bySeverity, type LintFinding } from '../../model/lint.ts';
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import { type FileReading, type LintFinding, lintMemberCount } from '../../model/lint.ts';
+import { count } from '../../util/text.ts';
 import { lintPeers } from './lint-peers.ts';
 
-/** Of the first VRRP instance; further ones count upwards. */
-const FIRST_ROUTER_ID = 51;
+type Finding = Omit<LintFinding, 'where'>;
 
 /** @param configs one for each controller, or one for all */
-export function lintK0s(configs: readonly K0sConfig[]): readonly LintFinding[] {
+export function lintK0s(configs: readonly K0sConfig[]): FileReading {
+  const ofControllers = configs.filter(({ hosts }) => !hosts);
   // k0s gives all controllers the same priority, which is worth no note.
-  const mistakes = lintPeers(configs.flatMap(instancesOf), ({ host }) => host)
+  const mistakes = lintPeers(
+    ofControllers.flatMap((one) => k0sInstances(one, one.files.join())),
+    ({ host }) => host,
+  )
     .filter(({ severity }) => severity !== 'note')
     .map((finding) => ({ ...finding, remedy: withKeysOfK0s(finding.remedy) }));
-  return bySeverity([...configs.flatMap(lintController), ...mistakes]);
+  const own = configs.flatMap((one) =>
+    [...lintController(one), ...lintVrrp(one), ...lintHosts(one)].map((finding) => ({
+      ...finding,
+      where: one.files.join(', '),
+    })),
+  );
+  return {
+    files: configs.flatMap(({ files }) => files),
+    findings: [...own, ...mistakes],
+    checked: configs.map(
+      (one) =>
+        `${one.files.join(', ')}: ${one.hosts ? `k0sctl with ${count(controllersOf(one).length, 'controller')}` : 'k0s'}`,
+    ),
+    notChecked: [
+      ...configs.flatMap(({ files, spec }) =>
+        placeholdersIn(spec, 'spec').map((text) => `${files.join(', ')}: ${text}`),
+      ),
+      ...(ofControllers.length === 1 ? ['the other controllers, and how many there are'] : []),
+    ],
+  };
 }
 
-function lintController({ file: where, spec, controllers }: K0sConfig): readonly LintFinding[] {
-  const { api, network, storage } = spec ?? {};
+function placeholdersIn(value: unknown, key: string): readonly string[] {
+  if (isUnknown(value)) return [`${key}, which is the placeholder ${String(value)}`];
+  if (Array.isArray(value)) return value.flatMap((one) => placeholdersIn(one, key));
+  return isMapping(value) ? Object.entries(value).flatMap(([name, one]) => placeholdersIn(one, name)) : [];
+}
+
+function controllersOf({ hosts = [] }: K0sConfig): readonly K0sHost[] {
+  return hosts.filter(({ isController }) => isController);
+}
+
+function lintController(config: K0sConfig): readonly Finding[] {
+  const { api, network, storage } = config.spec ?? {};
   const hasAddress = Boolean(api?.externalAddress);
-  const hasOwnBalancers = network?.nodeLocalLoadBalancing?.enabled === true;
-  const { enabled, keepalived } = network?.controlPlaneLoadBalancing ?? {};
-  const findings: LintFinding[] = [];
-  if (hasAddress && hasOwnBalancers) {
+  const hasOwnBalancers = network?.nodeLocalLoadBalancing?.enabled;
+  const findings: Finding[] = [];
+  if (hasAddress && hasOwnBalancers === true) {
     findings.push({
-      ...{ id: 'k0s-two-ways-to-the-api', severity: 'mistake', where },
+      ...{ id: 'k0s-two-ways-to-the-api', severity: 'mistake' },
       what: 'spec.api.externalAddress is set, and nodeLocalLoadBalancing is enabled',
       consequence: 'k0s rejects this configuration and does not start',
-      remedy: 'remove one of them',
+      remedy: 'set nodeLocalLoadBalancing.enabled to false, if the external address leads to all controllers',
     });
   }
-  if (!hasAddress && !hasOwnBalancers && controllers !== 1) {
+  if (!hasAddress && !hasOwnBalancers && controllersOf(config).length !== 1) {
     findings.push({
-      ...{ id: 'k0s-workers-use-one-controller', severity: 'weakness', where },
+      ...{ id: 'k0s-workers-use-one-controller', severity: 'weakness' },
       what: 'neither spec.api.externalAddress nor nodeLocalLoadBalancing is set',
       consequence:
         'each worker uses only the controller through which it joined, and becomes NotReady when that fails',
@@ -42,15 +82,15 @@ function lintController({ file: where, spec, controllers }: K0sConfig): readonly
   }
   if (storage?.type === 'kine' && /^(sqlite:|$)/.test(storage.kine?.dataSource ?? '')) {
     findings.push({
-      ...{ id: 'k0s-sqlite', severity: 'weakness', where },
+      ...{ id: 'k0s-sqlite', severity: 'weakness' },
       what: 'the cluster is stored in SQLite',
       consequence: 'no other controller can join, so the API fails with this one',
       remedy: 'set spec.storage.type to etcd, in a new cluster',
     });
   }
-  if (enabled && keepalived?.vrrpInstances?.length && !keepalived.virtualServers?.length) {
+  if (hasK0sProxy(config)) {
     findings.push({
-      ...{ id: 'k0s-proxy-keeps-lost-apiserver', severity: 'weakness', where },
+      ...{ id: 'k0s-proxy-keeps-lost-apiserver', severity: 'weakness' },
       what: `the proxy behind the VIP uses the apiserver of a silent controller for up to ${DISTRIBUTIONS.k0s.proxyNoticeMs / 1000} s`,
       consequence:
         'after a power cut or a network failure, some new connections hang although the VIP has moved',
@@ -60,18 +100,103 @@ function lintController({ file: where, spec, controllers }: K0sConfig): readonly
   return findings;
 }
 
-function instancesOf({ file, spec }: K0sConfig): readonly VrrpInstance[] {
-  const { enabled, keepalived } = spec?.network?.controlPlaneLoadBalancing ?? {};
-  return ((enabled && keepalived?.vrrpInstances) || []).map((one, index) => ({
-    ...{ host: file, address: '0.0.0.0', name: `vrrpInstances[${index}]` },
-    ...{ state: 'BACKUP', priority: 200, preempt: true, trackScripts: [] },
-    virtualRouterId: one.virtualRouterID || FIRST_ROUTER_ID + index,
-    advertIntervalS: one.advertIntervalSeconds || 1,
-    virtualAddresses: one.virtualIPs ?? [],
-    authentication: String(one.authPass ?? ''),
-    ...(one.unicastSourceIP && { sourceAddress: one.unicastSourceIP }),
-    ...(one.unicastPeers?.length && { unicastPeers: one.unicastPeers }),
-  }));
+/** What k0s refuses (pkg/apis/k0s/v1beta1/cplb.go), and an own address that is the VIP. */
+function lintVrrp(config: K0sConfig): readonly Finding[] {
+  const instances = k0sInstances(config, '');
+  const refused = instances.flatMap(
+    ({ name, authentication = '', virtualAddresses, virtualRouterId, unicastPeers, sourceAddress = '' }) => {
+      const isCidr = (address: string): boolean => isUnknown(address) || ipaddr.isValidCIDR(address);
+      const rules = [
+        [
+          isUnknown(authentication) || /^.{1,8}$/.test(authentication),
+          'authPass',
+          '1 to 8 characters, the same on every controller',
+        ],
+        [
+          virtualAddresses.length > 0 && virtualAddresses.every(isCidr),
+          'virtualIPs',
+          'addresses with their prefix length, such as 10.0.0.10/24',
+        ],
+        [virtualRouterId >= 1 && virtualRouterId <= 255, 'virtualRouterID', 'a number from 1 to 255'],
+        [
+          !unicastPeers || isUnknown(sourceAddress) || ipaddr.isValid(sourceAddress),
+          'unicastSourceIP',
+          "the controller's own address",
+        ],
+        [
+          !unicastPeers?.includes(sourceAddress),
+          'unicastPeers',
+          'the addresses of the other controllers only',
+        ],
+      ] as const;
+      return rules
+        .filter(([isKept]) => !isKept)
+        .map(([, key, expected]): Finding => ({
+          ...{ id: 'k0s-does-not-start', severity: 'mistake' },
+          what: `${name} has no valid ${key}`,
+          consequence: 'k0s rejects this configuration and does not start',
+          remedy: `set ${key} to ${expected}`,
+        }));
+    },
+  );
+  const address = config.spec?.api?.address;
+  if (
+    !instances.some(({ virtualAddresses }) => virtualAddresses.some((one) => one.split('/')[0] === address))
+  )
+    return refused;
+  return [
+    ...refused,
+    {
+      ...{ id: 'k0s-address-is-vip', severity: 'mistake' },
+      what: 'spec.api.address is the VIP',
+      consequence:
+        'all controllers announce one address, so load balancers and konnectivity find only one of them',
+      remedy:
+        'set spec.api.address to "", so that each controller uses its own, and list the VIP in spec.api.sans',
+    },
+  ];
+}
+
+/** What follows from the hosts of k0sctl. */
+function lintHosts(config: K0sConfig): readonly Finding[] {
+  const controllers = controllersOf(config);
+  const { api, storage } = config.spec ?? {};
+  const { vrrpInstances, virtualServers } = keepalivedOf(config);
+  const hasOwnEtcd =
+    controllers.length > 0 && (storage?.type ?? 'etcd') === 'etcd' && !storage?.etcd?.externalCluster;
+  const findings: Finding[] = hasOwnEtcd
+    ? lintMemberCount(controllers.length).map((one) => ({
+        ...one,
+        remedy: one.remedy.replace('members', 'controllers'),
+      }))
+    : [];
+  if (controllers.length < 2) return findings;
+  if (controllers.some(({ addresses }) => addresses.includes(api?.externalAddress ?? ''))) {
+    findings.push({
+      ...{ id: 'k0s-workers-use-one-controller', severity: 'weakness' },
+      what: 'spec.api.externalAddress is the address of one controller',
+      consequence: 'all workers lose the API with that controller',
+      remedy: 'set it to a load balancer that leads to ports 6443, 8132 and 9443 of all controllers',
+    });
+  }
+  if (vrrpInstances?.some(({ unicastSourceIP }) => unicastSourceIP)) {
+    findings.push({
+      ...{ id: 'k0s-one-unicast-source', severity: 'mistake' },
+      what: 'k0sctl gives all controllers the same unicastSourceIP and unicastPeers',
+      consequence: "the others have one controller's address as their source, and none sends adverts to it",
+      remedy:
+        'give each controller its own k0s.yaml; or, if the network carries multicast, set unicastSourceIP to "" and unicastPeers to []',
+    });
+  }
+  if (virtualServers?.length && controllers.some(({ isWorker }) => isWorker)) {
+    findings.push({
+      ...{ id: 'k0s-virtual-servers-on-workers', severity: 'mistake' },
+      what: 'virtualServers are set, and controllers are workers too',
+      consequence: 'k0s does not support this, and clients of the VIP may not reach the API',
+      remedy: 'use hosts with the role controller, or a load balancer outside the cluster',
+    });
+  }
+  return findings;
 }
 
 /** Keyword of keepalived.conf → key of k0s.yaml. */

@@ -8,28 +8,23 @@ import {
   type TrackScript,
   type VrrpInstance,
 } from '../../model/vrrp.ts';
-import { type Candidate, electHolders, failsOnStatus, requestsOf } from '../expectations/election.ts';
+import { type Candidate, electHolders, requestsOf } from '../expectations/election.ts';
+import { type Known, withCondition } from './known.ts';
+import { CURL_CERTIFICATE, lintRequests } from './lint-requests.ts';
 
 /** Where a finding about an instance, or about a script that it tracks, is located. */
 export type PlaceOf = (instance: VrrpInstance, script?: TrackScript) => string;
 
+type Finding = Omit<LintFinding, 'where'>;
+
 const HEALTH_REQUEST = /\/(healthz|livez|readyz)\b/;
 
-export function lintScript(script: TrackScript, where: string): LintFinding[] {
+export function lintScript(script: TrackScript, instance: VrrpInstance, known: Known): Finding[] {
   const { name, intervalS, timeoutS, weight, reverse = false } = script;
   const requests = requestsOf(script);
   const asksForHealth = requests.some((request) => HEALTH_REQUEST.test(request));
-  const findings: LintFinding[] = [];
-  const found = (finding: Omit<LintFinding, 'where'>): number => findings.push({ ...finding, where });
-  if (requests.length > 0 && !requests.some(failsOnStatus) && !readsResponse(script)) {
-    found({
-      id: 'check-ignores-errors',
-      severity: 'mistake',
-      what: `vrrp_script ${name} uses curl without -f`,
-      consequence: 'an apiserver that responds with HTTP 500 counts as healthy and keeps the VIP',
-      remedy: 'add -f',
-    });
-  }
+  const findings = [...lintRequests(script, known)];
+  const found = (finding: Finding): number => findings.push(finding);
   if (asksForHealth && requests.some((request) => /(127\.0\.0\.1|localhost):8080\b/.test(request))) {
     found({
       id: 'check-insecure-port',
@@ -37,7 +32,7 @@ export function lintScript(script: TrackScript, where: string): LintFinding[] {
       what: `vrrp_script ${name} checks the apiserver's insecure port 8080`,
       consequence:
         'Kubernetes v1.20 removed this port, so the check always fails on every host, and the failure of an apiserver does not move the VIP',
-      remedy: 'check https://127.0.0.1:6443/healthz with -k',
+      remedy: withCondition('check https://127.0.0.1:6443/healthz with -k', CURL_CERTIFICATE, known),
     });
   }
   if (reverse) {
@@ -62,7 +57,8 @@ export function lintScript(script: TrackScript, where: string): LintFinding[] {
     });
   }
   // Checks of a process or port only fail on one host at a time.
-  if (weight === 0 && asksForHealth) {
+  const willAsk = findings.some(({ id }) => id === 'check-ignores-errors' || id === 'check-refused');
+  if (weight === 0 && (asksForHealth || willAsk) && wouldUseWeight(instance)) {
     found({
       id: 'check-without-weight',
       severity: 'note',
@@ -75,9 +71,9 @@ export function lintScript(script: TrackScript, where: string): LintFinding[] {
   return findings;
 }
 
-/** Whether the script looks at the status or the body itself. */
-function readsResponse({ command, content = '' }: TrackScript): boolean {
-  return /http_code|response_code|\bgrep\b|\$\(|`/.test(`${command}\n${content}`);
+/** Otherwise a check with a weight would no longer move the VIP. */
+function wouldUseWeight({ preempt, preemptDelayS = 0, priority, syncGroup }: VrrpInstance): boolean {
+  return preempt && preemptDelayS === 0 && priority !== PRIORITY_OF_OWNER && syncGroup === undefined;
 }
 
 const REASONS: Readonly<Record<IgnoredCheck['reason'], { because: string; remedy: string }>> = {

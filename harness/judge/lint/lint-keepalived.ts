@@ -2,8 +2,10 @@
 import { type ConfSource, readKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { LintFinding } from '../../model/lint.ts';
 import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
+import { type Known, withCondition } from './known.ts';
 import { lintIgnoredChecks, lintScript, lintWeights, type PlaceOf } from './lint-keepalived-checks.ts';
 import { lintPeers, virtualRouters } from './lint-peers.ts';
+import { CURL_CERTIFICATE } from './lint-requests.ts';
 
 export interface ConfFile extends ConfSource {
   readonly text: string;
@@ -13,9 +15,9 @@ export interface ConfFile extends ConfSource {
  * Checks the configuration files of one or more virtual routers.
  * @throws UsageError "<file>:<line>: …" for a file with which keepalived does not start
  */
-export function lintConfFiles(files: readonly ConfFile[]): LintFinding[] {
+export function lintConfFiles(files: readonly ConfFile[], known: Known = {}): LintFinding[] {
   const confs = files
-    .flatMap((file) => hostsOf(file, files.length === 1))
+    .flatMap((file) => confsByHost(file, files.length === 1))
     .map(({ text, ...source }) => ({ host: source.host, ...readKeepalivedConf(text, source) }));
   const places = new Map(confs.map((conf) => [conf.host, conf.places]));
   const placeOf: PlaceOf = ({ host, name }, script) =>
@@ -25,12 +27,13 @@ export function lintConfFiles(files: readonly ConfFile[]): LintFinding[] {
     ...lintInstances(
       confs.flatMap(({ instances }) => instances),
       placeOf,
+      known,
     ),
   ];
 }
 
 /** A file with "@ID" lines describes several hosts. They are all checked, unless the file's path names one of them. */
-function hostsOf(file: ConfFile, isOnly: boolean): readonly ConfFile[] {
+export function confsByHost(file: ConfFile, isOnly: boolean): readonly ConfFile[] {
   const named = [...file.text.matchAll(/^\s*@\^?(\S+)\s/gm)].map(([, id = '']) => id);
   const ids = [...new Set(named)];
   const own = file.configId ?? ids.find((id) => file.host.split(/[/.]/).includes(id));
@@ -45,12 +48,15 @@ function hostsOf(file: ConfFile, isOnly: boolean): readonly ConfFile[] {
 export function lintInstances(
   instances: readonly VrrpInstance[],
   placeOf: PlaceOf = ({ host }) => host,
+  known: Known = {},
 ): LintFinding[] {
   return [
     ...instances.flatMap((instance) => [
-      ...lintInstance(instance, instances, placeOf(instance)),
+      ...lintInstance(instance, instances, placeOf(instance), known),
       ...lintIgnoredChecks(instance, placeOf(instance)),
-      ...instance.trackScripts.flatMap((script) => lintScript(script, placeOf(instance, script))),
+      ...instance.trackScripts.flatMap((script) =>
+        lintScript(script, instance, known).map((one) => ({ ...one, where: placeOf(instance, script) })),
+      ),
     ]),
     ...lintPeers(instances, placeOf),
     ...virtualRouters(instances.filter(({ incomplete = false }) => !incomplete)).flatMap((peers) =>
@@ -59,7 +65,12 @@ export function lintInstances(
   ];
 }
 
-function lintInstance(instance: VrrpInstance, all: readonly VrrpInstance[], where: string): LintFinding[] {
+function lintInstance(
+  instance: VrrpInstance,
+  all: readonly VrrpInstance[],
+  where: string,
+  known: Known,
+): LintFinding[] {
   const { name, garpMasterRefreshS = 0, dropsPackets, incomplete = false } = instance;
   const findings = lintPreemption(instance, where);
   const found = (finding: Omit<LintFinding, 'where'>): number => findings.push({ ...finding, where });
@@ -90,7 +101,11 @@ function lintInstance(instance: VrrpInstance, all: readonly VrrpInstance[], wher
       severity: 'weakness',
       what: `vrrp_instance ${name} has no check script`,
       consequence: 'the VIP stays on a host whose apiserver is down, as long as keepalived is running there',
-      remedy: 'add a vrrp_script that checks the apiserver, and list it in track_script',
+      remedy: withCondition(
+        'add a vrrp_script that checks the apiserver, and list it in track_script',
+        CURL_CERTIFICATE,
+        known,
+      ),
     });
   }
   return findings;
@@ -113,6 +128,7 @@ function isChecked(instance: VrrpInstance, all: readonly VrrpInstance[]): boolea
 /** The settings that keep a better host from taking the VIP. They matter if a failed check only lowers a priority. */
 function lintPreemption(instance: VrrpInstance, where: string): LintFinding[] {
   const { name, preempt, preemptDelayS = 0, state, priority, trackScripts, otherChecks = [] } = instance;
+  const hasWeights = [...trackScripts, ...otherChecks].some(({ weight }) => weight !== 0);
   // keepalived.conf(5): "nopreempt … for this to work, the initial state must not be MASTER".
   if (!preempt && state === 'MASTER') {
     return [
@@ -123,11 +139,11 @@ function lintPreemption(instance: VrrpInstance, where: string): LintFinding[] {
         what: `vrrp_instance ${name} has nopreempt with state MASTER`,
         consequence:
           'keepalived ignores nopreempt when the initial state is MASTER, so the host takes the VIP back',
-        remedy: 'set state BACKUP on every host',
+        // Once nopreempt works, a check with a weight no longer moves the VIP.
+        remedy: hasWeights ? 'remove nopreempt on every host' : 'set state BACKUP on every host',
       },
     ];
   }
-  const hasWeights = [...trackScripts, ...otherChecks].some(({ weight }) => weight !== 0);
   if (!hasWeights || priority === PRIORITY_OF_OWNER) return [];
   const remedy = 'or remove the weight of the check so that a failure releases the VIP';
   if (!preempt) {
@@ -150,7 +166,7 @@ function lintPreemption(instance: VrrpInstance, where: string): LintFinding[] {
       where,
       what: `vrrp_instance ${name} has a preempt_delay of ${preemptDelayS} s`,
       consequence: `when a failed check lowers the priority of the VIP's holder, the host waits ${preemptDelayS} s before it takes over`,
-      remedy: `shorten preempt_delay, ${remedy}`,
+      remedy: `remove preempt_delay, ${remedy}`,
     },
   ];
 }

@@ -1,96 +1,190 @@
-// Finds settings of kube-vip with which two hosts hold the VIP after a network failure, or one whose apiserver has failed.
+// Checks the manifests of kube-vip: each by itself, and those of several hosts against each other.
+import { apiWayOf, distributionAt, mountedFrom } from '../../config/kube-vip/api-way.ts';
+import { type KubeVipManifest, OWN_HOST } from '../../config/kube-vip/manifests.ts';
+import { isJudgedVariable, isOn, MODES, timesIn, vipIn } from '../../config/kube-vip/settings.ts';
+import { isUnknown } from '../../config/placeholders.ts';
 import type { Description } from '../../model/description.ts';
-import { kubeVipDefaults, type KubeVipTimes, releasedWithinS, usesService } from '../../model/kube-vip.ts';
-import type { LintFinding } from '../../model/lint.ts';
-import { BETTER_SETTINGS, ownApiserverSettings } from '../causes/vip/kube-vip-settings.ts';
+import { KUBE_VIP_LEASE, kubeVipVersion, possibleKubeVipDefaults } from '../../model/kube-vip.ts';
+import type { FileReading, LintFinding } from '../../model/lint.ts';
+import { API_PORT } from '../../model/ports.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { etcdRequestMs } from '../expectations/timers.ts';
+import { CLOSED_NAMES, type Known, knownFrom, knownOf, LONG_ELECTION_MS } from './known.ts';
+import { lintTimes, lintWay } from './lint-kube-vip-lease.ts';
+import { isDecided, lintStart } from './lint-kube-vip-start.ts';
 
-/** kubeadm's certificate is valid for the name "kubernetes", which kube-vip's manifest maps to the host itself. */
-const HEALTH_CHECK =
-  'control_plane_health_check_address=https://kubernetes:6443/livez, and control_plane_health_check_ca_path to a mounted /etc/kubernetes/pki/ca.crt';
+const CHECK = 'control_plane_health_check';
+const MOUNT_CA = `${CHECK}_ca_path to the cluster's CA, such as a mounted /etc/kubernetes/pki/ca.crt`;
 
-export interface KubeVipManifest {
-  readonly file: string;
-  readonly image: string;
-  /** Its environment variables. */
-  readonly env: Readonly<Record<string, string>>;
-  /** Whether its container has /etc/kubernetes/admin.conf. */
-  readonly hasKubeconfig: boolean;
+/** @param given what other files tell */
+export function lintKubeVip(manifest: KubeVipManifest, given: Known): FileReading {
+  const { file, line, settings, image, unread, mounts = {} } = manifest;
+  const where = `${file}:${line}`;
+  const known = given.distribution ? given : knownOf(Object.values(mounts).map(distributionAt).find(Boolean));
+  const version = kubeVipVersion(image);
+  const findings = [...lintStart(manifest, where)];
+  const gaps = unread.map((source) => `the settings in ${source}, which is not among the files`);
+  for (const [name, value] of Object.entries(settings))
+    if (isUnknown(value) && isJudgedVariable(name)) gaps.push(`${name}, which is the placeholder ${value}`);
+  const mode = MODES.find((name) => isOn(settings[name]));
+  const isForApi = isOn(settings['cp_enable']) && mode !== undefined;
+  if (isForApi) {
+    if (version === undefined) gaps.push('what only some versions refuse, because the image has no version');
+    if (mode === 'vip_arp') findings.push(...lintElection(manifest, where, known, gaps));
+    else if (mode === 'bgp_enable') findings.push(...lintAnnouncement(manifest, where, known));
+    else gaps.push(`the failover with ${mode}`);
+  } else if (isDecided(manifest) && findings.length === 0)
+    gaps.push('this kube-vip is only for Services (cp_enable is not true)');
+  const name = `kube-vip${version === undefined ? '' : ` v${version}`}${mode ? ` with ${mode}` : ''}`;
+  return {
+    files: isForApi || findings.length > 0 ? [file] : [],
+    findings,
+    checked: isForApi ? [`${where}: ${name} for ${vipIn(settings) ?? 'the API'}`] : [],
+    notChecked: gaps.map((text) => `${where}: ${text}`),
+  };
 }
 
-export function lintKubeVip({ file, image, env, hasKubeconfig }: KubeVipManifest): readonly LintFinding[] {
-  if (env['vip_arp'] !== 'true') {
-    const isUnchecked = env['control_plane_health_check_address'] === undefined;
-    return env['bgp_enable'] === 'true' && env['cp_enable'] === 'true' && isUnchecked
-      ? [unchecked(file)]
-      : [];
+/** @param gaps gets what could not be checked */
+function lintElection(
+  manifest: KubeVipManifest,
+  where: string,
+  known: Known,
+  gaps: string[],
+): readonly LintFinding[] {
+  const { settings, image, unread } = manifest;
+  if (settings['leaderElectionType'] === 'etcd') {
+    gaps.push('its election through etcd');
+    return [];
   }
-  const defaults = kubeVipDefaults(image);
-  const time = (variable: string, key: keyof KubeVipTimes): number | undefined =>
-    env[variable] === undefined ? defaults?.[key] : Number(env[variable]);
-  return lintLease(
-    {
-      durationS: time('vip_leaseduration', 'durationS'),
-      renewDeadlineS: time('vip_renewdeadline', 'renewDeadlineS'),
-      retryPeriodS: time('vip_retryperiod', 'retryPeriodS'),
-      isThroughService: env['cp_enable'] === 'true' && !hasKubeconfig && usesService(env),
-    },
-    file,
+  const way = apiWayOf(manifest);
+  if (way.through === 'unknown') gaps.push(`whether it uses the apiserver of its own host: ${way.because}`);
+  // Without a version, a finding has to hold for the defaults of all.
+  const possible = (unread.length > 0 ? [undefined] : possibleKubeVipDefaults(image)).map((one) =>
+    timesIn(settings, one),
   );
+  const [first = [], ...others] = possible.map((times) => lintTimes(times, where, known));
+  const isSure = others.every(([other]) => other?.id === first[0]?.id);
+  const { renewDeadlineS = Infinity } = possible[0] ?? {};
+  if (!isSure) gaps.push('the times of the lease, whose defaults depend on the version');
+  else if (
+    first.length === 0 &&
+    known.electionMs === undefined &&
+    1000 * renewDeadlineS <= etcdRequestMs(LONG_ELECTION_MS)
+  )
+    gaps.push(
+      `etcd's election timeout: vip_renewdeadline ${renewDeadlineS} is enough for its default of 1 s, but not for the 5 s of RKE2, k3s and kubespray`,
+    );
+  return [
+    ...lintWay(way, where, { ...known, port: Number(settings['port']) || API_PORT }),
+    ...(isSure ? first : []),
+  ];
+}
+
+function lintAnnouncement(manifest: KubeVipManifest, where: string, known: Known): readonly LintFinding[] {
+  const { [`${CHECK}_address`]: url, [`${CHECK}_ca_path`]: ca, port } = manifest.settings;
+  if (manifest.unread.length > 0) return [];
+  if (url === undefined) return [unchecked(where, known, Number(port) || API_PORT)];
+  const hasCa =
+    ca !== undefined &&
+    (!manifest.mounts ||
+      isUnknown(ca) ||
+      ca.includes('/run/secrets/') ||
+      mountedFrom(manifest, ca) !== undefined);
+  if (!url.startsWith('https:') || hasCa) return [];
+  return [
+    {
+      ...{ id: 'kube-vip-check-fails', severity: 'mistake', where },
+      what: `the health check requests ${url} without the cluster's CA`,
+      consequence: 'it fails on every host, so the VIP is never announced',
+      remedy: `set ${MOUNT_CA}`,
+    },
+  ];
 }
 
 /** Of a running cluster. */
-export function lintRoutes({ cluster }: Pick<Description, 'cluster'>): readonly LintFinding[] {
-  const { vip, balancer } = cluster;
-  return vip.bgp && balancer?.hungMs === 'never' ? [unchecked(balancer.from ?? 'kube-vip')] : [];
+export function lintRoutes(description: Description): readonly LintFinding[] {
+  const { vip, balancer, apiPort: port } = description.cluster;
+  return vip.bgp && balancer?.hungMs === 'never'
+    ? [unchecked(balancer.from ?? 'kube-vip', knownFrom(description), port)]
+    : [];
 }
 
-function unchecked(where: string): LintFinding {
+/** The check cannot present credentials. Every apiserver's certificate is valid for the name "kubernetes". */
+function unchecked(where: string, { isHealthPublic }: Known, port: number): LintFinding {
+  const first = isHealthPublic
+    ? ''
+    : `first make sure that /livez answers without credentials, which it does not in ${CLOSED_NAMES}; then, `;
   return {
-    id: 'kube-vip-announces-unchecked',
-    severity: 'weakness',
-    where,
-    what: 'kube-vip announces the VIP by BGP without checking the apiserver (control_plane_health_check_address is not set)',
+    ...{ id: 'kube-vip-announces-unchecked', severity: 'weakness', where },
+    what: `kube-vip announces the VIP by BGP without checking the apiserver (${CHECK}_address is not set)`,
     consequence: 'routers send a part of all clients to an apiserver that has failed or is still starting',
-    remedy: `set ${HEALTH_CHECK} (kube-vip v1.2 or newer)`,
+    remedy: `${first}with kube-vip v1.2 or newer and the host alias kubernetes for 127.0.0.1, set ${CHECK}_address=https://kubernetes:${port}/livez, and ${MOUNT_CA}`,
   };
 }
 
-type KnownTimes = { readonly [Key in keyof KubeVipTimes]?: number | undefined };
-
-/** @param lease undefined: unknown */
-export function lintLease(
-  lease: (KnownTimes & { readonly isThroughService?: boolean }) | undefined,
-  where: string,
-): readonly LintFinding[] {
-  return [...(lease?.isThroughService ? [throughService(where)] : []), ...lintTimes(lease ?? {}, where)];
-}
-
-function throughService(where: string): LintFinding {
-  return {
-    id: 'kube-vip-keeps-lease',
-    severity: 'weakness',
-    where,
-    what: 'kube-vip renews its lease through the Service "kubernetes", which leads to any apiserver',
-    consequence: 'the VIP stays with a host whose apiserver has failed, and clients have no API',
-    remedy: `set ${ownApiserverSettings()}`,
-  };
-}
-
-function lintTimes(
-  { durationS, renewDeadlineS, retryPeriodS }: KnownTimes,
-  where: string,
-): readonly LintFinding[] {
-  if (durationS === undefined || renewDeadlineS === undefined || retryPeriodS === undefined) return [];
-  const releasedS = releasedWithinS({ renewDeadlineS, retryPeriodS });
-  if (releasedS < durationS) return [];
-  return [
-    {
-      id: 'kube-vip-releases-late',
+/** Those with one address belong to one cluster. */
+export function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintFinding[] {
+  const electing = manifests.filter(
+    (one) => isDecided(one) && isOn(one.settings['cp_enable']) && isOn(one.settings['vip_arp']),
+  );
+  const valuesOf = (peers: typeof electing, name: string, otherwise?: string): string[] =>
+    peers.flatMap(({ settings }) => settings[name] ?? otherwise ?? []).filter((one) => !isUnknown(one));
+  const groups = [...groupedBy(electing, ({ settings }) => vipIn(settings) ?? '')].filter(
+    ([vip]) => !isUnknown(vip),
+  );
+  const findings = groups.flatMap(([vip, peers]) => {
+    const twoHolders = {
+      severity: 'mistake',
+      where: placesOf(peers),
+      consequence: 'several hosts hold the VIP',
+    } as const;
+    const leases = Object.entries({ vip_leasename: KUBE_VIP_LEASE, cp_namespace: 'kube-system' }).flatMap(
+      ([name, otherwise]) => {
+        const values = [...new Set(valuesOf(peers, name, otherwise))];
+        const what = `the hosts of ${vip} use different leases: ${name} is ${values.join(' and ')}`;
+        return values.length > 1
+          ? [
+              {
+                id: 'kube-vip-leases-differ',
+                ...twoHolders,
+                what,
+                remedy: `set the same ${name} on every host`,
+              },
+            ]
+          : [];
+      },
+    );
+    // A DaemonSet stands for several hosts.
+    const names = valuesOf([...peers, ...peers.filter(({ isStatic }) => !isStatic)], 'vip_nodename');
+    const twice = names.find((name, index) => name !== OWN_HOST && names.indexOf(name) < index);
+    const remedy = 'set vip_nodename from the field spec.nodeName';
+    return twice === undefined
+      ? leases
+      : [
+          ...leases,
+          {
+            id: 'kube-vip-same-name',
+            ...twoHolders,
+            what: `several hosts take the lease as ${twice}`,
+            remedy,
+          },
+        ];
+  });
+  const ofHosts = groups.filter(([, peers]) => peers.some(({ isStatic }) => isStatic));
+  if (ofHosts.length < 2) return findings;
+  const differ: LintFinding = {
+    ...{
+      id: 'addresses-differ',
       severity: 'weakness',
-      where,
-      what: `a holder that is cut off keeps the VIP for up to ${releasedS} s (vip_renewdeadline ${renewDeadlineS} twice, and vip_retryperiod ${retryPeriodS}), but its lease expires after ${durationS} s`,
-      consequence: 'after a network failure, two hosts hold the VIP for seconds, and connections break',
-      remedy: `set ${BETTER_SETTINGS}`,
+      where: placesOf(ofHosts.flatMap(([, peers]) => peers)),
     },
-  ];
+    what: `the static pods have different addresses: ${ofHosts.map(([vip]) => vip).join(' and ')}`,
+    consequence: 'in one cluster, the address of the API is gone after a failover',
+    remedy: 'if these hosts belong to one cluster, set the same address on every host',
+  };
+  return [...findings, differ];
+}
+
+function placesOf(manifests: readonly KubeVipManifest[]): string {
+  return manifests.map(({ file, line }) => `${file}:${line}`).join(', ');
 }

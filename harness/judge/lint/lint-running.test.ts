@@ -36,12 +36,12 @@ describe('a certificate', () => {
 const MIB = 1024 ** 2;
 const HEALTHY: EtcdState = {
   members: ['a', 'b', 'c'].map((host) => {
-    return { host, version: '3.6.5', sizeBytes: 50 * MIB, usedBytes: 40 * MIB, quotaBytes: 2048 * MIB };
+    return { host, version: '3.6.9', sizeBytes: 50 * MIB, usedBytes: 40 * MIB, quotaBytes: 2048 * MIB };
   }),
   ...{ alarms: [], silent: [], learners: [], unstarted: [] },
 };
 const withVersion = (...versions: readonly string[]): Partial<EtcdState> => ({
-  members: HEALTHY.members.map((member, index) => ({ ...member, version: versions[index] ?? '3.6.5' })),
+  members: HEALTHY.members.map((member, index) => ({ ...member, version: versions[index] ?? '3.6.9' })),
 });
 const [FIRST] = HEALTHY.members;
 const full = (usedMib: number): Partial<EtcdState> => ({
@@ -52,7 +52,7 @@ test.each<[string, Partial<EtcdState>, string[]]>([
   ['healthy', {}, []],
   ['full', { alarms: [{ alarm: 'NOSPACE', host: 'a' }] }, ['mistake etcd-alarm']],
   ['nearly full', full(1700), ['weakness etcd-nearly-full']],
-  ['in the middle of an upgrade', withVersion('3.6.4'), ['weakness etcd-versions-differ']],
+  ['in the middle of an upgrade', withVersion('3.6.10'), ['weakness etcd-versions-differ']],
   [
     'of a version that loses consistency',
     withVersion('3.5.1', '3.5.1', '3.5.1'),
@@ -61,7 +61,7 @@ test.each<[string, Partial<EtcdState>, string[]]>([
   [
     'of a version that cannot go to 3.6',
     withVersion('3.5.25', '3.5.25', '3.5.25'),
-    Array(3).fill('note etcd-before-3.6'),
+    Array(3).fill(['note etcd-stale-after-pause', 'note etcd-before-3.6']).flat(),
   ],
   ['of the last 3.5', withVersion('3.5.30', '3.5.30', '3.5.30'), []],
   ['with a member that is down', { silent: ['c'] }, ['weakness etcd-member-missing']],

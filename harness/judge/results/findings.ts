@@ -6,6 +6,7 @@ import { groupedBy } from '../../util/grouped.ts';
 import { bounds, formatDuration, ms } from '../../util/text.ts';
 import { capabilityOf, type Prediction } from '../expectations/expectations.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
+import { knownFrom } from '../lint/known.ts';
 import { lintInstances } from '../lint/lint-keepalived.ts';
 import { latestInstances, seriesOf } from '../scenario-view.ts';
 import { longestOf, type Outage } from '../timelines/series.ts';
@@ -37,7 +38,10 @@ function keptToLastHolder(record: ScenarioRecord): string[] {
 function staticFindings({ run, events }: ScenarioRecord): string[] {
   const { hasInsecurePort } = releaseOf(run.topology);
   const instances = latestInstances(events);
-  return bySeverity([...lintTopology(run.topology), ...lintInstances(instances)])
+  return bySeverity([
+    ...lintTopology(run.topology),
+    ...lintInstances(instances, undefined, knownFrom(run.topology)),
+  ])
     .filter(({ severity, id }) => severity !== 'note' && !(hasInsecurePort && id === 'check-insecure-port'))
     .map(
       ({ severity, what, consequence, remedy }) =>

@@ -3,7 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
-import { parse } from 'yaml';
+import { readUserFile } from '../../config/user-file.ts';
+import { parseYaml } from '../../config/yaml-documents.ts';
 import { asError, UsageError } from '../../util/errors.ts';
 import { proxyFor } from '../../util/proxy.ts';
 import { unknownName } from '../../util/suggest.ts';
@@ -89,7 +90,7 @@ function serviceAccount(root: string): KubeConfig | undefined {
 
 function readFile(file: string): KubeConfig {
   try {
-    const config = parseKubeconfig(readFileSync(file, 'utf8'), file);
+    const config = parseKubeconfig(readUserFile(file), file);
     config.makePathsAbsolute(dirname(resolve(file)));
     return config;
   } catch (thrown) {
@@ -99,7 +100,9 @@ function readFile(file: string): KubeConfig {
 
 /** The files that it names are not read. */
 export function parseKubeconfig(text: string, file: string): KubeConfig {
-  const content = (parse(text) ?? {}) as Content;
+  const { documents, mistakes } = parseYaml(text, true);
+  if (mistakes.length > 0) throw new UsageError(`${file}:${mistakes[0] ?? ''}`);
+  const content = (documents[0]?.value ?? {}) as Content;
   for (const { user } of content.users ?? []) if (user) adapt(user, file);
   const config = new KubeConfig();
   config.loadFromString(JSON.stringify(content));

@@ -96,6 +96,10 @@ async function complete(
     ? { topology: planIn(attached.topology), warnings: [] }
     : loadTopology(request.topology, 'lab');
   requireMeasured(limits, subjectsOf(topology, ownProbes));
+  for (const text of request.abortWhen ?? []) {
+    const why = unobservableReason(parseAbortCondition(text), topology);
+    if (why !== undefined) throw new UsageError(`--abort-when ${why}`);
+  }
   const kind = providerKind(attached?.provider ?? request.provider ?? RUN_OPTIONS.provider.default);
   const build = await constructionFrom(request, kind, !attached && !isPreview);
   const { load, notes } = allowedLoad(request, loadLimit({ provider: kind.name, topology }, request));
@@ -177,12 +181,9 @@ async function possibleOf(request: CompleteRequest): Promise<CompleteRequest> {
 
 /** Refuses scenarios that the safety policy forbids. @throws UsageError */
 export async function requirePermitted(request: CompleteRequest): Promise<void> {
-  const { scenarios, topology, safety } = request;
+  const { scenarios, safety } = request;
   const preview = previewRequestOf(request);
-  for (const text of safety.abortWhen ?? []) {
-    const why = unobservableReason(parseAbortCondition(text), topology);
-    if (why !== undefined) throw new UsageError(`--abort-when ${why}`);
-  }
+
   requireConsent(preview.clusterRecord, safety, scenarios.map(scenarioName).join(', '));
   await requirePossible(scenarios, preview);
 }

@@ -1,5 +1,5 @@
 // holdfast.yaml: what a project measures and allows, for everybody who runs holdfast there.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import {
@@ -8,9 +8,11 @@ import {
   inventoryProblems,
   inventorySchema,
 } from '../../cluster/survey/inventory.ts';
+import { LocatedYaml } from '../../config/located-yaml.ts';
+import { readUserFile } from '../../config/user-file.ts';
+import { parseYaml } from '../../config/yaml-documents.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
-import { LocatedYaml } from '../../model/located-yaml.ts';
 import type { Problem } from '../../model/topology/rules.ts';
 import { clusterName, topologySchema } from '../../model/topology/schema.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
@@ -137,7 +139,7 @@ export function loadSettings(path?: string): Settings {
   const name = path ?? settingsFile();
   if (name === undefined) return NO_SETTINGS;
   if (!existsSync(name)) throw new UsageError(`no settings file ${name}`);
-  const yaml = readFileSync(name, 'utf8');
+  const yaml = readUserFile(name, 'settings file');
   return path === undefined && describesHosts(yaml)
     ? NO_SETTINGS
     : { ...parseSettings(yaml, name), file: name };
@@ -145,9 +147,10 @@ export function loadSettings(path?: string): Settings {
 
 /** Topologies and inventories may be called holdfast.yaml too. */
 function describesHosts(yaml: string): boolean {
-  const hasKeyOf = ({ shape }: z.ZodObject): boolean =>
-    Object.keys(shape).some((key) => new RegExp(`^${key}:`, 'm').test(yaml));
-  return (hasKeyOf(topologySchema) || hasKeyOf(inventorySchema)) && !hasKeyOf(schema);
+  const keys = Object.keys(parseYaml(yaml).documents[0]?.value ?? {});
+  if (keys.length === 0 || keys.some((key) => key in schema.shape)) return false;
+  // One key that they know is not enough: the others may be misspelt settings.
+  return keys.includes('hosts') || keys.every((key) => key in topologySchema.shape);
 }
 
 export function parseSettings(yaml: string, fileName: string): Settings {

@@ -18,12 +18,12 @@ import type { RunRequest } from '../options/options.ts';
 import { merge } from './merge.ts';
 
 /** @throws UsageError or EnvironmentError if the user asked for more clusters than possible */
-export async function countLabs(given: RunRequest, request: CompleteRequest): Promise<number> {
-  const { workers = 1, force } = given;
+export async function countLabs(request: CompleteRequest): Promise<number> {
+  const { workers = 1, force } = request;
   if (workers === 1) return 1;
   const kind = providerKind(request.providerName);
   const single = (['cluster', 'instance', 'keep', 'shard', 'ui'] as const).find(
-    (flag) => given[flag] !== undefined && given[flag] !== false,
+    (flag) => request[flag] !== undefined && request[flag] !== false,
   );
   const reason = single ? `--${single}` : kind.isLocal ? undefined : `--provider ${kind.name}`;
   const { scenarios, topology } = request;

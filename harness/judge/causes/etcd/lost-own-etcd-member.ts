@@ -12,6 +12,7 @@ import type { OutageResult, ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, forbiddenOutages, injection } from '../cause.ts';
+import { priceOfAllMembers } from '../vip/kube-vip-settings.ts';
 
 export const lostOwnEtcdMember: Cause = {
   name: 'lost-own-etcd-member',
@@ -75,7 +76,7 @@ function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | unde
   const [beforeMs, afterMs] = [waitMs(topology), waitMs(withAllEtcdServers(topology))];
   if (afterMs >= beforeMs) return undefined;
   const before = beforeMs === Infinity ? '' : ` instead of ${formatDuration(beforeMs)}`;
-  return `List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to ${formatDuration(afterMs)}${before}, and the VIP stays.`;
+  return `List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to ${formatDuration(afterMs)}${before}, and the VIP stays.${priceOfAllMembers(topology)}`;
 }
 
 /** The same cluster, with apiservers that use all etcd members. */

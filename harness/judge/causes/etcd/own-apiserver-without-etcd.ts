@@ -9,6 +9,7 @@ import { damageBy } from '../../expectations/damage.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults } from '../../scenario-view.ts';
 import { type Cause, hasFailedDuring, injection, logged } from '../cause.ts';
+import { priceOfAllMembers } from '../vip/kube-vip-settings.ts';
 
 export const ownApiserverWithoutEtcd: Cause = {
   name: 'own-apiserver-without-etcd',
@@ -27,7 +28,7 @@ export const ownApiserverWithoutEtcd: Cause = {
         logged(line),
         { atMs: line.atMs, text: 'kubelet starts etcd' },
       ],
-      remedy: `List all etcd members in --etcd-servers of every apiserver (now only its own): kubelet then reaches the API without the member on its host, and starts etcd at once instead of ${formatDuration(lateMs)} late.`,
+      remedy: `List all etcd members in --etcd-servers of every apiserver (now only its own): kubelet then reaches the API without the member on its host, and starts etcd at once instead of ${formatDuration(lateMs)} late.${priceOfAllMembers(record.run.topology)}`,
       effectMs: lateMs,
     };
   },

@@ -5,7 +5,8 @@
 import { effectivePriority } from '../../../model/vrrp.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { lintScript } from '../../lint/lint-keepalived-checks.ts';
+import { knownFrom } from '../../lint/known.ts';
+import { lintRequests, withSuccess } from '../../lint/lint-requests.ts';
 import type { OutageResult } from '../../result.ts';
 import { eventsOfType, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import {
@@ -45,7 +46,7 @@ function proofFrom(record: ScenarioRecord, { startMs, endMs = Infinity }: Outage
   if (!first || !last) return [];
   const instance = vrrpInstancesAt(record, first.atMs)?.find((one) => one.host === host);
   const script = instance?.trackScripts.find((one) =>
-    lintScript(one, instance.host).some(({ id }) => id === 'check-ignores-errors'),
+    lintRequests(one, {}).some(({ id }) => id === 'check-ignores-errors'),
   );
   if (!instance || !script) return [];
   const fault = injectedFaults(record).findLast(({ injected }) => injected.fromMs <= first.atMs);
@@ -71,7 +72,7 @@ function proofFrom(record: ScenarioRecord, { startMs, endMs = Infinity }: Outage
         },
         { atMs: last.atMs, text: `the last error from ${instance.host}` },
       ],
-      remedy: `Add -f to curl in ${script.name} on every host: the check then fails within ${formatDuration(noticedMs)}, and a host whose apiserver works gets the VIP. Clients got errors for ${formatDuration(effectMs)}.`,
+      remedy: `${withSuccess(`Add -f to curl in ${script.name} on every host`, script, knownFrom(record.run.topology))}: the check then fails within ${formatDuration(noticedMs)}, and a host whose apiserver works gets the VIP. Clients got errors for ${formatDuration(effectMs)}.`,
       effectMs,
     },
   ];

@@ -10,7 +10,7 @@ import type { ScenarioResult } from '../../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, clientOutages, hasFailedDuring, hits, injection } from '../cause.ts';
-import { betterLease, ELECTION_MS, releasedWithinMs } from './kube-vip-settings.ts';
+import { betterLease, ELECTION_MS, releasedWithinMs, SHORT_ELECTION } from './kube-vip-settings.ts';
 
 export const kubeVipMissesRenewal: Cause = {
   name: 'kube-vip-misses-renewal',
@@ -122,14 +122,14 @@ function servedAgainMs(record: ScenarioRecord, result: ScenarioResult, { atMs }:
 
 function remedyFor({ run: { topology } }: ScenarioRecord): string | undefined {
   const electionMs = timerOf(topology, 'etcdElection')?.value ?? ELECTION_MS;
-  const election = `--election-timeout=${ELECTION_MS} for etcd (now ${electionMs})`;
+  const election = `${SHORT_ELECTION.join(' and ')} for etcd (timeout now ${electionMs}), if its network and disks answer within 100 ms`;
   const [waitedMs, leastMs] = [etcdRequestMs(electionMs), etcdRequestMs(ELECTION_MS)];
   // The renew deadline is shorter than the lease, so it may be long enough only if this one is.
   const isLeaseLong = 1000 * (vipLease(topology)?.durationS ?? 0) > leastMs;
   if (electionMs > ELECTION_MS && isLeaseLong) {
     return `Set ${election}: a renewal then waits for up to ${leastMs / 1000} s instead of ${waitedMs / 1000} s, and the holder keeps the VIP.`;
   }
-  const better = betterLease(topology);
+  const better = betterLease(topology, Math.min(electionMs, ELECTION_MS));
   if (!better) return undefined;
   const settings = electionMs > ELECTION_MS ? `${election}, and ${better.settings}` : better.settings;
   return `Set ${settings}: the holder then keeps the VIP during an election, and ${better.failover}.`;

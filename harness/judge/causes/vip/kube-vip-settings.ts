@@ -1,6 +1,6 @@
 // The lease of kube-vip, whose holder has the VIP: settings with which no cause of kube-vip occurs, and why a lease expired.
 import type { Description, KubeVipLease } from '../../../model/description.ts';
-import { vipLease } from '../../../model/facts.ts';
+import { timerOf, vipLease } from '../../../model/facts.ts';
 import { type KubeVipTimes, releasedWithinS } from '../../../model/kube-vip.ts';
 import { API_PORT } from '../../../model/ports.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -9,22 +9,19 @@ import { leaseTakeoverMs } from '../../expectations/lease-election.ts';
 import { etcdRequestMs } from '../../expectations/timers.ts';
 import { type InjectedFault, injectedFaults } from '../../scenario-view.ts';
 
-/** etcd's default, and the longest for which the settings below leave enough time. */
+/** etcd's default. */
 export const ELECTION_MS = 1_000;
 
+/** etcd does not start with a timeout below five heartbeats, and those who raise one raise both. */
+export const SHORT_ELECTION = [`--election-timeout=${ELECTION_MS}`, '--heartbeat-interval=100'];
+
 const RETRY_S = 1;
-const RENEW_DEADLINE_S = etcdRequestMs(ELECTION_MS) / 1000 + 1;
-const DURATION_S = 2 * RENEW_DEADLINE_S + RETRY_S + 1;
 
 /** The renewal outlasts a write that etcd gives up, and the lease outlasts a renewal, its release and a retry. */
-export const BETTER_TIMES: KubeVipTimes = {
-  durationS: DURATION_S,
-  renewDeadlineS: RENEW_DEADLINE_S,
-  retryPeriodS: RETRY_S,
-};
-
-/** The same for a manifest. */
-export const BETTER_SETTINGS = `vip_leaseduration=${DURATION_S}, vip_renewdeadline=${RENEW_DEADLINE_S} and vip_retryperiod=${RETRY_S}`;
+export function betterTimes(electionMs = ELECTION_MS, leastDeadlineS = 0): KubeVipTimes {
+  const renewDeadlineS = Math.max(leastDeadlineS, Math.floor(etcdRequestMs(electionMs) / 1000) + 1);
+  return { durationS: 2 * renewDeadlineS + RETRY_S + 1, renewDeadlineS, retryPeriodS: RETRY_S };
+}
 
 /** Without renewals, the holder has removed the address after this time. Older records lack the deadline, which is below the duration. */
 export function releasedWithinMs({
@@ -35,22 +32,24 @@ export function releasedWithinMs({
   return 1000 * releasedWithinS({ renewDeadlineS, retryPeriodS });
 }
 
-/** With these, a DaemonSet uses the apiserver on its own host. */
+/** With these, a DaemonSet uses the apiserver on its own host. Not 127.0.0.1, which kubeadm's certificate lacks. */
 export function ownApiserverSettings(port = API_PORT): string {
-  return `KUBERNETES_SERVICE_HOST=127.0.0.1 and KUBERNETES_SERVICE_PORT=${port}`;
+  return `KUBERNETES_SERVICE_HOST from the field status.hostIP (if kube-vip runs only on control-plane nodes, whose certificates have that address) and KUBERNETES_SERVICE_PORT=${port}`;
 }
 
 /** "vip_leaseduration=18 (now 15), …", and how long a failover then takes. Both are undefined without a lease that was read. */
 export function betterLease(
   topology: Description,
+  electionMs = timerOf(topology, 'etcdElection')?.value,
 ): { readonly settings: string; readonly failover: string } | undefined {
   const lease = vipLease(topology);
   if (!lease || lease.isGuess) return undefined;
   const { durationS, retryPeriodS } = lease;
-  const takeoverMs = leaseTakeoverMs({ ...lease, durationS: DURATION_S, retryPeriodS: RETRY_S });
+  const better = betterTimes(electionMs);
+  const takeoverMs = leaseTakeoverMs({ ...lease, ...better });
   const retry = retryPeriodS === RETRY_S ? '' : ` (now ${retryPeriodS})`;
   return {
-    settings: `vip_leaseduration=${DURATION_S} (now ${durationS}), vip_renewdeadline=${RENEW_DEADLINE_S} and vip_retryperiod=${RETRY_S}${retry}`,
+    settings: `vip_leaseduration=${better.durationS} (now ${durationS}), vip_renewdeadline=${better.renewDeadlineS} and vip_retryperiod=${RETRY_S}${retry}`,
     failover: `a failover takes up to ${formatDuration(takeoverMs)} instead of ${formatDuration(leaseTakeoverMs(lease))}`,
   };
 }
@@ -63,4 +62,11 @@ export function faultThatEndedLease(record: ScenarioRecord, takenMs: number): In
   return injectedFaults(record).findLast(
     ({ injected }) => takenMs - injected.fromMs >= 1000 * (durationS - retryPeriodS),
   );
+}
+
+/** For the advice to list all members in --etcd-servers, which brings the cause kube-vip-asks-lost-member. */
+export function priceOfAllMembers(topology: Description): string {
+  return vipLease(topology)
+    ? ' In return, kube-vip can lose its lease when the host of another member goes silent.'
+    : '';
 }

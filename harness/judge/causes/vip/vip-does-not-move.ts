@@ -1,5 +1,6 @@
 // keepalived: the VIP stays on a host that cannot serve clients, because of a setting that `holdfast lint` also finds.
 import { formatDuration } from '../../../util/text.ts';
+import { knownFrom } from '../../lint/known.ts';
 import { lintInstances } from '../../lint/lint-keepalived.ts';
 import { judgedPromises } from '../../promises/judged.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
@@ -30,7 +31,7 @@ export const vipDoesNotMove: Cause = {
     if (!phase?.fault || !open) return undefined;
     const [holder, rival] = holdersAt(record, phase.untilMs);
     if (holder === undefined || rival !== undefined) return undefined;
-    const findings = lintInstances(phase.instances);
+    const findings = lintInstances(phase.instances, undefined, knownFrom(record.run.topology));
     const [finding] = SETTINGS.flatMap((id) =>
       findings.filter((one) => one.id === id && (one.where === holder || !id.includes('check'))),
     );

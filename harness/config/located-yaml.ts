@@ -1,10 +1,11 @@
 // A YAML file written by the user. Every problem is reported with its line, column and what was expected.
-import { isMap, isNode, isScalar, isSeq, LineCounter, type ParsedNode, parseDocument } from 'yaml';
+import { isMap, isNode, isScalar, isSeq, LineCounter, type ParsedNode } from 'yaml';
 import { z } from 'zod';
+import { formatPath, type Problem } from '../model/topology/rules.ts';
 import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
 import { count } from '../util/text.ts';
-import { formatPath, type Problem } from './topology/rules.ts';
+import { parseYaml, type YamlDocument } from './yaml-documents.ts';
 
 type Path = Problem['path'];
 
@@ -20,21 +21,30 @@ export class LocatedYaml {
   readonly value: unknown;
   readonly #fileName: string;
   readonly #kind: YamlKind;
-  readonly #lines = new LineCounter();
+  readonly #lines: LineCounter;
   readonly #contents: ParsedNode | null;
 
-  /** @throws UsageError when the text is not valid YAML */
-  constructor(text: string, fileName: string, kind: YamlKind) {
+  /** Of a file of another program, which may have several. @throws UsageError when the text is not valid YAML */
+  static documents(text: string, fileName: string, kind: YamlKind): readonly LocatedYaml[] {
+    return validDocuments(text, fileName, kind, true).map((one) => new LocatedYaml(one, fileName, kind));
+  }
+
+  /** @throws UsageError when the text is not one valid document */
+  constructor(text: string | YamlDocument, fileName: string, kind: YamlKind) {
     this.#fileName = fileName;
     this.#kind = kind;
-    const document = parseDocument(text, { lineCounter: this.#lines, prettyErrors: false });
-    if (document.errors.length > 0) {
-      throw this.#unusable(
-        document.errors.map(({ pos, message }) => `${this.#place(pos[0])}: invalid YAML: ${message}`),
-      );
-    }
-    this.#contents = document.contents;
-    this.value = (document.toJS() as unknown) ?? {};
+    const [first, second] = typeof text === 'string' ? validDocuments(text, fileName, kind, false) : [text];
+    this.#lines = first?.lines ?? new LineCounter();
+    this.#contents = first?.contents ?? null;
+    this.value = first?.value ?? {};
+    if (second)
+      throw unusable(fileName, kind, [
+        `${this.#place(second.contents?.range[0] ?? 0)}: found a second document, expected one`,
+      ]);
+  }
+
+  lineOf(path: Path): number {
+    return this.#lines.linePos(offsetOf(this.#contents, path)).line;
   }
 
   /** @param value the file's, completed with defaults. @throws UsageError with all problems */
@@ -46,7 +56,7 @@ export class LocatedYaml {
 
   /** Where the file differs from the schema. */
   problems(schema: z.ZodType, value = this.value): readonly Problem[] {
-    const { error } = schema.safeParse(value);
+    const { error } = schema.safeParse(value, { error: expectedByDefault });
     return (error?.issues ?? []).flatMap((issue) => describeIssue(issue, schema, this.value));
   }
 
@@ -55,7 +65,9 @@ export class LocatedYaml {
     const placed = problems
       .map((problem) => ({ ...problem, offset: offsetOf(this.#contents, problem.path) }))
       .sort((a, b) => a.offset - b.offset);
-    return this.#unusable(
+    return unusable(
+      this.#fileName,
+      this.#kind,
       placed.map(({ path, text, offset }) => {
         const subject = path.length === 0 ? '' : `${formatPath(path)}: `;
         const isLeftOut = path.length > 0 && valueAt(this.value, path.slice(0, 1)) === undefined;
@@ -66,14 +78,44 @@ export class LocatedYaml {
 
   #place(offset: number): string {
     const { line, col } = this.#lines.linePos(offset);
-    return `${this.#fileName}:${line}:${col}`;
+    return `${this.#fileName}:${line || 1}:${col || 1}`;
   }
+}
 
-  #unusable(problems: readonly string[]): UsageError {
-    const { what, hint } = this.#kind;
-    const head = `invalid ${what} ${this.#fileName}, ${count(problems.length, 'problem')}`;
-    return new UsageError(`${head}:\n${problems.join('\n')}`, { hint });
-  }
+function validDocuments(
+  text: string,
+  fileName: string,
+  kind: YamlKind,
+  mayRepeatKeys: boolean,
+): readonly YamlDocument[] {
+  const { documents, mistakes } = parseYaml(text, mayRepeatKeys);
+  if (mistakes.length > 0)
+    throw unusable(
+      fileName,
+      kind,
+      mistakes.map((one) => `${fileName}:${one}`),
+    );
+  return documents;
+}
+
+function unusable(fileName: string, { what, hint }: YamlKind, problems: readonly string[]): UsageError {
+  return new UsageError(
+    `invalid ${what} ${fileName}, ${count(problems.length, 'problem')}:\n${problems.join('\n')}`,
+    { hint },
+  );
+}
+
+/** For the parts of a schema that do not say what they expect. */
+function expectedByDefault(issue: z.core.$ZodRawIssue): string {
+  const names: Readonly<Record<string, string>> = {
+    string: 'a text',
+    number: 'a number',
+    boolean: 'true or false',
+    array: 'a list',
+    object: 'a mapping',
+    record: 'a mapping',
+  };
+  return (issue.code === 'invalid_type' ? names[issue.expected] : undefined) ?? 'another value';
 }
 
 function describeIssue(issue: z.core.$ZodIssue, schema: z.ZodType, file: unknown): Problem[] {
@@ -84,8 +126,8 @@ function describeIssue(issue: z.core.$ZodIssue, schema: z.ZodType, file: unknown
   const known = keysAt(schema, path);
   return issue.keys.map((key) => {
     const meant = nearestName(key, known);
-    const advice = meant ? `did you mean ${meant}?` : 'remove it.';
-    return { path: [...path, key], text: `unknown key; ${advice} Valid keys: ${known.join(', ')}` };
+    const advice = meant ? `; did you mean ${meant}?` : '.';
+    return { path: [...path, key], text: `unknown key${advice} Valid keys: ${known.join(', ')}` };
   });
 }
 
@@ -100,7 +142,7 @@ function keysAt(schema: unknown, path: Path): string[] {
   return part === undefined ? Object.keys(schema.shape) : keysAt(schema.shape[part], rest);
 }
 
-function valueAt(file: unknown, path: Path): unknown {
+export function valueAt(file: unknown, path: Path): unknown {
   return path.reduce<unknown>(
     (container, key) =>
       typeof container === 'object' && container !== null

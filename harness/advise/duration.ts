@@ -1,0 +1,44 @@
+// How long a run will take. People plan a maintenance window by it.
+import type { CompleteRequest } from '../run/options/complete-request.ts';
+import { secondsOf, shareOfShard } from '../run/shards/shards.ts';
+import { faultLimitMs } from '../scenario/execute.ts';
+import { loadScenario, scenarioName } from '../scenario/files.ts';
+
+export interface RunDuration {
+  readonly aboutMs: number;
+  /** Set if scenarios of the user decide in their code how long they take: with their time limits. */
+  readonly atMostMs?: number;
+}
+
+/** With images that exist. */
+const NEW_CLUSTER_MS = 60_000;
+/** Before the first fault, and after the last. */
+const AROUND_MS = 20_000;
+
+/** Without retries. @param labs that share the scenarios */
+export async function durationOfRun(
+  { scenarios, repeat, durationMs }: Pick<CompleteRequest, 'scenarios' | 'repeat' | 'durationMs'>,
+  { labs, isRunning }: { readonly labs: number; readonly isRunning: boolean },
+): Promise<RunDuration> {
+  const each = await Promise.all(
+    scenarios.map(async (name) => {
+      const definition = await loadScenario(name);
+      const plannedMs = definition.plannedMs?.(durationMs);
+      const usualMs = plannedMs === undefined ? 1000 * secondsOf(name) : plannedMs + AROUND_MS;
+      const isKnown = plannedMs !== undefined || scenarioName(name) === name;
+      return {
+        name,
+        aboutMs: usualMs,
+        atMostMs: isKnown ? usualMs : faultLimitMs({ definition, durationMs }) + AROUND_MS,
+      };
+    }),
+  );
+  const shares = Array.from({ length: labs }, (_, index) =>
+    shareOfShard(each, ({ name }) => secondsOf(name), { current: index + 1, total: labs }),
+  );
+  const totalMs = (key: 'aboutMs' | 'atMostMs'): number =>
+    (isRunning ? 0 : NEW_CLUSTER_MS) +
+    repeat * Math.max(...shares.map((own) => own.reduce((sum, one) => sum + one[key], 0)));
+  const [aboutMs, atMostMs] = [totalMs('aboutMs'), totalMs('atMostMs')];
+  return { aboutMs, ...(atMostMs > aboutMs && { atMostMs }) };
+}

@@ -1,0 +1,57 @@
+// Finds the script files that the checks of a keepalived.conf run. Their content decides what a check means.
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { readUserFile } from '../user-file.ts';
+import type { ConfSource } from './keepalived-conf.ts';
+import { includesOf } from './keepalived-includes.ts';
+
+/** Larger files are programs, not scripts. */
+export const MOST_SCRIPT_BYTES = 20_000;
+
+/** "/usr/bin/timeout 1.9 bash /etc/keepalived/check.sh 6443" runs /etc/keepalived/check.sh. */
+export function programOf(command: string): string {
+  const [path = ''] = command
+    .replace(/^["']?(\S*\btimeout +[\d.]+s? +)?((\S*\/)?(ba|da)?sh +(?=[^-]))?/, '')
+    .split(/[\s"']/);
+  return path;
+}
+
+/** Whether the command says by itself what it checks. */
+export function isPlainCommand(command: string): boolean {
+  return (
+    /^(curl|wget|nc|ncat|killall|pidof|pgrep|pkill|systemctl|(ba|da)?sh)$/.test(
+      basename(programOf(command)),
+    ) || command.includes('/dev/tcp/')
+  );
+}
+
+/**
+ * On this machine: beside the keepalived.conf, in the same subfolder as on the host, or among the given files.
+ * @returns the path for a command
+ */
+export function scriptFileOf(command: string, conf: string, given: readonly string[]): string | undefined {
+  const program = programOf(command);
+  const beside = [program.replace(/^.*\/keepalived\//, ''), basename(program)].map((path) =>
+    join(dirname(conf), path),
+  );
+  const named = given.filter((file) => basename(file) === basename(program));
+  return [...beside, ...named].find(
+    (path) => existsSync(path) && statSync(path).isFile() && statSync(path).size < MOST_SCRIPT_BYTES,
+  );
+}
+
+/** How a keepalived.conf on this machine finds its other files. */
+export function filesAround(
+  conf: string,
+  scripts: readonly { readonly file: string }[],
+): Required<Pick<ConfSource, 'readInclude' | 'readScript'>> {
+  const readScript = (command: string): string | undefined => {
+    const path = scriptFileOf(
+      command,
+      conf,
+      scripts.map(({ file }) => file),
+    );
+    return path && readUserFile(path);
+  };
+  return { readInclude: includesOf(conf), readScript };
+}

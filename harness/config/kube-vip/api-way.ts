@@ -1,0 +1,112 @@
+// Through which apiserver kube-vip renews its lease (kube-vip, pkg/manager/manager.go). Only that of its own host is right.
+import type { DistributionName } from '../../model/description.ts';
+import { distributionNamedIn } from '../../model/distributions.ts';
+import { isKubeVipFrom, kubeVipVersion } from '../../model/kube-vip.ts';
+import { type KubeVipManifest, OWN_HOST } from './manifests.ts';
+import { isOn, type KubeVipSettings, vipIn } from './settings.ts';
+
+export interface ApiWay {
+  /**
+   * loopback: its own host, by a name that not every certificate has. unresolved: the name "kubernetes" without an alias. one address:
+   * the same for all hosts. nothing: it has no credentials.
+   */
+  readonly through:
+    'own host' | 'loopback' | 'service' | 'vip' | 'one address' | 'unresolved' | 'nothing' | 'unknown';
+  /** The variable that changes it. */
+  readonly variable: 'KUBERNETES_SERVICE_HOST' | 'kubernetes_addr';
+  /** What decides it now. */
+  readonly because: string;
+}
+
+const ADMIN_CONF = '/etc/kubernetes/admin.conf';
+const HOME_CONFS = ['/.kube/config', '/root/.kube/config'];
+/** Of the load balancer on each node of Talos. */
+const KUBE_PRISM_PORT = '7445';
+
+export function apiWayOf(manifest: KubeVipManifest): ApiWay {
+  const { settings, mounts, image, unread } = manifest;
+  const variable = 'kubernetes_addr';
+  if (!mounts || unread.length > 0)
+    return { through: 'unknown', variable, because: 'a part of its pod is not in the files' };
+  const named = settings['k8s_config_file'] ?? ADMIN_CONF;
+  // v1.2.2 began to read the setting, and took its default for the user's choice.
+  const isChosen =
+    (isKubeVipFrom(image, '1.2.2') ?? true) && (named !== ADMIN_CONF || kubeVipVersion(image) === '1.2.2');
+  const conf = [...(isChosen ? [named] : []), ADMIN_CONF, ...HOME_CONFS].find(
+    (one) => mountedFrom(manifest, one) !== undefined,
+  );
+  if (conf === undefined) return withServiceAccount(manifest);
+  if (HOME_CONFS.includes(conf))
+    return { through: 'unknown', variable, because: `it uses the server in ${conf}` };
+  const address = settings[variable];
+  if (address !== undefined) {
+    const host = address.replace(/^https:\/\//, '').replace(/:\d+\/?$/, '');
+    return { through: wayTo(host, manifest), variable, because: `${variable} is ${address}` };
+  }
+  if (isChosen && conf === named) {
+    const path = mountedFrom(manifest, conf) ?? '';
+    const distribution = distributionAt(path);
+    const through = distribution === 'kubeadm' ? 'vip' : distribution ? 'own host' : 'unknown';
+    return {
+      through,
+      variable,
+      because: `${named === ADMIN_CONF ? 'v1.2.2' : 'it'} uses the server in ${path || conf}`,
+    };
+  }
+  const through = isOn(settings['cp_detect']) ? 'own host' : wayTo('kubernetes', manifest);
+  return { through, variable, because: 'it uses the name "kubernetes"' };
+}
+
+function withServiceAccount(manifest: KubeVipManifest): ApiWay {
+  const variable = 'KUBERNETES_SERVICE_HOST';
+  const { [variable]: host, KUBERNETES_SERVICE_PORT: port } = manifest.settings;
+  const because = `${variable} is ${host ?? 'not set'}`;
+  if (manifest.isStatic) return { through: 'nothing', variable, because };
+  return {
+    through: host === undefined || port === KUBE_PRISM_PORT ? 'service' : wayTo(host, manifest),
+    variable,
+    because,
+  };
+}
+
+function wayTo(
+  host: string,
+  { settings, aliases, mounts = {}, isStatic }: KubeVipManifest,
+): ApiWay['through'] {
+  const address = aliases[host] ?? host;
+  if (address === vipIn(settings)) return 'vip';
+  if (isLoopback(host)) return 'loopback';
+  if (address === OWN_HOST || isLoopback(address)) return 'own host';
+  if (address === 'kubernetes') return '/etc/hosts' in mounts ? 'unknown' : 'unresolved';
+  return !isStatic && /^[\d.]+$/.test(address) ? 'one address' : 'unknown';
+}
+
+function isLoopback(host: string): boolean {
+  return /^(127\.|localhost$|\[?::1\]?$)/.test(host);
+}
+
+/**
+ * For a process of a DaemonSet. kubelet has set the variable, unless the manifest does.
+ * @param own the names and addresses of its host
+ */
+export function usesService(settings: KubeVipSettings, own: readonly string[]): boolean {
+  const host = settings['KUBERNETES_SERVICE_HOST'] ?? '';
+  return (
+    settings['k8s_config_file'] === undefined && !isLoopback(host) && ![...own, 'kubernetes'].includes(host)
+  );
+}
+
+/** The path on the host; empty for another kind of volume, undefined if nothing is mounted there. */
+export function mountedFrom({ mounts = {} }: KubeVipManifest, path: string): string | undefined {
+  const [folder] = Object.keys(mounts)
+    .filter((one) => `${path}/`.startsWith(`${one}/`))
+    .toSorted((one, other) => other.length - one.length);
+  const source = folder === undefined ? undefined : mounts[folder];
+  return source && `${source.replace(/\/$/, '')}${path.slice(folder?.length)}`;
+}
+
+/** By a path on a host. kubespray has those of kubeadm. */
+export function distributionAt(path: string): DistributionName | undefined {
+  if (/^\/etc\/kubernetes\/(super-)?admin\.conf$/.test(path)) return 'kubeadm';
+  return distributionNamedIn(path);
+}

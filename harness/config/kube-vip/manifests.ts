@@ -1,0 +1,251 @@
+// Finds kube-vip wherever people keep it: in pods and their templates, lists, values of its Helm chart, and in files that other files
+// contain, as in Cluster API.
+import { posix } from 'node:path';
+import { LocatedYaml, valueAt } from '../located-yaml.ts';
+import { unknownValue, withMarkedPlaceholders } from '../placeholders.ts';
+import { isMapping, parseYaml } from '../yaml-documents.ts';
+import { type KubeVipSettings, kubeVipSettings } from './settings.ts';
+
+export interface KubeVipManifest {
+  readonly file: string;
+  readonly line: number;
+  readonly image: string;
+  readonly settings: KubeVipSettings;
+  /** Sources of further settings that are not among the files. */
+  readonly unread: readonly string[];
+  /** Variables whose value is no string in YAML, so that Kubernetes rejects the pod. */
+  readonly unquoted: readonly string[];
+  /** Path in the container → on the host; empty for other volumes. Undefined: unknown. */
+  readonly mounts: Readonly<Record<string, string>> | undefined;
+  /** Name → address. */
+  readonly aliases: Readonly<Record<string, string>>;
+  /** A pod without a service account, of which each host has its own file. */
+  readonly isStatic: boolean;
+}
+
+/** Stands for the address or name of the pod's own host. */
+export const OWN_HOST = '(its host)';
+
+/** Of the chart's values.yaml. */
+const CHART_DEFAULTS = { vip_arp: 'true', cp_enable: 'false', svc_enable: 'true', vip_subnet: '32' };
+/** Files inside files. */
+const DEEPEST = 3;
+
+type Mapping = Readonly<Record<string, unknown>>;
+
+interface Found {
+  readonly value: Mapping;
+  readonly path: readonly (string | number)[];
+  /** The nearest Kubernetes object around it. */
+  readonly object: Mapping | undefined;
+  readonly line: () => number;
+}
+
+export interface YamlFile {
+  readonly file: string;
+  readonly documents: readonly LocatedYaml[];
+}
+
+/** @returns also the files whose ConfigMaps or Secrets were used */
+export function kubeVipManifestsIn(files: readonly YamlFile[]): {
+  readonly manifests: readonly KubeVipManifest[];
+  readonly used: ReadonlySet<string>;
+} {
+  const all = files.flatMap(({ file, documents }) =>
+    documents.flatMap((one) => mappingsIn(one, file, 0)).map((found) => ({ file, found })),
+  );
+  const used = new Set<string>();
+  const dataOf: DataOf = (kind, name) => {
+    const source = all.find(
+      ({ found: { value } }) => value['kind'] === kind && valueAt(value, ['metadata', 'name']) === name,
+    );
+    if (!source) return undefined;
+    used.add(source.file);
+    const { data, stringData, sops } = source.found.value;
+    const entries = Object.entries(textsOf(data)).map(
+      ([key, text]) => [key, kind === 'Secret' ? fromBase64(text) : text] as const,
+    );
+    return sops ? undefined : { ...Object.fromEntries(entries), ...textsOf(stringData) };
+  };
+  const manifests = all.flatMap(({ file, found }) =>
+    [...ofPod(found, dataOf), ...ofValues(found, dataOf)].map((one) => ({
+      file,
+      line: found.line(),
+      ...one,
+    })),
+  );
+  return { manifests, used };
+}
+
+function mappingsIn(document: LocatedYaml, file: string, depth: number, around?: Mapping): readonly Found[] {
+  const found: Found[] = [];
+  const visit = (value: unknown, path: Found['path'], outer: Mapping | undefined): void => {
+    const line = (): number => document.lineOf(path);
+    if (Array.isArray(value)) value.forEach((one, index) => visit(one, [...path, index], outer));
+    else if (isMapping(value)) {
+      const object = 'kind' in value ? value : outer;
+      found.push({ value, path, object, line });
+      for (const [key, one] of Object.entries(value)) {
+        const isEncoded = key === 'content' && /^b(ase)?64$/.test(textOf(value['encoding']));
+        visit(isEncoded ? withMarkedPlaceholders(fromBase64(textOf(one))) : one, [...path, key], object);
+      }
+    } else if (
+      typeof value === 'string' &&
+      depth < DEEPEST &&
+      /kube-vip|cp_enable/.test(value) &&
+      /\n/.test(value)
+    ) {
+      // kubectl keeps a copy of the object there.
+      if (path.includes('annotations')) return;
+      // Empty lines in front keep the numbers of the others.
+      for (const inner of parseYaml(`${'\n'.repeat(line())}${value}`, true).documents)
+        found.push(
+          ...mappingsIn(new LocatedYaml(inner, file, { what: 'file', hint: '' }), file, depth + 1, outer),
+        );
+    }
+  };
+  visit(document.value, [], around);
+  return found;
+}
+
+type DataOf = (kind: 'ConfigMap' | 'Secret', name: unknown) => KubeVipSettings | undefined;
+type Described = Omit<KubeVipManifest, 'file' | 'line'>;
+
+/** Not kube-vip-cloud-provider, which is another program. */
+function isKubeVip(image: string, name?: unknown): boolean {
+  return (
+    /(^|[/-])kube-?vip(-iptables)?([:@]|$)/.test(image) || (name === 'kube-vip' && !image.includes('cloud'))
+  );
+}
+
+function ofPod({ value: pod, object }: Found, dataOf: DataOf): readonly Described[] {
+  const containers = mappingsOf(pod['containers']).filter(({ image, name }) =>
+    isKubeVip(textOf(image), name),
+  );
+  return containers.map((container) => {
+    const one = described(pod, container, dataOf);
+    const isPatch = container['image'] === undefined;
+    const unquoted = mappingsOf(container['env']).filter(({ value }) =>
+      ['number', 'boolean'].includes(typeof value),
+    );
+    return {
+      ...one,
+      ...(isPatch && { unread: ['the manifest that this file patches'], mounts: undefined }),
+      unquoted: unquoted.map(({ name }) => textOf(name)),
+      isStatic: object?.['kind'] === 'Pod' && pod['serviceAccountName'] === undefined,
+    };
+  });
+}
+
+/** Of kube-vip's own chart, or of a general one with its image. */
+function ofValues({ value, path, object }: Found, dataOf: DataOf): readonly Described[] {
+  const { env, envValueFrom, extraArgs } = value;
+  const [repository = '', tag = ''] = ['repository', 'tag'].map((key) =>
+    textOf(valueAt(value, ['image', key])),
+  );
+  const isSet = Object.keys(textsOf(env)).some((name) => /^(vip_\w+|(cp|svc|bgp)_enable)$/.test(name));
+  if (!isSet && !isKubeVip(repository)) return [];
+  const chart =
+    valueAt(object, ['spec', 'chart', 'spec', 'chart']) ?? valueAt(object, ['spec', 'chartRef', 'name']);
+  const isGeneral = path.includes('containers') || !textOf(chart ?? 'kube-vip').includes('kube-vip');
+  const hasMore = ['valuesFrom', 'valuesSecrets', 'set'].some(
+    (key) => valueAt(object, ['spec', key]) !== undefined,
+  );
+  const address = { vip_address: textOf(valueAt(value, ['config', 'address'])) };
+  const fixed = { ...(!isGeneral && !hasMore && CHART_DEFAULTS), ...address, ...(isMapping(env) && env) };
+  const container = {
+    ...value,
+    image: `${repository || 'kube-vip'}${tag && `:${tag}`}`,
+    args:
+      value['args'] ??
+      Object.entries(textsOf(extraArgs)).map(([flag, text]) => `--${flag}${text && `=${text}`}`),
+    env: [
+      ...Object.entries<unknown>(fixed).map(([name, one]) =>
+        isMapping(one) ? { name, valueFrom: one['valueFrom'] ?? one } : { name, value: one },
+      ),
+      ...Object.entries(isMapping(envValueFrom) ? envValueFrom : {}).map(([name, valueFrom]) => ({
+        name,
+        valueFrom,
+      })),
+      ...mappingsOf(env),
+    ],
+  };
+  const one = described(value, container, dataOf);
+  const unread = [...one.unread, ...(hasMore ? ['further values of the release'] : [])];
+  return [{ ...one, unread, ...((isGeneral || hasMore) && { mounts: undefined }) }];
+}
+
+function described(pod: Mapping, container: Mapping, dataOf: DataOf): Described {
+  const { env, unread } = environmentOf(container, dataOf);
+  const words = [container['command'], container['args']].flat().map((word) => expanded(textOf(word), env));
+  const settings = kubeVipSettings(words, env);
+  const mounts = mappingsOf(container['volumeMounts']).map(({ name, mountPath, subPath }) => {
+    const volume = mappingsOf(pod['volumes']).find((one) => one['name'] === name);
+    const path = textOf(valueAt(volume, ['hostPath', 'path']));
+    return [textOf(mountPath).replace(/\/$/, ''), path && posix.join(path, textOf(subPath))] as const;
+  });
+  const aliases = mappingsOf(pod['hostAliases']).flatMap(({ ip, hostnames }) =>
+    [hostnames].flat().map((name) => [textOf(name), textOf(ip)] as const),
+  );
+  const configuration =
+    settings['config_file'] ?? (words.includes('start') ? 'the configuration of "kube-vip start"' : []);
+  return {
+    ...{ image: textOf(container['image']), settings, unquoted: [], isStatic: false },
+    unread: unread.concat(configuration),
+    mounts: Object.fromEntries(mounts),
+    aliases: Object.fromEntries(aliases),
+  };
+}
+
+/** As kubelet composes it: envFrom first, then env, whose values may refer to earlier ones. */
+function environmentOf(
+  container: Mapping,
+  dataOf: DataOf,
+): { readonly env: KubeVipSettings; readonly unread: readonly string[] } {
+  const env: Record<string, string> = {};
+  const unread: string[] = [];
+  for (const { configMapRef, secretRef, prefix } of mappingsOf(container['envFrom'])) {
+    const [kind, name] = [
+      secretRef ? 'Secret' : 'ConfigMap',
+      valueAt(secretRef ?? configMapRef, ['name']),
+    ] as const;
+    const data = dataOf(kind, name);
+    if (!data) unread.push(`${kind} ${textOf(name)}`);
+    for (const [key, text] of Object.entries(data ?? {})) env[`${textOf(prefix)}${key}`] = text;
+  }
+  for (const { name, value, valueFrom } of mappingsOf(container['env']))
+    env[textOf(name)] = isMapping(valueFrom) ? referenced(valueFrom, dataOf) : expanded(textOf(value), env);
+  return { env, unread };
+}
+
+function referenced({ fieldRef, configMapKeyRef, secretKeyRef }: Mapping, dataOf: DataOf): string {
+  const field = textOf(valueAt(fieldRef, ['fieldPath']));
+  if (fieldRef) return /^(status\.(host|pod)IP|spec\.nodeName)$/.test(field) ? OWN_HOST : unknownValue(field);
+  const kind = secretKeyRef ? 'Secret' : 'ConfigMap';
+  const { name = '', key = '' } = textsOf(secretKeyRef ?? configMapKeyRef);
+  return dataOf(kind, name)?.[key] ?? unknownValue(`${kind} ${name}`);
+}
+
+function expanded(text: string, env: KubeVipSettings): string {
+  return text.replaceAll(/\$\((\w+)\)/g, (_, name: string) => env[name] ?? unknownValue(name));
+}
+
+function mappingsOf(list: unknown): readonly Mapping[] {
+  return Array.isArray(list) ? list.filter(isMapping) : [];
+}
+
+function textsOf(mapping: unknown): KubeVipSettings {
+  return Object.fromEntries(
+    Object.entries(isMapping(mapping) ? mapping : {}).map(([key, one]) => [key, textOf(one)]),
+  );
+}
+
+function textOf(value: unknown): string {
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
+    ? String(value)
+    : '';
+}
+
+function fromBase64(text: string): string {
+  return Buffer.from(text, 'base64').toString();
+}

@@ -1,0 +1,112 @@
+// The settings of kube-vip, as it reads them from its flags and variables (kube-vip, cmd/kube-vip.go and pkg/kubevip). The same for a
+// manifest and for a running process.
+import type { KubeVipLease } from '../../model/description.ts';
+import { KUBE_VIP_LEASE, KUBE_VIP_TIMES, kubeVipDefaults, type KubeVipTimes } from '../../model/kube-vip.ts';
+import { isUnknown } from '../placeholders.ts';
+
+/** By the name of the variable. */
+export type KubeVipSettings = Readonly<Record<string, string>>;
+
+/** Flag → variable. */
+const SWITCHES: KubeVipSettings = {
+  ...{ arp: 'vip_arp', bgp: 'bgp_enable', table: 'vip_routingtable', wireguard: 'vip_wireguard' },
+  ...{ controlplane: 'cp_enable', services: 'svc_enable', leaderElection: 'vip_leaderelection' },
+  ...{ autodetectcp: 'cp_detect', ddns: 'vip_ddns', enableLoadBalancer: 'lb_enable' },
+};
+const NUMBERS: KubeVipSettings = {
+  ...{ leaseDuration: 'vip_leaseduration', leaseRenewDuration: 'vip_renewdeadline' },
+  ...{ leaseRetry: 'vip_retryperiod', port: 'port', lbPort: 'lb_port', log: 'vip_loglevel' },
+  ...{ localAS: 'bgp_as', peerAS: 'bgp_peeras', bgpHoldTimer: 'bgp_hold_time' },
+  controlPlaneHealthCheckPeriodSeconds: 'control_plane_health_check_period_seconds',
+  controlPlaneHealthCheckTimeoutSeconds: 'control_plane_health_check_timeout_seconds',
+  controlPlaneHealthCheckFailureThreshold: 'control_plane_health_check_failure_threshold',
+};
+const TEXTS: KubeVipSettings = {
+  ...{ address: 'address', vip: 'vip_address', vipSubnet: 'vip_subnet', nodeName: 'vip_nodename' },
+  ...{ leaseName: 'vip_leasename', namespace: 'cp_namespace', leaderElectionType: 'leaderElectionType' },
+  ...{ k8sConfigPath: 'k8s_config_file', 'config-file': 'config_file' },
+  controlPlaneHealthCheckAddress: 'control_plane_health_check_address',
+  controlPlaneHealthCheckCAPath: 'control_plane_health_check_ca_path',
+};
+
+export const MODES = ['vip_arp', 'bgp_enable', 'vip_routingtable', 'vip_wireguard'] as const;
+export const TIME_VARIABLES = {
+  durationS: 'vip_leaseduration',
+  renewDeadlineS: 'vip_renewdeadline',
+  retryPeriodS: 'vip_retryperiod',
+} as const;
+
+/** As Go's strconv.ParseBool reads them. */
+const [ON, OFF] = [/^(1|t|T|true|True|TRUE)$/, /^(0|f|F|false|False|FALSE)$/];
+
+/** Variables take precedence over flags, unless they are empty. */
+export function kubeVipSettings(words: readonly string[], env: KubeVipSettings): KubeVipSettings {
+  const flags = words.flatMap((word, at) => {
+    const [, flag = '', value] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
+    const name = SWITCHES[flag] ?? NUMBERS[flag] ?? TEXTS[flag];
+    return name === undefined
+      ? []
+      : [[name, value ?? (flag in SWITCHES ? 'true' : (words[at + 1] ?? ''))] as const];
+  });
+  return Object.fromEntries([...flags, ...Object.entries(env)].filter(([, value]) => value !== ''));
+}
+
+export function isOn(value = ''): boolean {
+  return ON.test(value);
+}
+
+export function vipIn(settings: KubeVipSettings): string | undefined {
+  return settings['address'] ?? settings['vip_address'];
+}
+
+/** Whether the value of this variable matters to holdfast. */
+export function isJudgedVariable(name: string): boolean {
+  return [SWITCHES, NUMBERS, TEXTS].some((kind) => Object.values(kind).includes(name));
+}
+
+/** Variables that kube-vip cannot parse, with what it expects. */
+export function unparsable(
+  settings: KubeVipSettings,
+): readonly (readonly [name: string, expected: string])[] {
+  return Object.entries(settings).flatMap(([name, value]): (readonly [string, string])[] => {
+    if (isUnknown(value)) return [];
+    if (Object.values(SWITCHES).includes(name) && !ON.test(value) && !OFF.test(value))
+      return [[name, '"true" or "false"']];
+    return Object.values(NUMBERS).includes(name) && !/^[+-]?\d+$/.test(value)
+      ? [[name, 'a whole number without a unit']]
+      : [];
+  });
+}
+
+export type KnownTimes = { readonly [Key in keyof KubeVipTimes]?: number | undefined };
+
+/** A time is undefined if it is no number, or neither set nor among the defaults. */
+export function timesIn(settings: KubeVipSettings, defaults: KubeVipTimes | undefined): KnownTimes {
+  const time = (key: keyof KubeVipTimes): number | undefined => {
+    const text = settings[TIME_VARIABLES[key]];
+    if (text !== undefined) return /^[+-]?\d+$/.test(text) ? Number(text) : undefined;
+    // A configuration file can replace the defaults.
+    return settings['config_file'] === undefined ? defaults?.[key] : undefined;
+  };
+  return {
+    durationS: time('durationS'),
+    renewDeadlineS: time('renewDeadlineS'),
+    retryPeriodS: time('retryPeriodS'),
+  };
+}
+
+export function leaseIn(settings: KubeVipSettings, image: string, where: string): KubeVipLease {
+  const { durationS, renewDeadlineS, retryPeriodS } = timesIn(settings, kubeVipDefaults(image));
+  const isGuess = durationS === undefined || retryPeriodS === undefined;
+  const isSet = TIME_VARIABLES.durationS in settings && TIME_VARIABLES.retryPeriodS in settings;
+  return {
+    name: settings['vip_leasename'] ?? KUBE_VIP_LEASE,
+    durationS: durationS ?? KUBE_VIP_TIMES.durationS,
+    retryPeriodS: retryPeriodS ?? KUBE_VIP_TIMES.retryPeriodS,
+    ...(renewDeadlineS !== undefined && { renewDeadlineS }),
+    from: isSet
+      ? `${where} (its variables and flags)`
+      : `${where} (${isGuess ? 'not set, and its version is unknown' : 'defaults of its version'}${image && `: ${image}`})`,
+    ...(isGuess && { isGuess }),
+  };
+}

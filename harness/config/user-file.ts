@@ -1,0 +1,43 @@
+// Reads the text of a file that a user wrote, however its editor saved it.
+import { closeSync, openSync, readSync } from 'node:fs';
+import { asError, UsageError } from '../util/errors.ts';
+
+/** Templates of whole clusters, with their add-ons, have up to 2 MiB. */
+const MOST_MIB = 8;
+const ENCODINGS: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
+
+/**
+ * UTF-8, or UTF-16 with a byte order mark. All lines end with "\n".
+ * @param what such as "topology"
+ * @throws UsageError
+ */
+export function readUserFile(path: string, what = 'file'): string {
+  const bytes = firstBytes(path, what, MOST_MIB * 2 ** 20 + 1);
+  if (bytes.length > MOST_MIB * 2 ** 20)
+    throw new UsageError(`${path} has more than ${MOST_MIB} MiB`, {
+      hint: 'check the path, or split the file',
+    });
+  const text = new TextDecoder(ENCODINGS[bytes.subarray(0, 2).toString('hex')]).decode(bytes);
+  if (text.includes('\0')) throw new UsageError(`${path} is not a text file`, { hint: 'save it as UTF-8' });
+  return text.replaceAll(/\r\n?/g, '\n');
+}
+
+/** A pipe has no size that could be checked first. */
+function firstBytes(path: string, what: string, most: number): Buffer {
+  const bytes = Buffer.allocUnsafe(most);
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(path, 'r');
+    for (let length = 0; ;) {
+      const read = readSync(descriptor, bytes, length, most - length, null);
+      if (read === 0) return bytes.subarray(0, length);
+      length += read;
+    }
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'EISDIR')
+      throw new UsageError(`${path} is a directory`, { hint: 'pass the files in it' });
+    throw new UsageError(`cannot read the ${what} ${path}`, { cause: asError(thrown) });
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
+}

@@ -1,0 +1,58 @@
+// What is known of the cluster that a file belongs to. A remedy that depends on something unknown names its condition.
+import type { Description, DistributionName } from '../../model/description.ts';
+import { isHealthSecret, timerOf } from '../../model/facts.ts';
+
+export interface Known {
+  readonly distribution?: DistributionName | undefined;
+  /** Whether apiservers answer /readyz without credentials. */
+  readonly isHealthPublic?: boolean | undefined;
+  /** etcd's election timeout. */
+  readonly electionMs?: number | undefined;
+}
+
+/** Their apiservers run with --anonymous-auth=false, and their certificates contain 127.0.0.1. */
+const CLOSED: readonly DistributionName[] = ['RKE2', 'k3s', 'k0s', 'Talos'];
+export const CLOSED_NAMES = 'RKE2, k3s, k0s and Talos';
+/** Of RKE2, k3s and kubespray. */
+export const LONG_ELECTION_MS = 5_000;
+
+export function knownFrom(description: Description): Known {
+  return {
+    distribution: description.cluster.distribution,
+    isHealthPublic: !isHealthSecret(description),
+    electionMs: timerOf(description, 'etcdElection')?.value,
+  };
+}
+
+/** By its defaults. */
+export function knownOf(distribution: DistributionName | undefined): Known {
+  if (distribution === undefined) return {};
+  const isLong = ['RKE2', 'k3s', 'kubespray'].includes(distribution);
+  return {
+    distribution,
+    isHealthPublic: !CLOSED.includes(distribution),
+    electionMs: isLong ? LONG_ELECTION_MS : undefined,
+  };
+}
+
+/**
+ * Completes a remedy that makes a check request /readyz.
+ * @param certificate how the program presents a client certificate
+ */
+export function withCondition(
+  remedy: string,
+  certificate: string,
+  { isHealthPublic, distribution }: Known,
+): string {
+  if (isHealthPublic) return remedy;
+  if (isHealthPublic === false)
+    return `${remedy}, together with a client certificate (${certificate}): ${distribution ?? 'this cluster'} answers 401 without one`;
+  return `${remedy}. If the apiservers answer 401 without credentials, as in ${CLOSED_NAMES}, every check then fails unless you also add a client certificate (${certificate})`;
+}
+
+/** What Kubernetes allows clients without credentials to read: ClusterRole system:public-info-viewer. */
+export function isPublicPath(path: string): boolean {
+  return /^\/(healthz|livez|readyz|version\/?)(\?|$)/.test(path);
+}
+
+export const IS_HEALTH_PUBLIC = `whether the apiservers answer health checks without credentials; ${CLOSED_NAMES} do not`;

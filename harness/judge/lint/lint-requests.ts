@@ -1,0 +1,80 @@
+// Finds requests of keepalived's check scripts that ignore errors, or that an apiserver refuses.
+import type { LintFinding } from '../../model/lint.ts';
+import type { TrackScript } from '../../model/vrrp.ts';
+import { failsOnStatus, requestsOf } from '../expectations/election.ts';
+import { isPublicPath, type Known, withCondition } from './known.ts';
+
+type Finding = Omit<LintFinding, 'where'>;
+
+export const CURL_CERTIFICATE = 'curl --cert and --key';
+/** Of apiservers and their load balancers, or a variable that is named after them. */
+const API_PORTS = /^(1?6443|8443|\$\{?\w*API\w*\}?)$/i;
+
+export function lintRequests(script: TrackScript, known: Known): readonly Finding[] {
+  const requests = requestsOf(script);
+  if (requests.length === 0 || readsResponse(script)) return [];
+  if (!requests.some(failsOnStatus)) {
+    return [
+      {
+        ...{ id: 'check-ignores-errors', severity: 'mistake' },
+        what: `vrrp_script ${script.name} uses curl without -f`,
+        consequence: 'an apiserver that responds with HTTP 500 counts as healthy and keeps the VIP',
+        remedy: withSuccess('add -f', script, known),
+      },
+    ];
+  }
+  return requests.filter(failsOnStatus).flatMap((request): Finding[] => {
+    const { port = '', path } = targetOf(request) ?? {};
+    if (path === undefined || !API_PORTS.test(port) || hasCredentials(request)) return [];
+    if (isPublicPath(path) && known.isHealthPublic !== false) return [];
+    return [
+      {
+        ...{ id: 'check-refused', severity: 'mistake' },
+        what: `vrrp_script ${script.name} requests ${path} with -f and without credentials`,
+        consequence: `an apiserver answers ${known.isHealthPublic === false ? 401 : 403}, so the check fails on every host`,
+        remedy: withCondition('request /readyz', CURL_CERTIFICATE, known),
+      },
+    ];
+  });
+}
+
+/** Completes the advice to fail on errors with what a healthy apiserver needs to answer with success. */
+export function withSuccess(remedy: string, script: TrackScript, known: Known): string {
+  const anonymous = requestsOf(script).filter((request) => !hasCredentials(request));
+  if (anonymous.length === 0) return remedy;
+  const plain = anonymous.filter((request) => /\bhttp:\/\//.test(request));
+  if (plain.length === anonymous.length && !plain.some((request) => /:1?6443\b/.test(request))) return remedy;
+  const paths = anonymous.map((request) => targetOf(request)?.path);
+  const isRight = paths.every((path) => path !== undefined && isPublicPath(path));
+  const path = isRight ? '' : ', and request /readyz over HTTPS, because an apiserver refuses other paths';
+  return withCondition(`${remedy}${path}`, CURL_CERTIFICATE, known);
+}
+
+/** Whether it succeeds only if the apiserver answers clients without credentials. */
+export function isAnonymousCheck(script: TrackScript): boolean {
+  return requestsOf(script).some(
+    (request) => failsOnStatus(request) && !hasCredentials(request) && targetOf(request) !== undefined,
+  );
+}
+
+/** undefined without HTTPS, or if a variable may contain the path. */
+function targetOf(request: string): { readonly port: string; readonly path: string } | undefined {
+  const [, server, path = '/'] = /https:\/\/([^\s/]+)(\/\S*)?/.exec(request.replaceAll(/["'\\]/g, '')) ?? [];
+  return server === undefined || path.includes('$')
+    ? undefined
+    : { port: server.split(':').at(-1) ?? '', path };
+}
+
+/** A variable among the options may contain them too. */
+function hasCredentials(request: string): boolean {
+  return /\s(--cert|-E|-K|--config|--oauth2-bearer)[\s=]|[Aa]uthorization:|\s"?\$\{?\w*(OPT|ARG|AUTH|CERT)/.test(
+    request,
+  );
+}
+
+/** Whether the script looks at the status or the body itself. */
+function readsResponse({ command, content = '' }: TrackScript): boolean {
+  const text = `${command}\n${content}`.replaceAll(/\\\n/g, ' ');
+  const isSaved = /\bcurl\b.*\s(-o|>)\s*(?!\/dev\/null|&)\S/.test(text) && /\bgrep\b/.test(text);
+  return isSaved || /http_code|response_code|\bcurl\b.*[^|]\|[^|]|(\$\(|`)[^)`\n]*\bcurl\b/.test(text);
+}

@@ -1,0 +1,71 @@
+// The part `remedies` of the night. Its tests get namespaces of their own, so that no packet, file or process of theirs reaches this machine.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import Docker from 'dockerode';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { copyFromImage } from '../../../fixtures/release-mirror/build-mirror.ts';
+import { imageSpecs } from '../../../harness/lab/images/catalogue.ts';
+import { ensureNamed } from '../../../harness/lab/images/ensure-images.ts';
+import { planImages, plannedImage } from '../../../harness/lab/images/plan.ts';
+import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
+import { imageLogFolder, prepareImages, withEngine } from '../../../harness/run/labs/prepare-images.ts';
+import { phaseInLines, silentProgress } from '../../../harness/util/progress.ts';
+import { vitest } from '../../runner/part.ts';
+import { runProgram } from '../../support/program.ts';
+import { programPath } from '../../night/programs.ts';
+
+const ISOLATED = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
+/** Changes of /etc go to a tmpfs. Without a resolv.conf, DNS queries stay on loopback. */
+const PREPARE = `set -e
+mount -t tmpfs none /run
+cp -a /etc /run/etc
+mount --bind /run/etc /etc
+rm -rf /etc/kubernetes /etc/hosts /etc/resolv.conf
+ip link add eth0 type veth peer eth1
+for link in lo eth0 eth1; do ip link set $link up; done
+for host in 11 12; do ip address add 192.0.2.$host/24 dev eth0; done
+exec "$@"`;
+
+await runProgram(async ({ signal }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-remedies-'));
+  try {
+    await withEngine(async () => {
+      await prepareImages(DEFAULT_PROFILE, phaseInLines(console.error), signal);
+      const options = {
+        docker: new Docker(),
+        profile: DEFAULT_PROFILE,
+        logDir: imageLogFolder(),
+        progress: silentProgress,
+      };
+      await ensureNamed(options, ['kubernetes']);
+      const plan = await planImages(imageSpecs(DEFAULT_PROFILE));
+      await copyFromImage(
+        options.docker,
+        plannedImage(plan, 'kubernetes').tag,
+        'kube-apiserver',
+        join(folder, 'kube-apiserver'),
+      );
+      await copyFromImage(
+        options.docker,
+        plannedImage(plan, 'host').tag,
+        'usr/bin/etcd',
+        join(folder, 'etcd'),
+      );
+    });
+    const env = {
+      ...process.env,
+      HOLDFAST_TEST_PROGRAMS: folder,
+      HOLDFAST_TEST_KUBE_VIP: programPath('kube-vip'),
+    };
+    const words = [...ISOLATED, 'sh', '-c', PREPARE, 'sh', ...vitest('remedies', ...process.argv.slice(2))];
+    const [exitCode] = await once(
+      spawn('unshare', words, { env, signal, killSignal: 'SIGKILL', stdio: 'inherit' }),
+      'exit',
+    );
+    return exitCode === 0 ? 0 : 1;
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
