@@ -1,4 +1,5 @@
 // Was the cluster restored? The fingerprints before and after a scenario, compared part by part.
+import { CONTROL_PLANE_PODS } from '../../model/control-plane-pods.ts';
 import type { FingerprintTaken, ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Cleanliness } from '../verdict.ts';
@@ -29,9 +30,10 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
   }
   const [was, is] = [before.parts, after.parts];
   const meant = eventsOfType(record.events, 'fault.prepared').flatMap(({ changes = [] }) => changes);
-  const parts = [...new Set([...Object.keys(was), ...Object.keys(is)])].filter(
-    (part) => !meant.includes(part),
-  );
+  const parts = Object.keys({ ...was, ...is })
+    .filter((part) => !meant.includes(part))
+    // Pods that are not Ready matter most.
+    .sort((one, other) => Number(other === CONTROL_PLANE_PODS) - Number(one === CONTROL_PLANE_PODS));
   const differences = [...unsteady(record), ...parts.flatMap((part) => differenceIn(part, was, is))];
   return { cleanliness: differences.length === 0 ? 'clean' : 'dirty', differences };
 }
