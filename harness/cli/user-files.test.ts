@@ -17,7 +17,6 @@ import { rolesByDesign } from '../scenario/by-design.ts';
 import { declaredInjection } from '../scenario/declared-faults.ts';
 import { resolveTargets } from '../scenario/targets.ts';
 import { asError, explainError } from '../util/errors.ts';
-import { escapeMarkdown } from '../util/escape.ts';
 import { designsOf } from './commands/predict-design.ts';
 import { makeProgram } from './program.ts';
 import { renderPreview } from './views/dry-run.ts';
@@ -102,10 +101,6 @@ test('HOLDFAST_LIMIT goes only to the command that it is meant for', async () =>
     true,
   ]);
   expect([await takes('inject', '1m30s'), await takes('run', '1m30s')]).toEqual([true, false]);
-});
-
-test('names in Markdown are neither mentions nor links', () => {
-  expect(escapeMarkdown('@all saw #12 on a@b')).toBe('<span>@</span>all saw <span>#</span>12 on a@b');
 });
 
 describe('a scenario', () => {

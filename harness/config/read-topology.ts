@@ -85,7 +85,7 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
 function nameOf(fileName: string): string {
   const name = basename(fileName)
     .toLowerCase()
-    .replace(/\.(ya?ml|json)$/, '');
+    .replace(/\.ya?ml$/, '');
   return name.replaceAll(/[^a-z0-9.-]+/g, '-').replace(/^[-.]+/, '') || 'cluster';
 }
 

@@ -16,7 +16,7 @@ const USUAL_RECOVERY_MS = 15_000;
 const LONGEST_MS = 3_600_000;
 
 const text = z.string({ error: 'a text' }).min(1, { error: 'a text' });
-const A_DURATION = 'a duration of at most 1h, such as 15s or 1m30s';
+const A_DURATION = 'a duration such as 15s or 1m30s, of at most 1h';
 const duration = z
   .string(A_DURATION)
   .refine((value) => (durationOf(value) ?? Infinity) <= LONGEST_MS, A_DURATION);

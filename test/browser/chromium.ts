@@ -1,6 +1,6 @@
 // Starts Chromium for tests of the pages. Installs Debian's package if there is none.
 import { type Browser, chromium } from 'playwright-core';
-import { CHROMIUMS, findOnPath } from '../../harness/cli/diagrams.ts';
+import { CHROMIUMS, findOnPath } from '../../harness/run/diagrams.ts';
 import { EnvironmentError } from '../../harness/util/errors.ts';
 import { ensurePackages } from '../support/debian-packages.ts';
 

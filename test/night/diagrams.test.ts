@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test, vi } from 'vitest';
-import { drawDiagrams } from '../../harness/cli/diagrams.ts';
+import { drawDiagrams } from '../../harness/run/diagrams.ts';
 import { ensureChromium } from '../browser/chromium.ts';
 import { startHoldfast } from '../clusters/holdfast-command.ts';
 import { keptFolder } from '../support/kept-folder.ts';

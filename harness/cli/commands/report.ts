@@ -5,8 +5,8 @@ import { type Command, Option } from 'commander';
 import { pageAssets } from '../../report/page-assets.ts';
 import { cleanupFailureLines } from '../../report/reporters/digest.ts';
 import { reportOfJournal, writeReports } from '../../report/reports.ts';
+import { drawDiagrams } from '../../run/diagrams.ts';
 import { UsageError } from '../../util/errors.ts';
-import { drawDiagrams } from '../diagrams.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { type OutputFormat, print } from '../terminal/outputs.ts';
 

@@ -68,7 +68,8 @@ test.each([
   ['1. list', String.raw`1\. list`],
   ['# heading', String.raw`\# heading`],
   ['> quote', String.raw`\> quote`],
-  ['+3.48 s, snake_case, 1.5 ms, #1', '+3.48 s, snake_case, 1.5 ms, #1'],
+  ['+3.48 s, snake_case, 1.5 ms', '+3.48 s, snake_case, 1.5 ms'],
+  ['@all saw #12 on a@b', '<span>@</span>all saw <span>#</span>12 on a@b'],
   ['one\n\ntwo\n', 'one; two'],
   ['US$', 'US<span>$</span>'],
 ])('Markdown: %j', (text, expected) => {

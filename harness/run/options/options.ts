@@ -18,6 +18,7 @@ import {
   LAB_COUNT,
   listOf,
   NAMED_VALUES,
+  NUMBER,
   oneOf,
   SHARD,
   SWITCH,
@@ -163,7 +164,7 @@ export const RUN_OPTIONS = {
   ),
   seed: option(
     '--seed <n>',
-    integerFrom(0),
+    { ...integerFrom(0), ...NUMBER },
     'random seed, for repeatable runs (default: random, printed at start)',
   ),
   durationMs: option(

@@ -21,6 +21,7 @@ export interface Value<T = unknown> {
 
 export const TEXT: Value<string> = { schema: z.string('a text') };
 export const SWITCH: Value<boolean> = { schema: z.boolean('true or false') };
+export const NUMBER: Value<number> = { schema: z.number('a number of at least 0').min(0) };
 export const TEXTS = listOf((argument) => argument);
 
 export function oneOf<const T extends string>(choices: readonly T[]): Value<T> {
@@ -51,7 +52,7 @@ export function durationUpTo(longest: string): Value<number> {
     if (durationMs > 0 && durationMs <= (durationOf(longest) ?? Infinity)) return durationMs;
     return refuse(`a duration such as 500ms, 30s or 2m (maximum: ${longest})`);
   };
-  return { schema: z.number('a number of at least 0').min(0), parse, format: (ms) => [`${ms}ms`] };
+  return { ...NUMBER, parse, format: (ms) => [`${ms}ms`] };
 }
 
 /** The code that uses an entry validates it. */

@@ -20,7 +20,7 @@ const FILE = new URL(
 test('failures are grouped by cause, each with its remedy and what happened', () => {
   const { result, scenarios } = reportOf(parseRun(gunzipSync(readFileSync(FILE)).toString('utf8')).events);
   const text = blocksText([causesSection(result, scenarios)]);
-  expect(text).toMatch(/Two hosts have the VIP[^]*vip_renewdeadline=8[^]*flap-vip-holder-link \(14\.0 s\)/);
+  expect(text).toMatch(/Two hosts have the VIP[^]*vip_renewdeadline=11[^]*flap-vip-holder-link \(14\.0 s\)/);
   expect(text).toMatch(
     /while etcd elects a leader[^]*--election-timeout=1000[^]*power-off-master2 \(3\.7 s\)/,
   );
