@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { expect, onTestFinished, test } from 'vitest';
 import { byGrpc } from '../../harness/measure/prober/etcd-grpc.ts';
-import { tlsMaterial } from '../../harness/measure/prober/tls-material.ts';
+import { tlsMaterial } from '../../harness/measure/prober/transport/tls-material.ts';
 import { testImages } from './test-images.ts';
 
 /** @returns its path */

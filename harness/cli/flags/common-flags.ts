@@ -3,7 +3,7 @@ import { Command, Option } from 'commander';
 import { durationOf } from '../../util/duration.ts';
 import type { OutputFormat } from '../terminal/outputs.ts';
 
-/** Consent has to be given in each command line. The others are read where an empty value has a meaning (profile-flags.ts). */
+/** Consent has to be given in each command line. The others are read where an empty value has a meaning (choose-profile.ts). */
 const WITHOUT_VARIABLE = ['--yes-break', '--yes', '--kubernetes', '--mirror'];
 
 /** Flags that were renamed. The former names still work, and --help does not show them. */

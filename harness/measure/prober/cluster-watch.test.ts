@@ -10,7 +10,7 @@ import { makeCertificate } from '../../../test/support/probes/scripted-servers.t
 import { waitFor } from '../../util/wait.ts';
 import type { SeenEvent } from '../probes/protocol.ts';
 import { ClusterWatcher } from './cluster-watch.ts';
-import { tlsMaterial } from './tls-material.ts';
+import { tlsMaterial } from './transport/tls-material.ts';
 
 const NODES = '/api/v1/nodes';
 const PODS = '/api/v1/pods';

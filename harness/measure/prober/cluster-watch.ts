@@ -6,10 +6,10 @@ import { type BackOff, backOffMs } from '../../util/back-off.ts';
 import { asError } from '../../util/errors.ts';
 import type { ClusterWatchConfig } from '../probes/protocol.ts';
 import { ClusterState, type Kind } from './cluster-state.ts';
-import { msSince } from './exchange.ts';
-import { H2Session, type H2SessionOptions } from './h2-session.ts';
 import type { Say } from './series.ts';
-import type { TlsMaterial } from './tls-material.ts';
+import { msSince } from './transport/exchange.ts';
+import { H2Session, type H2SessionOptions } from './transport/h2-session.ts';
+import type { TlsMaterial } from './transport/tls-material.ts';
 import { slim, type WatchedObject, type WatchEvent } from './watch-lines.ts';
 
 const KINDS = ['node', 'pod', 'lease'] as const;

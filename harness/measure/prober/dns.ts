@@ -1,8 +1,8 @@
 // A DNS query for an A record over UDP, directly to one server.
 import { Resolver } from 'node:dns';
 import type { FailureKind, ProbeDefinition } from '../../record/events.ts';
-import { leftMs, msSince } from './exchange.ts';
 import type { Reading } from './series.ts';
+import { leftMs, msSince } from './transport/exchange.ts';
 
 /** Errors returned by the server itself. */
 const ANSWERS: ReadonlySet<string | undefined> = new Set([

@@ -2,9 +2,9 @@
 import http2, { type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { SeenEvent } from '../probes/protocol.ts';
-import { describeFailure, leftMs, msSince } from './exchange.ts';
 import type { Reading, SeriesSetting } from './series.ts';
-import { opener } from './target.ts';
+import { describeFailure, leftMs, msSince } from './transport/exchange.ts';
+import { opener } from './transport/target.ts';
 
 export type Account = Omit<Extract<SeenEvent, { type: 'etcd.member' }>, 'type' | 'host'>;
 

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SeenEvent } from '../probes/protocol.ts';
 import { programsFor } from './programs.ts';
 import type { Reading, SeriesProgram } from './series.ts';
-import { tlsMaterial } from './tls-material.ts';
+import { tlsMaterial } from './transport/tls-material.ts';
 
 const MEMBER = '5917243233723080995';
 const OTHER = '13739691515156219947';

@@ -1,9 +1,9 @@
 // Probes an etcd member: its health, and its view of leader and term.
-import { onOneConnection } from './connections.ts';
 import { type Account, byGrpc, type EtcdQuestions } from './etcd-grpc.ts';
-import { msSince, type RequestTarget } from './exchange.ts';
 import type { SeriesProgram, SeriesSetting } from './series.ts';
-import { requestTo, targetOf } from './target.ts';
+import { onOneConnection } from './transport/connections.ts';
+import { msSince, type RequestTarget } from './transport/exchange.ts';
+import { requestTo, targetOf } from './transport/target.ts';
 
 /** Minimum time between two status requests. */
 const ACCOUNT_INTERVAL_MS = 1000;

@@ -9,7 +9,7 @@ import { makeCertificate } from '../../../test/support/probes/scripted-servers.t
 import type { ProberConfig } from '../probes/protocol.ts';
 import { programsFor } from './programs.ts';
 import type { Reading } from './series.ts';
-import { tlsMaterial } from './tls-material.ts';
+import { tlsMaterial } from './transport/tls-material.ts';
 
 test('an etcd member with TLS gets only the etcd client certificate', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-etcd-tls-'));

@@ -1,8 +1,8 @@
 // Watches the ledger: does a new change reach a client that watches?
 import { LEDGER_LABEL, RECORD_LABEL } from '../probes/protocol.ts';
-import { msBetween, msSince } from './exchange.ts';
 import type { LedgerBook } from './ledger-book.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
+import { msBetween, msSince } from './transport/exchange.ts';
 import type { WatchEvent } from './watch-lines.ts';
 import { followWatch } from './watch-stream.ts';
 

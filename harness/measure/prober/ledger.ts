@@ -2,11 +2,11 @@
 import { posix } from 'node:path';
 import type { LedgerAppend } from '../../record/events.ts';
 import { KEY_LABEL, LEDGER_LABEL, RECORD_LABEL } from '../probes/protocol.ts';
-import { type Ask, onOneConnection } from './connections.ts';
-import type { RequestTarget } from './exchange.ts';
 import type { LedgerBook } from './ledger-book.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
-import { requestTo, targetOf, withCredentials } from './target.ts';
+import { type Ask, onOneConnection } from './transport/connections.ts';
+import type { RequestTarget } from './transport/exchange.ts';
+import { requestTo, targetOf, withCredentials } from './transport/target.ts';
 
 /**
  * Requests are never retried, because a retry after a lost response could write twice. The server generates the names

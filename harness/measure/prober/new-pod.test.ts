@@ -7,7 +7,7 @@ import type { ProbeDefinition } from '../../record/events.ts';
 import { PODS } from '../workload/new-pod.ts';
 import { programsFor } from './programs.ts';
 import type { Reading, SeriesProgram } from './series.ts';
-import { tlsMaterial } from './tls-material.ts';
+import { tlsMaterial } from './transport/tls-material.ts';
 
 class PodApi {
   /** Name → phase. */

@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newPod, newPodName } from '../workload/new-pod.ts';
-import { type Ask, onOneConnection } from './connections.ts';
-import { msSince, type RequestTarget } from './exchange.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
-import { requestTo, targetOf, withCredentials } from './target.ts';
+import { type Ask, onOneConnection } from './transport/connections.ts';
+import { msSince, type RequestTarget } from './transport/exchange.ts';
+import { requestTo, targetOf, withCredentials } from './transport/target.ts';
 
 /** For each request. The time limit of the sample is that for the pod. Controllers wait longer than the clients of other probes. */
 const REQUEST_TIMEOUT_MS = 5_000;

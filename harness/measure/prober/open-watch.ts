@@ -1,8 +1,8 @@
 // Keeps a watch open, as controllers do. Needs no writes, unlike the watch on the ledger.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { leftMs, msSince } from './exchange.ts';
-import { H2Session } from './h2-session.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
+import { leftMs, msSince } from './transport/exchange.ts';
+import { H2Session } from './transport/h2-session.ts';
 
 /** Minimum time between the starts of two attempts to open the watch. */
 const ATTEMPT_INTERVAL_MS = 100;

@@ -3,18 +3,18 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { withoutInterval } from '../probes/protocol.ts';
-import { onOneConnection } from './connections.ts';
 import { dnsAsk } from './dns.ts';
 import { etcdMemberProgram } from './etcd-member.ts';
-import { exchange } from './exchange.ts';
-import { http2Ask } from './http2.ts';
 import { LedgerBook } from './ledger-book.ts';
 import { LedgerWatch } from './ledger-watch.ts';
 import { ledgerProgram } from './ledger.ts';
 import { newPodProgram } from './new-pod.ts';
 import { OpenWatch } from './open-watch.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
-import { targetOf } from './target.ts';
+import { onOneConnection } from './transport/connections.ts';
+import { exchange } from './transport/exchange.ts';
+import { http2Ask } from './transport/http2.ts';
+import { targetOf } from './transport/target.ts';
 
 export interface Prepared {
   readonly definition: ProbeDefinition;

@@ -3,7 +3,7 @@ import type { ProbeDefinition, Sample } from '../../record/events.ts';
 import type { Stamp } from '../../util/clock.ts';
 import type { ProberConfig, SeenEvent } from '../probes/protocol.ts';
 import type { Tick } from './cadence.ts';
-import type { TlsMaterial } from './tls-material.ts';
+import type { TlsMaterial } from './transport/tls-material.ts';
 
 /** The result of one request. The sample made of it gets its series, start and delay from the tick. */
 export interface Reading extends Omit<Sample, keyof Stamp | 'type' | 'probe' | 'ok' | 'lateMs'> {

@@ -7,7 +7,7 @@ import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProberConfig, ProberLine } from '../probes/protocol.ts';
 import { ClusterWatcher } from './cluster-watch.ts';
 import type { LineWriter } from './line-writer.ts';
-import { tlsMaterial } from './tls-material.ts';
+import { tlsMaterial } from './transport/tls-material.ts';
 
 /** Makes the prober run only the watch. */
 export const WATCH_ONLY = '--watch-only';

@@ -6,8 +6,8 @@ import { TLSSocket } from 'node:tls';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { retryAfterMs } from '../../util/back-off.ts';
 import { asError } from '../../util/errors.ts';
-import type { TlsMaterial } from './tls-material.ts';
-import { opener } from './target.ts';
+import { opener } from './transport/target.ts';
+import type { TlsMaterial } from './transport/tls-material.ts';
 import { type WatchEvent, WatchLines } from './watch-lines.ts';
 
 /** Makes the new owner of an address reset connections to the previous one, so that they do not hang. */

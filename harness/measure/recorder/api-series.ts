@@ -10,7 +10,7 @@ import type { ProbeDefinition } from '../../record/events.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 import { programsFor } from '../prober/programs.ts';
-import { type TlsMaterial, tlsMaterial } from '../prober/tls-material.ts';
+import { type TlsMaterial, tlsMaterial } from '../prober/transport/tls-material.ts';
 import type { ClusterWatchConfig } from '../probes/protocol.ts';
 import { selectProbes } from '../probes/selection.ts';
 

@@ -1,4 +1,4 @@
-// Runs one part of the scenarios for workers.ts. It needs a process of its own: labs are leased to processes, holdfast's share of the CPU
+// Runs one part of the scenarios for parallel-labs.ts. It needs a process of its own: labs are leased to processes, holdfast's share of the CPU
 // time is measured by process, and judging one part must not delay another.
 import { explainError } from '../../util/errors.ts';
 import { interruptible } from '../../util/processes/interruptible.ts';

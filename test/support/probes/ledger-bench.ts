@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { programsFor } from '../../../harness/measure/prober/programs.ts';
 import type { Reading, SeriesProgram } from '../../../harness/measure/prober/series.ts';
-import { tlsMaterial } from '../../../harness/measure/prober/tls-material.ts';
+import { tlsMaterial } from '../../../harness/measure/prober/transport/tls-material.ts';
 import type { ProberConfig, SeenEvent } from '../../../harness/measure/probes/protocol.ts';
 import type { ProbeDefinition } from '../../../harness/record/events.ts';
 import { type ApiObject, ScriptedApi } from './scripted-api.ts';

@@ -2,8 +2,8 @@
 import { Agent, request } from 'node:https';
 import type { IncomingMessage } from 'node:http';
 import { hostOf } from '../../../util/host-of-url.ts';
-import { opener } from '../../prober/target.ts';
-import { tlsMaterial } from '../../prober/tls-material.ts';
+import { opener } from '../../prober/transport/target.ts';
+import { tlsMaterial } from '../../prober/transport/tls-material.ts';
 import type { LoadConfig } from '../levels.ts';
 
 const TIMEOUT_MS = 5_000;

@@ -1,12 +1,12 @@
 // Derives the connection and the request of a series from its definition.
 import net, { type Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
-import type { ProbeDefinition } from '../../record/events.ts';
+import type { ProbeDefinition } from '../../../record/events.ts';
+import { hostOf } from '../../../util/host-of-url.ts';
+import type { SeriesSetting } from '../series.ts';
 import type { RequestTarget } from './exchange.ts';
 import { connectSecurely } from './secure-socket.ts';
-import type { SeriesSetting } from './series.ts';
 import type { TlsMaterial } from './tls-material.ts';
-import { hostOf } from '../../util/host-of-url.ts';
 
 /** An HTTP/1.1 GET of the definition's URL. */
 export function targetOf({ definition, tls }: Pick<SeriesSetting, 'definition' | 'tls'>): RequestTarget {

@@ -2,8 +2,8 @@
 import http2, { type ClientHttp2Session, type ClientHttp2Stream, type OutgoingHttpHeaders } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import type { Reading, SeriesSetting } from '../series.ts';
 import { describeFailure, leftMs, msSince, phaseMs, statusFailure } from './exchange.ts';
-import type { Reading, SeriesSetting } from './series.ts';
 import { opener } from './target.ts';
 
 interface Http2Target {

@@ -1,10 +1,10 @@
 // One request on an HTTP/1.1 connection, with its own timeout: duration of each phase, answering host, and kind of failure.
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import type { FailureKind } from '../../record/events.ts';
-import { asError } from '../../util/errors.ts';
+import type { FailureKind } from '../../../record/events.ts';
+import { asError } from '../../../util/errors.ts';
+import type { Reading } from '../series.ts';
 import { bodyOf, readResponse, reasonIn } from './response.ts';
-import type { Reading } from './series.ts';
 
 /** The request of a series and its destination. */
 export interface RequestTarget {

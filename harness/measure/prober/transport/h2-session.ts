@@ -1,11 +1,11 @@
 // An HTTP/2 connection to an apiserver for lists and watches, which detects a lost peer within a second.
 import http2, { type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { text } from 'node:stream/consumers';
-import { retryAfterMs } from '../../util/back-off.ts';
-import { asError } from '../../util/errors.ts';
-import type { TlsMaterial } from './tls-material.ts';
+import { retryAfterMs } from '../../../util/back-off.ts';
+import { asError } from '../../../util/errors.ts';
+import { type WatchEvent, WatchLines } from '../watch-lines.ts';
 import { opener } from './target.ts';
-import { type WatchEvent, WatchLines } from './watch-lines.ts';
+import type { TlsMaterial } from './tls-material.ts';
 
 export interface H2SessionOptions {
   readonly url: string;

@@ -1,7 +1,7 @@
 // Parses the certificates of the configuration and identifies servers by their certificate.
 import { createSecureContext, rootCertificates, type SecureContext, type TLSSocket } from 'node:tls';
-import type { ApiConnect, ClientIdentity } from '../../kube/client.ts';
-import type { ProberConfig } from '../probes/protocol.ts';
+import type { ApiConnect, ClientIdentity } from '../../../kube/client.ts';
+import type { ProberConfig } from '../../probes/protocol.ts';
 
 /** The certificates of the configuration, parsed once because that is slow. */
 export interface TlsMaterial {

@@ -3,13 +3,13 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer } from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import type { ProbeDefinition } from '../../record/events.ts';
-import { INTERVAL_MS, ProbeBench, series, TIMEOUT_MS } from '../../../test/support/probes/probe-bench.ts';
+import { INTERVAL_MS, ProbeBench, series, TIMEOUT_MS } from '../../../../test/support/probes/probe-bench.ts';
 import {
   makeCertificate,
   type ScriptedServer,
   SLOW_MS,
-} from '../../../test/support/probes/scripted-servers.ts';
+} from '../../../../test/support/probes/scripted-servers.ts';
+import type { ProbeDefinition } from '../../../record/events.ts';
 
 const h2 = (
   name: string,

@@ -1,6 +1,6 @@
 // A persistent connection for all samples of a series.
+import type { Reading } from '../series.ts';
 import { type Connection, exchange, msSince, type RequestTarget } from './exchange.ts';
-import type { Reading } from './series.ts';
 
 /**
  * Sends one request; its timeout starts at `startNs` (CLOCK_MONOTONIC). Never rejects.
