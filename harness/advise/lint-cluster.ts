@@ -11,7 +11,7 @@ import { lintLease } from '../judge/lint/lint-kube-vip-lease.ts';
 import { lintRoutes } from '../judge/lint/lint-kube-vip.ts';
 import { lintWebhooks } from '../judge/lint/lint-webhooks.ts';
 import type { Api } from '../kube/client.ts';
-import { hasVrrp, keepalivedConf, vipLease } from '../model/facts.ts';
+import { hasVrrp, keepalivedConf } from '../model/facts.ts';
 import type { EtcdMemberState, UsedCertificate } from '../model/inspection.ts';
 import { bySeverity, type LintFinding, lintTopology } from '../model/lint.ts';
 import { withCluster } from '../run/labs/labs.ts';
@@ -56,7 +56,7 @@ function firstLine(thrown: unknown): string {
 /** A lab or an attached cluster, whose hosts holdfast reaches. */
 export async function lintCluster(lab: Lab): Promise<LintReport> {
   const { topology } = lab.descriptor;
-  const lease = vipLease(topology);
+  const lease = topology.cluster.vip.lease;
   return inspect(topology.name, {
     design: () =>
       Promise.resolve({ checked: count(topology.hosts.length, 'host'), findings: lintTopology(topology) }),

@@ -1,6 +1,5 @@
 // Shows what a run would do on each host, without changing anything.
 import { describeLoad } from '../measure/load/levels.ts';
-import { isLab } from '../model/facts.ts';
 import type { Design } from '../model/topology/settings.ts';
 import { withDefaults, type Caller } from '../run/caller.ts';
 import { findLabs, withCluster, withLab } from '../run/labs/labs.ts';
@@ -69,7 +68,7 @@ async function previewLive(request: CompleteRequest, note: (text: string) => voi
 function previewDesign(request: CompleteRequest, why: string): Promise<RunPreview> {
   const { topology, providerName: provider } = request;
   const roles = `taken from the topology, because ${why}`;
-  const design = isLab(topology) ? designOf(topology) : undefined;
+  const design = topology.cluster.isLab ? designOf(topology) : undefined;
   return previewOn(
     request,
     { clusterRecord: { provider, topology }, who: rolesByDesign(topology), design },

@@ -9,7 +9,6 @@ import { type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from 
 import { controlPlanePods, type PodStates } from '../model/control-plane-pods.ts';
 import { type Description, hostsWithRole } from '../model/description.ts';
 import {
-  apiPort,
   electionPath,
   endpointUrl,
   hasVrrp,
@@ -78,7 +77,7 @@ export class Cluster {
     this.topology = lab.descriptor.topology;
     this.credentials = credentials;
     this.#release = releaseOf(this.topology);
-    const port = apiPort(this.topology);
+    const port = this.topology.cluster.apiPort;
     const way = {
       from: lab.observer,
       serverName: serverNameOf(this.topology),

@@ -1,7 +1,7 @@
 // The timers that the limits of a run depend on, each with its source.
 import { z } from 'zod';
 import type { ClusterTimers, Description } from '../model/description.ts';
-import { balancerOf, isRouted, timerOf, vipLease } from '../model/facts.ts';
+import { isRouted, timerOf } from '../model/facts.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
 
 export const timerResult = z
@@ -37,7 +37,7 @@ export function runTimers(topology: Description, instances: readonly VrrpInstanc
 }
 
 function timersOfKubeVip(topology: Description): readonly TimerResult[] {
-  const lease = vipLease(topology);
+  const lease = topology.cluster.vip.lease;
   if (!lease || lease.isGuess) return [];
   const { durationS, retryPeriodS, from = 'kube-vip' } = lease;
   return [
@@ -47,7 +47,7 @@ function timersOfKubeVip(topology: Description): readonly TimerResult[] {
 }
 
 function timersOfBalancer(topology: Description): readonly TimerResult[] {
-  const balancer = balancerOf(topology);
+  const balancer = topology.cluster.balancer;
   if (!balancer) return [];
   const { noticeMs, hungMs = noticeMs, from = 'haproxy.cfg' } = balancer;
   const proxy = balancer.from === undefined ? 'HAProxy' : 'load balancer';

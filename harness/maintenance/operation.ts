@@ -1,6 +1,6 @@
 // A step of maintenance. It changes the cluster for good, so it is completed and not undone.
 import { type Description, hostsWithRole, type ProcessName } from '../model/description.ts';
-import { supervisorOf, vipKeeper } from '../model/facts.ts';
+import { supervisorOf } from '../model/facts.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 
 export interface Operation {
@@ -31,6 +31,6 @@ export function stackedEtcd(topology: Description, host: string): readonly 'etcd
 
 /** The program that moves the VIP between control-plane nodes, if there is one. */
 export function keeperOf(topology: Description): readonly ('keepalived' | 'kube-vip')[] {
-  const keeper = vipKeeper(topology);
+  const keeper = topology.cluster.vip.by;
   return keeper === 'other' || keeper === 'Talos' ? [] : [keeper];
 }

@@ -7,7 +7,6 @@ import { restartStaticPods, staticPodPids } from '../config/static-pods.ts';
 import type { Host } from '../hosts/host.ts';
 import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
 import type { ProcessName } from '../model/description.ts';
-import { apiPort } from '../model/facts.ts';
 import type { Evidence } from '../record/events.ts';
 import { waitFor } from '../util/wait.ts';
 import { type Operation, restarting, stackedEtcd } from './operation.ts';
@@ -25,7 +24,7 @@ curl -fsSk -m 2 "https://$1/readyz" > /dev/null`;
 
 export function renewCertificates({ lab, topology }: Cluster, name: string): Operation {
   const host = lab.host(name);
-  const address = `${host.address}:${apiPort(topology)}`;
+  const address = `${host.address}:${topology.cluster.apiPort}`;
   // They read their certificates only when they start.
   const programs = [...CONTROL_PLANE, ...stackedEtcd(topology, name)];
   let former = '';

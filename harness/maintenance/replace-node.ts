@@ -17,7 +17,7 @@ import { releaseProfile } from '../lab/images/profiles/index.ts';
 import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../model/description.ts';
 import { etcdCurl, remoteEtcdCurl } from '../model/etcd-shell.ts';
-import { apiPort, endpointUrl, supervisorOf, unitOf } from '../model/facts.ts';
+import { endpointUrl, supervisorOf, unitOf } from '../model/facts.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 import { type HostJob, JOB_SCRIPT, jobScript, startJob, untilStage } from './host-job.ts';
@@ -155,7 +155,9 @@ async function joinConfiguration(
           ? Object.fromEntries(flags.map(({ name, value }) => [name, value]))
           : flags,
     },
-    controlPlane: { localAPIEndpoint: { advertiseAddress: host.address, bindPort: apiPort(topology) } },
+    controlPlane: {
+      localAPIEndpoint: { advertiseAddress: host.address, bindPort: topology.cluster.apiPort },
+    },
   });
 }
 

@@ -7,7 +7,7 @@ import { call } from '../kube/calls.ts';
 import { removeMarker } from '../lab/build/marker.ts';
 import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
 import { etcdCurl } from '../model/etcd-shell.ts';
-import { apiPort, isLab, supervisorOf } from '../model/facts.ts';
+import { supervisorOf } from '../model/facts.ts';
 import type { Evidence } from '../record/events.ts';
 import { HoldfastError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
@@ -29,7 +29,7 @@ const RESTARTS_WITHIN_S = 30;
 /** Its stage "refused": the apiserver or etcd refuses connections (curl's exit code 7). "settled": the new kubelet restarted nothing. */
 function upgradeJob({ lab, topology }: Cluster, name: string): HostJob {
   const requests = [
-    `curl -sk -m 1 https://127.0.0.1:${apiPort(topology)}/livez`,
+    `curl -sk -m 1 https://127.0.0.1:${topology.cluster.apiPort}/livez`,
     ...stackedEtcd(topology, name).map(() => etcdCurl(topology, name, 'version', 1)),
   ];
   const look = [
@@ -58,7 +58,7 @@ export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Pr
       if (!names.includes(name))
         throw new HoldfastError(`${name} is newer than ${version}: upgrade ${names.join(', ')} first`);
       // No later run may take the lab for one of its former release.
-      if (isLab(topology)) await removeMarker(lab);
+      if (topology.cluster.isLab) await removeMarker(lab);
       await startJob(job);
       return untilStage(job, ['refused', PODS_UPGRADED]);
     },
@@ -93,7 +93,7 @@ export function upgradeKubelet(cluster: Cluster, name: string): Operation {
 
 async function apiserverVersion({ topology }: Cluster, host: Host): Promise<Evidence> {
   const wanted = await wantedVersion(host);
-  const argv = ['curl', '-fsk', '-m', '2', `https://127.0.0.1:${apiPort(topology)}/version`];
+  const argv = ['curl', '-fsk', '-m', '2', `https://127.0.0.1:${topology.cluster.apiPort}/version`];
   const holds = await reaches(`the apiserver on ${host.name}`, async () =>
     (await host.run(argv)).stdout.includes(`"${wanted}"`),
   );

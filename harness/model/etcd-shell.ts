@@ -1,6 +1,6 @@
 // Shell code with which a host queries its own etcd member, through the JSON gateway that etcd has since version 3.4.
 import { type Description, type HostPlan, hostsWithRole } from './description.ts';
-import { etcdHttpUrl, etcdTls, etcdUrl } from './facts.ts';
+import { etcdHttpUrl, etcdUrl } from './facts.ts';
 
 const TIMEOUT_S = 5;
 
@@ -25,7 +25,7 @@ export function etcdctlFlags(topology: Description, host: string): string {
 
 /** curl and etcdctl have the same. */
 function loginFlags(topology: Description): string {
-  const tls = etcdTls(topology);
+  const tls = topology.cluster.etcd.tls;
   return tls ? `--cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key} ` : '';
 }
 

@@ -3,10 +3,8 @@ import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts'
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
 import { hostsWithRole } from './description.ts';
 import {
-  apiPort,
   asksOwnMemberOnly,
   hasVrrp,
-  hasWorkload,
   isHealthSecret,
   keepalivedConf,
   missingRequirement,
@@ -18,7 +16,11 @@ import {
 import { describePlan } from './topology/topology.ts';
 
 test('a topology without detected facts has the properties of a lab', () => {
-  expect([apiPort(TOPOLOGY), hasWorkload(TOPOLOGY), hasVrrp(TOPOLOGY)]).toEqual([6443, true, true]);
+  expect([TOPOLOGY.cluster.apiPort, TOPOLOGY.cluster.hasWorkload, hasVrrp(TOPOLOGY)]).toEqual([
+    6443,
+    true,
+    true,
+  ]);
   expect(keepalivedConf(TOPOLOGY)).toBe('/etc/keepalived/keepalived.conf');
   expect(supervisorOf('etcd', TOPOLOGY)).toBe('systemd');
   expect(supervisorOf('keepalived', TOPOLOGY)).toBe('systemd');
@@ -56,7 +58,11 @@ test('a cluster of v1.4.5 has the API, the runtime and the limits of that releas
 
 describe('an attached cluster', () => {
   test('has its own port, supervisors and files', () => {
-    expect([apiPort(STACKED), hasWorkload(STACKED), hasVrrp(STACKED)]).toEqual([8443, false, true]);
+    expect([STACKED.cluster.apiPort, STACKED.cluster.hasWorkload, hasVrrp(STACKED)]).toEqual([
+      8443,
+      false,
+      true,
+    ]);
     expect(keepalivedConf(STACKED)).toBe('/etc/ha/keepalived.conf');
     expect(supervisorOf('etcd', STACKED)).toBe('static-pod');
     expect(supervisorOf('keepalived', STACKED)).toBe('static-pod');

@@ -1,7 +1,5 @@
 // What follows from the description of a cluster.
 import {
-  type BalancerTimes,
-  type ClusterDescription,
   type ClusterTimers,
   type Component,
   type Description,
@@ -65,11 +63,6 @@ const KEEPALIVED_CONF = '/etc/keepalived/keepalived.conf';
 /** cri-o's unit is crio.service (cri-o, contrib/systemd/crio.service). */
 export const RUNTIME_UNITS = { containerd: 'containerd', docker: 'docker', 'cri-o': 'crio' } as const;
 
-/** Whether holdfast made the cluster, or would make it, so that it may also rebuild it. */
-export function isLab({ cluster }: Description): boolean {
-  return cluster.isLab;
-}
-
 /** What is particular to the cluster's Kubernetes release. */
 export function releaseOf({ cluster }: Description): ReleaseFacts {
   return releaseFacts(cluster.kubernetesVersion);
@@ -92,14 +85,9 @@ export function electionsOf(description: Description): string {
     : '/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace!%3Dkube-node-lease';
 }
 
-/** The port of every apiserver. */
-export function apiPort({ cluster }: Description): number {
-  return cluster.apiPort;
-}
-
 /** The port of the VIP. A load balancer may use a different port than the apiservers behind it. */
 export function endpointPort(description: Description): number {
-  return description.cluster.endpointPort ?? apiPort(description);
+  return description.cluster.endpointPort ?? description.cluster.apiPort;
 }
 
 /** What clients use for the API. */
@@ -123,14 +111,9 @@ export function isHealthSecret({ cluster }: Description): boolean {
   return cluster.health === 'authenticated';
 }
 
-/** Whether the test workload logapi is deployed. holdfast deploys it on every cluster with workers. */
-export function hasWorkload({ cluster }: Description): boolean {
-  return cluster.hasWorkload;
-}
-
 /** Whether keepalived manages the VIP; expectations about takeovers need its timers. */
 export function hasVrrp(description: Description): boolean {
-  return vipKeeper(description) === 'keepalived';
+  return description.cluster.vip.by === 'keepalived';
 }
 
 /** Whether every control-plane node announces the VIP to routers, whose times are known. */
@@ -140,17 +123,7 @@ export function isRouted({ cluster }: Description): boolean {
 
 /** Whether one control-plane node at a time holds the VIP. */
 export function hasVipHolder(description: Description): boolean {
-  return vipKeeper(description) !== 'other';
-}
-
-/** What manages the VIP. */
-export function vipKeeper({ cluster }: Description): ClusterDescription['vip']['by'] {
-  return cluster.vip.by;
-}
-
-/** Its holder has the VIP; undefined without kube-vip. */
-export function vipLease({ cluster }: Description): KubeVipLease | undefined {
-  return cluster.vip.lease;
+  return description.cluster.vip.by !== 'other';
 }
 
 /**
@@ -159,7 +132,7 @@ export function vipLease({ cluster }: Description): KubeVipLease | undefined {
  */
 export function holderLease(description: Description): KubeVipLease | undefined {
   const ofTalos = { name: 'of Talos in etcd', durationS: 60, retryPeriodS: 1, isGuess: true } as const;
-  return vipKeeper(description) === 'Talos' ? ofTalos : vipLease(description);
+  return description.cluster.vip.by === 'Talos' ? ofTalos : description.cluster.vip.lease;
 }
 
 /** undefined: unknown. */
@@ -177,14 +150,9 @@ export function keepalivedConf({ cluster }: Description): string {
   return cluster.vip.conf ?? KEEPALIVED_CONF;
 }
 
-/** Files on every etcd host with which clients authenticate; undefined when they use plain HTTP. */
-export function etcdTls({ cluster }: Description): ClusterDescription['etcd']['tls'] {
-  return cluster.etcd.tls;
-}
-
 /** Where the etcd member with this address serves clients. */
 export function etcdUrl(description: Description, address: string): string {
-  return `${etcdTls(description) ? 'https' : 'http'}://${inUrl(address)}:${description.cluster.etcd.port ?? ETCD_PORT}`;
+  return `${description.cluster.etcd.tls ? 'https' : 'http'}://${inUrl(address)}:${description.cluster.etcd.port ?? ETCD_PORT}`;
 }
 
 /** Where other hosts reach that member with HTTP; undefined if only its own host does, as in k3s and RKE2. */
@@ -214,14 +182,10 @@ export function supervisorOf(process: ProcessName, description: Description, hos
   return found ?? (UNITS.includes(process) ? 'systemd' : 'static-pod');
 }
 
-export function runtimeOf(description: Description): ClusterDescription['runtime'] {
-  return description.cluster.runtime;
-}
-
 /** The systemd unit of the process, or of its parent, without ".service". "containerd" stands for any container runtime. */
 export function unitOf(process: ProcessName, description: Description, host?: string): string {
   const unit = componentOf(process, description, host)?.unit;
-  return unit ?? (process === 'containerd' ? RUNTIME_UNITS[runtimeOf(description)] : process);
+  return unit ?? (process === 'containerd' ? RUNTIME_UNITS[description.cluster.runtime] : process);
 }
 
 /**
@@ -238,11 +202,6 @@ export function endingWith(
   if (own?.supervisor !== 'systemd' || own.unit === undefined)
     return [process, ...inRuntime.filter((name) => here.some(({ program }) => program === name))];
   return here.filter(({ unit }) => unit === own.unit).map(({ program }) => program);
-}
-
-/** The HAProxy behind the VIP, and how long it takes to notice that an apiserver is down. */
-export function balancerOf({ cluster }: Description): BalancerTimes | undefined {
-  return cluster.balancer;
 }
 
 /**
@@ -290,25 +249,25 @@ export function missingRequirement(
   if (needs.includes('vip') && !hasVipHolder(description))
     return 'no control-plane node of this cluster holds the address of the API';
   const isBalanced =
-    balancerOf(description) !== undefined || endpointPort(description) !== apiPort(description);
+    description.cluster.balancer !== undefined || endpointPort(description) !== description.cluster.apiPort;
   if (needs.includes('vip apiserver') && isBalanced)
     return 'a load balancer behind the VIP sends clients to any apiserver, so the VIP does not depend on that of its holder';
-  const lease = vipLease(description);
+  const lease = description.cluster.vip.lease;
   if (needs.includes('vip limit') && !hasVrrp(description) && (!lease || lease.isGuess))
     return 'it is unknown how long the VIP of this cluster may take to move';
   if (needs.includes('vrrp') && !hasVrrp(description))
     return 'keepalived does not manage the VIP of this cluster';
-  if (needs.includes('kube-vip') && vipKeeper(description) !== 'kube-vip')
+  if (needs.includes('kube-vip') && description.cluster.vip.by !== 'kube-vip')
     return 'kube-vip does not manage the VIP of this cluster';
-  if (needs.includes('workload') && !hasWorkload(description))
+  if (needs.includes('workload') && !description.cluster.hasWorkload)
     return 'the test workload logapi is not deployed on this cluster';
-  if (needs.includes('own build') && !isLab(description))
+  if (needs.includes('own build') && !description.cluster.isLab)
     return 'holdfast did not build this cluster and does not know how its parts are installed';
   const needsKubeadm = needs.includes('kubeadm') || needs.includes('upgrade');
   const { distribution = 'kubeadm' } = description.cluster;
   if (needsKubeadm && distribution !== 'kubeadm')
     return `${distribution} has its own commands for this; measure them with holdfast watch`;
-  if (needs.includes('upgrade') && !isLab(description) && !description.upgrade)
+  if (needs.includes('upgrade') && !description.cluster.isLab && !description.upgrade)
     return 'no commands are configured that install a newer release ("upgrade" in the inventory)';
   if ((needsKubeadm || needs.includes('own build')) && !releaseOf(description).hasOwnSteps)
     return 'this cluster was installed as in the design document, which describes no way to replace its hosts';

@@ -6,6 +6,7 @@ import {
   JOURNAL_VERSION,
   type JournalWriter,
   type RunStarted,
+  type StepEvent,
 } from '../record/events.ts';
 import { type Journal, openJournal, readEvents } from '../record/journal.ts';
 import type { RunFolder } from '../record/run-folder.ts';
@@ -13,12 +14,11 @@ import type { RunReport } from '../report/report.ts';
 import { LiveReports } from '../report/reports.ts';
 import { type ClockOrigin, clockOriginNow, runClock, type RunClock } from '../util/clock.ts';
 import { asError, explainError } from '../util/errors.ts';
-import { type Phase, trackTask } from '../util/progress.ts';
+import { type Phase, type ProgressListener, trackTask } from '../util/progress.ts';
 import { ABOUT } from '../util/version.ts';
 import type { Caller } from './caller.ts';
 import { forgetRun, noteRun } from './healing/noted-runs.ts';
 import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
-import { recordingProgress } from './recording-progress.ts';
 
 type Details = Omit<
   RunStarted,
@@ -81,7 +81,7 @@ export async function experiment<Clock extends RunClock = RunClock>(
   const frame: Frame<Clock> = {
     ...{ folder, journal, origin, clock, reports },
     phase: (title, work) =>
-      caller.phase(title, (listener) => work(recordingProgress(listener, title, ifPossible(journal), clock))),
+      caller.phase(title, (listener) => work(recordingProgress(listener, title, frame))),
     note: (text) => {
       journal.append({ type: 'note', atMs: clock.now(), text });
       caller.note(text);
@@ -128,6 +128,31 @@ function cleanUp({ phase, journal, clock }: Frame, cleanups: readonly Cleanup[])
       });
     }
   });
+}
+
+/** Writes progress to the journal too, so that the report shows where the time went. */
+function recordingProgress(
+  next: ProgressListener,
+  phase: string,
+  { journal, clock }: Frame,
+): ProgressListener {
+  const record = (event: Omit<StepEvent, 'atMs' | 'phase'>): void =>
+    ifPossible(journal).append({ ...event, atMs: clock.now(), phase });
+  return {
+    started: (step) => {
+      record({ type: 'step.started', step });
+      next.started(step);
+    },
+    output: (step, line) => next.output(step, line),
+    finished: (step, durationMs, detail) => {
+      record({ type: 'step.finished', step, durationMs });
+      next.finished(step, durationMs, detail);
+    },
+    failed: (step, durationMs, error) => {
+      record({ type: 'step.failed', step, durationMs, error: explainError(error) });
+      next.failed(step, durationMs, error);
+    },
+  };
 }
 
 /** A full disk must not stop the cleanup. */

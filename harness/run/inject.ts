@@ -6,7 +6,6 @@ import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { readMarker } from '../lab/build/marker.ts';
-import { isLab } from '../model/facts.ts';
 import { makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { type OneFault, scenarioWith } from '../scenario/one-fault.ts';
@@ -76,7 +75,7 @@ async function injectOn(
 ): Promise<Injected> {
   const { topology, runId } = lab.descriptor;
   const { fault, targets, params, forMs, limitMs } = intended;
-  const profile = isLab(topology)
+  const profile = topology.cluster.isLab
     ? ((await readMarker(lab)) ?? 'unfinished')
     : topology.cluster.kubernetesVersion;
   await claimLab(runId);

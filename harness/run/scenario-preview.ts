@@ -4,7 +4,7 @@ import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { checksOf } from '../judge/checks/index.ts';
-import { isLab, missingRequirement } from '../model/facts.ts';
+import { missingRequirement } from '../model/facts.ts';
 import { type DeclaredFault, describeFault, describeTarget, withHosts } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { faultLimitMs } from '../scenario/execute.ts';
@@ -102,7 +102,7 @@ export async function previewDefinition(
   checksOf(definition.checks ?? []);
   const { hypothesis, limits, lastingChanges } = definition;
   const { topology } = request.clusterRecord;
-  const isRepaired = !isLab(topology) && mayRepair(topology, definition, 'after');
+  const isRepaired = !topology.cluster.isLab && mayRepair(topology, definition, 'after');
   const otherChanges = [...(definition.otherChanges ?? []), ...(isRepaired ? [POSSIBLE_REPAIR] : [])];
   const isUndeclared =
     definition.faultless === false && !lastingChanges && Object.keys(definition.faults).length === 0;

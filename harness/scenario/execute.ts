@@ -7,7 +7,7 @@ import { inspectSteadyState, steadyStateAttempts } from '../cluster/state/steady
 import { checksOf } from '../judge/checks/index.ts';
 import { Logapi } from '../measure/workload/logapi.ts';
 import type { Description } from '../model/description.ts';
-import { hasWorkload, isLab, missingRequirement, releaseOf } from '../model/facts.ts';
+import { missingRequirement, releaseOf } from '../model/facts.ts';
 import type {
   FingerprintTaken,
   JournalEvent,
@@ -97,7 +97,7 @@ export async function executeScenario(
 
 /** Makes a scenario unavailable, not invalid. A lab lacks only what its machine cannot do. */
 export function whatIsLacking(failure: Error | undefined, topology: Description): string | undefined {
-  const lacking = isLab(topology) ? UnavailableFaultError : EnvironmentError;
+  const lacking = topology.cluster.isLab ? UnavailableFaultError : EnvironmentError;
   return failure instanceof lacking ? failure.message : undefined;
 }
 
@@ -242,7 +242,7 @@ async function awaitSteady(
     return found;
   };
   try {
-    if (when !== 'between' && hasWorkload(cluster.topology)) {
+    if (when !== 'between' && cluster.topology.cluster.hasWorkload) {
       const logapi = logapiOf(cluster);
       await waitFor(LOGAPI_RESTORED, limit, () => mending(attemptWorkloadAsDeployed(logapi)));
     }

@@ -4,7 +4,7 @@ import { endConnectionsFromVip, withDeadConnections } from '../cluster/state/dea
 import { findMisled, flushVipArpEntries } from '../cluster/state/vip-neighbours.ts';
 import type { Lab } from '../hosts/provider.ts';
 import type { Description } from '../model/description.ts';
-import { hasVipHolder, isLab } from '../model/facts.ts';
+import { hasVipHolder } from '../model/facts.ts';
 import type { JournalWriter, SteadyState } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
@@ -57,7 +57,7 @@ export function mayRepair(
   when: SteadyState['when'],
 ): boolean {
   if (!hasVipHolder(topology)) return false;
-  return isLab(topology) || (when !== 'before' && Object.keys(faults).length > 0);
+  return topology.cluster.isLab || (when !== 'before' && Object.keys(faults).length > 0);
 }
 
 /** For --dry-run. */

@@ -112,9 +112,9 @@ describe.each(STORED)('the record of a $what', ({ record, facts: own, outageMs }
   test('gives the facts', () => {
     expect({
       url: facts.endpointUrl(topology),
-      runtime: facts.runtimeOf(topology),
+      runtime: topology.cluster.runtime,
       unmet: NEEDS.filter((need) => facts.missingRequirement(topology, [need]) !== undefined),
-      noticeMs: facts.balancerOf(topology)?.noticeMs,
+      noticeMs: topology.cluster.balancer?.noticeMs,
       asksOwnMemberOnly: facts.asksOwnMemberOnly(topology, first),
       isHealthSecret: facts.isHealthSecret(topology),
     }).toEqual({ ...LAB, ...own });

@@ -6,7 +6,6 @@ import type { KubeCredentials } from '../../kube/client.ts';
 import { answerIn, type EtcdAnswer } from '../../kube/etcd.ts';
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import { etcdCurl, etcdEndpoint, NEEDS_CURL } from '../../model/etcd-shell.ts';
-import { etcdTls } from '../../model/facts.ts';
 import { CommandError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 
@@ -21,7 +20,7 @@ function metricsUrl({ cluster }: Description): string {
 }
 
 function isAskedOnHosts(topology: Description): boolean {
-  return etcdTls(topology) !== undefined || topology.cluster.etcd.httpUrl !== undefined;
+  return topology.cluster.etcd.tls !== undefined || topology.cluster.etcd.httpUrl !== undefined;
 }
 
 /** Endpoints of healthy members. etcd's health check includes committing a proposal. */
@@ -58,7 +57,7 @@ export async function etcdLeaderOf(lab: Lab): Promise<string | undefined> {
 /** Credentials for a client on the lab network; undefined without TLS, or when no host provides them. */
 export async function readEtcdCredentials(lab: Lab): Promise<KubeCredentials | undefined> {
   const { topology } = lab.descriptor;
-  const tls = etcdTls(topology);
+  const tls = topology.cluster.etcd.tls;
   if (!tls) return undefined;
   const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => lab.host(name));
   return Promise.any(

@@ -3,7 +3,6 @@ import type { V1ClusterRoleBinding, V1Node } from '@kubernetes/client-node';
 import pRetry from 'p-retry';
 import { listAt, listNodes } from '../../kube/calls.ts';
 import { CONTROL_PLANE_PODS } from '../../model/control-plane-pods.ts';
-import { hasWorkload } from '../../model/facts.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../../model/fault-objects.ts';
 import type { FingerprintTaken, VitalsTaken } from '../../record/events.ts';
 import type { Cluster } from '../cluster.ts';
@@ -32,7 +31,7 @@ async function fingerprintCluster(cluster: Cluster): Promise<Record<string, stri
     listNodes(cluster),
     cluster.controlPlanePods(),
     cluster.etcdHealthy(),
-    hasWorkload(cluster.topology) ? cluster.logapiReplicas() : undefined,
+    cluster.topology.cluster.hasWorkload ? cluster.logapiReplicas() : undefined,
     cluster.dnsReplicas(),
     objectsOfFaults(cluster),
   ]);

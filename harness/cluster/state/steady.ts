@@ -1,7 +1,7 @@
 // Steady state: the conditions that must hold before a fault is injected, and again afterwards.
 import { clusterMembers, type HostPlan, hostsWithRole } from '../../model/description.ts';
 import { etcdEndpoints } from '../../model/etcd-shell.ts';
-import { isLab, missingRequirement, type Need, releaseOf, supervisorOf } from '../../model/facts.ts';
+import { missingRequirement, type Need, releaseOf, supervisorOf } from '../../model/facts.ts';
 import { effectivePriority, electMaster } from '../../model/vrrp.ts';
 import { asError } from '../../util/errors.ts';
 import type { Attempt } from '../../util/wait.ts';
@@ -182,7 +182,7 @@ async function preferredNow(cluster: Cluster, hosts: HostStates): Promise<string
 function conditionsFor({ topology }: Cluster): readonly (readonly [name: string, Condition])[] {
   return Object.entries(CONDITIONS).filter(
     ([, { needs, isForAttached }]) =>
-      !missingRequirement(topology, needs) && !(isForAttached && isLab(topology)),
+      !missingRequirement(topology, needs) && !(isForAttached && topology.cluster.isLab),
   );
 }
 

@@ -4,7 +4,7 @@ import type { Lab } from '../../hosts/provider.ts';
 import { clientOn } from '../../kube/client.ts';
 import type { ClusterDescription, HostPlan, ProcessName } from '../../model/description.ts';
 import { DISTRIBUTIONS } from '../../model/distributions.ts';
-import { endpointPort, inUrl, isLab, releaseOf, RUNTIME_UNITS } from '../../model/facts.ts';
+import { endpointPort, inUrl, releaseOf, RUNTIME_UNITS } from '../../model/facts.ts';
 import { releaseFacts } from '../../model/release-facts.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { readCredentials } from '../host-credentials.ts';
@@ -141,7 +141,7 @@ export async function surveyCluster(lab: Lab): Promise<ClusterDescription> {
     serverName,
     knownName: topology.cluster.endpointName,
   });
-  return { isLab: isLab(topology), ...(await describeCluster(findings, topology.hosts, hosts)) };
+  return { isLab: topology.cluster.isLab, ...(await describeCluster(findings, topology.hosts, hosts)) };
 }
 
 /** The first process or pod that runs a program. Its flags are assumed to be the same on all hosts. */

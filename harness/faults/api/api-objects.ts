@@ -1,6 +1,6 @@
 // Objects that a fault creates in the API with the credentials of a control-plane node, and deletes when it is undone.
 import { type Description, hostsWithRole } from '../../model/description.ts';
-import { apiPort, inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../../model/facts.ts';
+import { inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../../model/facts.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../../model/fault-objects.ts';
 import type { FaultCall } from '../fault.ts';
 
@@ -57,7 +57,7 @@ export function deleteObject(
 export function throughAnyApiserver(topology: Description, command: string): string {
   const name = serverNameOf(topology);
   const servers = hostsWithRole(topology, 'master').map(
-    ({ address }) => `https://${inUrl(address)}:${apiPort(topology)}`,
+    ({ address }) => `https://${inUrl(address)}:${topology.cluster.apiPort}`,
   );
   return `ask_api() { ${command} "$@"; }
 ask_api || {

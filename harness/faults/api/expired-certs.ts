@@ -5,7 +5,6 @@
 // when they start.
 import { restartStaticPods } from '../../config/static-pods.ts';
 import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
-import { apiPort } from '../../model/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { waitFor } from '../../util/wait.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
@@ -97,7 +96,7 @@ rm -rf ${kept}`,
 
 async function checkServed({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
   const host = lab.host(target);
-  const address = `${host.address}:${apiPort(topology)}`;
+  const address = `${host.address}:${topology.cluster.apiPort}`;
   const script = `openssl s_client -connect ${address} -CAfile ${PKI}/ca.crt < /dev/null 2> /dev/null | grep -m 1 'Verify return code'`;
   const limit = { timeoutMs: SERVED_WITHIN_MS, intervalMs: 1_000 };
   const found = await waitFor(`the expired certificate of ${target}`, limit, async () => {

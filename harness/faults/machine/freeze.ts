@@ -1,7 +1,7 @@
 // Freezes a host. No process runs, but the kernel of a container still answers pings and accepts connections, on which no reply
 // ever comes. A virtual machine freezes together with its kernel and does not answer at all.
 import type { Description, HostRole } from '../../model/description.ts';
-import { apiPort, etcdUrl, releaseOf } from '../../model/facts.ts';
+import { etcdUrl, releaseOf } from '../../model/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type Fault, type FaultCall, onEachTarget } from '../fault.ts';
 import {
@@ -37,7 +37,7 @@ export const freeze = {
 const HTTP_URLS: Readonly<
   Record<Exclude<HostRole, 'balancer'>, (address: string, facts: Description) => string>
 > = {
-  master: (address, facts) => `https://${address}:${apiPort(facts)}${releaseOf(facts).livePath}`,
+  master: (address, facts) => `https://${address}:${facts.cluster.apiPort}${releaseOf(facts).livePath}`,
   etcd: (address, facts) => `${etcdUrl(facts, address)}/version`,
   node: (address) => `https://${address}:10250/healthz`,
 };

@@ -1,14 +1,7 @@
 // Faults on one process of each target, and the shell to find, stop and start it.
 import { manifestOf, staticPodPids } from '../../config/static-pods.ts';
 import { type Description, PROCESSES, type ProcessName } from '../../model/description.ts';
-import {
-  endingWith,
-  missingRequirement,
-  type Need,
-  runtimeOf,
-  supervisorOf,
-  unitOf,
-} from '../../model/facts.ts';
+import { endingWith, missingRequirement, type Need, supervisorOf, unitOf } from '../../model/facts.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { type Fault, type FaultPlan, type HostAction, impaired, type Parameter } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
@@ -42,7 +35,7 @@ export function processFault<Name extends string, ParameterName extends string>(
     effect: (plan) => {
       const { targets, params, topology } = plan;
       const process = params['process'] as ProcessName;
-      const isDocker = process === 'containerd' && runtimeOf(topology) === 'docker';
+      const isDocker = process === 'containerd' && topology.cluster.runtime === 'docker';
       return {
         processesDown: targets.flatMap((host) =>
           endingWith(process, topology, host).map((one) => ({ host, process: one, ...down(plan) })),

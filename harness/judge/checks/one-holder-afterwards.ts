@@ -1,5 +1,5 @@
 // Judges whether exactly one host holds the VIP when the scenario ends.
-import { hasVrrp, isLab } from '../../model/facts.ts';
+import { hasVrrp } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import { type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';
@@ -58,7 +58,7 @@ function contradictionOnWire(record: ScenarioRecord, holder: string, sinceMs: nu
     one.virtualRouterId === virtualRouterId;
   const intervalMs = 1000 * advertIntervalS;
   // With unicast_peer, or from another network than a lab's, the observer cannot capture the adverts.
-  if (!isLab(record.run.topology) && !wire.advertisers.some(isOurs)) return undefined;
+  if (!record.run.topology.cluster.isLab && !wire.advertisers.some(isOurs)) return undefined;
 
   const offMs = eventsOfType(record.events, 'vrrp.advert').at(-1)?.uncertaintyMs ?? 0;
 

@@ -2,15 +2,7 @@
 // true, false or undefined (uncertain).
 import { noticedWithinMs } from '../../config/haproxy/balancer.ts';
 import { type Description, hostsWithRole } from '../../model/description.ts';
-import {
-  balancerOf,
-  endpointPort,
-  etcdMembersOf,
-  hasVipHolder,
-  isRouted,
-  releaseOf,
-  vipKeeper,
-} from '../../model/facts.ts';
+import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf } from '../../model/facts.ts';
 import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
 import type { Damage } from './damage.ts';
 import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
@@ -65,7 +57,7 @@ export function controlPlaneOf(
   knownHolder: string | undefined,
 ): ControlPlane {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
-  const isLeased = ['kube-vip', 'Talos'].includes(vipKeeper(topology));
+  const isLeased = ['kube-vip', 'Talos'].includes(topology.cluster.vip.by);
   // Any control-plane node may be the first to hold the lease.
   const holder = knownHolder ?? (isLeased ? masters[0] : undefined);
   const quorum = etcdQuorum(
@@ -129,7 +121,7 @@ function looksForHaproxy({ command, content = '' }: TrackScript): boolean {
 
 function isAboutBalancer(topology: Description, { command, content = '' }: TrackScript): boolean {
   const port = topology.cluster.balancer?.port ?? endpointPort(topology);
-  return balancerOf(topology) !== undefined && `${command}${content}`.includes(`:${port}`);
+  return topology.cluster.balancer !== undefined && `${command}${content}`.includes(`:${port}`);
 }
 
 /** Once the balancer on a host has noticed which apiservers are down, one that works is enough. */
@@ -142,7 +134,7 @@ function throughBalancer(
   const reached = hostsWithRole(topology, 'master').filter(({ name }) => damage.linked(host, name));
   const isKept = reached.some(({ name }) => answers(name) !== true && acceptsConnections(name, damage));
   const answer = anyOf(reached.map(({ name }) => answers(name)));
-  return answer === true && isKept && balancerOf(topology)?.hungMs === 'never' ? undefined : answer;
+  return answer === true && isKept && topology.cluster.balancer?.hungMs === 'never' ? undefined : answer;
 }
 
 /** The kernel accepts connections for a paused process and for a frozen host. */
@@ -160,7 +152,7 @@ export function electionWithin({ quorum, topology }: ControlPlane): number {
 /** How long clients may still be sent to an apiserver that does not serve. */
 export function balancerMs({ topology, damage, vip, serves }: ControlPlane): number {
   if (isRouted(topology)) return reroutedMs({ topology, damage }, serves);
-  const balancer = balancerOf(topology);
+  const balancer = topology.cluster.balancer;
   const useless = hostsWithRole(topology, 'master').filter(({ name }) => serves(name) !== true);
   if (!balancer || useless.length === 0) return 0;
   const noticeMs = noticedWithinMs(balancer);
@@ -203,7 +195,9 @@ export function answersOfHolders(
 ): readonly Answer[] {
   return holders
     .filter((host) => damage.linked(topology.observer.name, host))
-    .map((host) => (balancerOf(topology) ? throughBalancer(topology, damage, host, answers) : answers(host)));
+    .map((host) =>
+      topology.cluster.balancer ? throughBalancer(topology, damage, host, answers) : answers(host),
+    );
 }
 
 /** An unknown load balancer may choose any control-plane node, so the outcome is certain only if all agree. */

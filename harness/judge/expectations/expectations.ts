@@ -1,14 +1,7 @@
 // Predicts which capabilities must, may and must not fail, from the topology, the live keepalived configuration and the faults
 // in force. The behaviour of the programs is modelled in quorum.ts, election.ts and timers.ts.
 import { type Description, type HostRole, hostsWithRole } from '../../model/description.ts';
-import {
-  asksOwnMemberOnly,
-  etcdMembersOf,
-  hasVipHolder,
-  hasWorkload,
-  holderLease,
-  vipKeeper,
-} from '../../model/facts.ts';
+import { asksOwnMemberOnly, etcdMembersOf, hasVipHolder, holderLease } from '../../model/facts.ts';
 import { electMaster, type VrrpInstance } from '../../model/vrrp.ts';
 import type { FaultEffect, ProbeDefinition } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
@@ -153,7 +146,7 @@ function capabilitiesOf(topology: Description): readonly Capability[] {
   for (const host of names('etcd')) capabilities.push([`etcd ${host}`, (plane) => etcdOutcome(host, plane)]);
   capabilities.push(['scheduling', schedulingOutcome]);
   capabilities.push([NEW_POD, (plane) => newPodOutcome(plane, writeOutcome(plane))]);
-  if (hasWorkload(topology) && names('node').length > 0) {
+  if (topology.cluster.hasWorkload && names('node').length > 0) {
     for (const node of names('node')) {
       capabilities.push([`service ${node}`, (plane) => serviceOn(node, observer, plane)]);
       capabilities.push([`service-from ${node}`, (plane) => serviceOn(node, node, plane)]);
@@ -228,7 +221,7 @@ function vipOutcome(plane: ControlPlane): Outcome {
 }
 
 function keeperOf({ topology }: ControlPlane): string {
-  return vipKeeper(topology);
+  return topology.cluster.vip.by;
 }
 
 /** "; the guard stops keepalived: m1 reaches no other host", or an empty string. */

@@ -1,6 +1,5 @@
 // Models routers that spread clients over all control-plane nodes which announce the VIP to them (kube-vip in BGP mode).
 import { type Description, hostsWithRole } from '../../model/description.ts';
-import { balancerOf } from '../../model/facts.ts';
 import type { Damage } from './damage.ts';
 
 interface Plane {
@@ -15,7 +14,7 @@ type Answers = (master: string) => Answer;
 /** Answers of the nodes to which routers send clients once they and kube-vip have reacted. */
 export function routedAnswers(plane: Plane, answers: Answers): readonly Answer[] {
   const { topology, damage } = plane;
-  const isChecked = balancerOf(topology)?.hungMs !== 'never';
+  const isChecked = topology.cluster.balancer?.hungMs !== 'never';
   return hostsWithRole(topology, 'master').flatMap(({ name }): readonly Answer[] => {
     const answer = answers(name);
     if (!announces(plane, name) || (isChecked && answer === false)) return [];
@@ -26,7 +25,7 @@ export function routedAnswers(plane: Plane, answers: Answers): readonly Answer[]
 
 /** How long clients may still be sent to a node that does not serve. */
 export function reroutedMs(plane: Plane, answers: Answers): number {
-  const { noticeMs = 'never', hungMs = 'never' } = balancerOf(plane.topology) ?? {};
+  const { noticeMs = 'never', hungMs = 'never' } = plane.topology.cluster.balancer ?? {};
   const times = hostsWithRole(plane.topology, 'master').map(({ name }) => {
     if (!announces(plane, name)) return noticeMs === 'never' ? Infinity : noticeMs;
     // Without a health check, the outcome stays uncertain.

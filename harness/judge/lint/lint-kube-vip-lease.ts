@@ -2,7 +2,6 @@
 import type { ApiWay } from '../../config/kube-vip/api-way.ts';
 import { type KnownTimes, TIME_VARIABLES } from '../../config/kube-vip/settings.ts';
 import type { Description } from '../../model/description.ts';
-import { apiPort, vipLease } from '../../model/facts.ts';
 import { releasedWithinS, wrongTimeOf } from '../../model/kube-vip.ts';
 import type { LintFinding, Severity } from '../../model/lint.ts';
 import { betterTimes, ELECTION_MS, ownApiserverSettings } from '../causes/vip/kube-vip-settings.ts';
@@ -15,11 +14,11 @@ const ADD_KUBECONFIG = `mount the administrator's kubeconfig at /etc/kubernetes/
 
 /** Of a topology or a running cluster. */
 export function lintLease(description: Description, where: string): readonly LintFinding[] {
-  const lease = vipLease(description);
+  const lease = description.cluster.vip.lease;
   const known = knownFrom(description);
   const way = { through: 'service', variable: 'KUBERNETES_SERVICE_HOST', because: '' } as const;
   const throughService = lease?.isThroughService
-    ? lintWay(way, where, { ...known, port: apiPort(description) })
+    ? lintWay(way, where, { ...known, port: description.cluster.apiPort })
     : [];
   return [...throughService, ...lintTimes(lease ?? {}, where, known)];
 }

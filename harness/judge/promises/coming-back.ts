@@ -1,5 +1,5 @@
 // By when something that a fault took away has to be back, once that fault is healed.
-import { balancerOf, hasVrrp } from '../../model/facts.ts';
+import { hasVrrp } from '../../model/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 import { predictorAt } from '../expectations/fault-spans.ts';
@@ -87,7 +87,7 @@ function apiReady({ record, phase }: Subject, healing: Span): Due {
   )([hung], holder).find(({ capability }) => capability === 'api');
   const movedMs = firstMs + ((failover && limitOf(failover)) ?? GENEROUS_MS);
   const { topology } = record.run;
-  const isDirect = hasVrrp(topology) && !balancerOf(topology) && holdersAt(record, firstMs).length === 1;
+  const isDirect = hasVrrp(topology) && !topology.cluster.balancer && holdersAt(record, firstMs).length === 1;
   const ownMs = isDirect ? Math.max(etcdMs, apiservers.get(holder) ?? Infinity) + ETCD_CHECK_MS : Infinity;
   return ownMs < movedMs
     ? [ownMs, `etcd and the apiserver on ${holder}, which has the VIP, are ready`]

@@ -1,5 +1,4 @@
 // What holdfast repaired because the cluster did not recover from it by itself.
-import { vipKeeper } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import { eventsOfType, latestInstances } from '../scenario-view.ts';
@@ -22,7 +21,7 @@ export function repairsIn(record: ScenarioRecord, sinceMs = -Infinity): readonly
 }
 
 export function whyMisled({ run: { topology }, events }: ScenarioRecord): string {
-  if (vipKeeper(topology) === 'kube-vip') return 'the gratuitous ARP of kube-vip did not reach it.';
+  if (topology.cluster.vip.by === 'kube-vip') return 'the gratuitous ARP of kube-vip did not reach it.';
   const instances = latestInstances(events);
   const refreshS = Math.max(0, ...instances.map(({ garpMasterRefreshS = 0 }) => garpMasterRefreshS));
   return refreshS === 0

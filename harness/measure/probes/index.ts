@@ -1,17 +1,7 @@
 // All probes. To add one, add an entry here.
 import { OF_RUNS } from '../../kube/namespace.ts';
 import { type Description, hostsWithRole } from '../../model/description.ts';
-import {
-  apiPort,
-  endpointUrl,
-  etcdTls,
-  etcdUrl,
-  hasWorkload,
-  inUrl,
-  isHealthSecret,
-  releaseOf,
-  serverNameOf,
-} from '../../model/facts.ts';
+import { endpointUrl, etcdUrl, inUrl, isHealthSecret, releaseOf, serverNameOf } from '../../model/facts.ts';
 import { LOGAPI_NODE_PORT } from '../../model/ports.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { hostOf } from '../../util/host-of-url.ts';
@@ -300,7 +290,7 @@ function eachApiserver(endpoint: 'readyPath' | 'livePath'): Probe['series'] {
     const serverName = serverNameOf(topology);
     return hostsWithRole(topology, 'master').map(({ name, address }) => ({
       kind: 'https',
-      url: `https://${inUrl(address)}:${apiPort(topology)}${path}`,
+      url: `https://${inUrl(address)}:${topology.cluster.apiPort}${path}`,
       ...(serverName !== undefined && { serverName }),
       connection: 'reused',
       ...(isHealthSecret(topology) && { authenticated: true }),
@@ -312,10 +302,10 @@ function eachApiserver(endpoint: 'readyPath' | 'livePath'): Probe['series'] {
 
 function eachEtcdMember({ topology }: ProbeContext): readonly SeriesRequest[] {
   // Its certificate may be valid only for the name that its apiserver uses.
-  const localUrl = etcdTls(topology) && topology.cluster.etcd.localUrl;
+  const localUrl = topology.cluster.etcd.tls && topology.cluster.etcd.localUrl;
   const isGrpcOnly = topology.cluster.etcd.httpUrl !== undefined;
   return hostsWithRole(topology, 'etcd').map(({ name, address }) => ({
-    kind: etcdTls(topology) ? 'https' : 'http',
+    kind: topology.cluster.etcd.tls ? 'https' : 'http',
     url: `${etcdUrl(topology, address)}/${isGrpcOnly ? 'etcdserverpb.KV/Range' : 'health'}`,
     ...(isGrpcOnly && { httpVersion: '2' }),
     ...(localUrl && { serverName: hostOf(new URL(localUrl)) }),
@@ -327,7 +317,7 @@ function eachEtcdMember({ topology }: ProbeContext): readonly SeriesRequest[] {
 
 function greetingFromEachNode(connection: 'new' | 'reused'): Probe['series'] {
   return ({ topology }) =>
-    (hasWorkload(topology) ? hostsWithRole(topology, 'node') : []).map(({ name, address }) => ({
+    (topology.cluster.hasWorkload ? hostsWithRole(topology, 'node') : []).map(({ name, address }) => ({
       kind: 'http',
       url: `http://${address}:${LOGAPI_NODE_PORT}${GREETING}`,
       connection,

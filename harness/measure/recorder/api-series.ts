@@ -5,7 +5,7 @@ import type { Api } from '../../kube/client.ts';
 import type { ApiAccess } from '../../kube/login/access.ts';
 import type { ApiServer } from '../../kube/login/kubeconfig.ts';
 import type { Description, HostPlan } from '../../model/description.ts';
-import { apiPort, inUrl, releaseOf } from '../../model/facts.ts';
+import { inUrl, releaseOf } from '../../model/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { hostOf } from '../../util/host-of-url.ts';
@@ -174,7 +174,7 @@ async function clusterWatchFor(
     .filter(({ name }) => definitions.some((one) => one.name === `apiserver-${name}`))
     .map(({ name, address }) => ({
       host: name,
-      url: `https://${inUrl(address)}:${apiPort(topology)}`,
+      url: `https://${inUrl(address)}:${topology.cluster.apiPort}`,
     }));
 
   const servers = [...direct, { host: new URL(url).host, url, serverName }];

@@ -4,7 +4,6 @@ import { Cluster } from '../../cluster/cluster.ts';
 import { endConnectionsFromVip, forgetHalfOpenConnections } from '../../cluster/state/dead-connections.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { clusterMembers } from '../../model/description.ts';
-import { hasWorkload, isLab } from '../../model/facts.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import type { RunClock } from '../../util/clock.ts';
@@ -127,9 +126,9 @@ export class ClusterRecorder implements Measuring {
   async #clean(): Promise<void> {
     const { lab } = this.#options;
     const { topology } = lab.descriptor;
-    if (!hasWorkload(topology)) return;
+    if (!topology.cluster.hasWorkload) return;
     const hosts = clusterMembers(topology).map(({ name }) => lab.host(name));
-    if (!isLab(topology)) return forgetHalfOpenConnections(hosts, topology.observer.address);
+    if (!topology.cluster.isLab) return forgetHalfOpenConnections(hosts, topology.observer.address);
     await Promise.all([forgetHalfOpenConnections(hosts), endConnectionsFromVip(hosts, topology.vip.address)]);
   }
 

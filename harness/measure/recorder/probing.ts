@@ -7,7 +7,7 @@ import type { Host } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../model/description.ts';
-import { apiPort, electionsOf, etcdTls, hasWorkload, releaseOf, serverNameOf } from '../../model/facts.ts';
+import { electionsOf, releaseOf, serverNameOf } from '../../model/facts.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
@@ -179,7 +179,7 @@ async function etcdWithoutProbe(
   { lab, windows, clock, cluster: { topology } }: MeasuredCluster,
   etcd: KubeCredentials | undefined,
 ): Promise<readonly string[]> {
-  const isLocked = etcdTls(topology) !== undefined && etcd === undefined;
+  const isLocked = topology.cluster.etcd.tls !== undefined && etcd === undefined;
   const withoutProbe = isLocked
     ? hostsWithRole(topology, 'etcd').map(({ name }) => name)
     : await unreachableMembers(lab);
@@ -197,7 +197,7 @@ interface InsidePods extends Omit<ProbeContext, 'topology'> {
 
 /** Addresses for probes inside pods, and the nodes that cannot run them. */
 async function insidePods({ lab, windows, clock, cluster }: MeasuredCluster): Promise<InsidePods> {
-  if (!hasWorkload(cluster.topology)) return { nodesWithoutPod: [] };
+  if (!cluster.topology.cluster.hasWorkload) return { nodesWithoutPod: [] };
   const nodes = hostsWithRole(cluster.topology, 'node').map(({ name }) => name);
   const [serviceAddress, dnsAddress, ...havePods] = await Promise.all([
     cluster.serviceAddress('default', 'logapi'),
@@ -224,7 +224,7 @@ async function observerOptions({ lab, cluster, windows }: MeasuredCluster) {
     clusterWatch: {
       servers: cluster.masters.map(({ name, address }) => ({
         host: name,
-        url: `https://${address}:${apiPort(cluster.topology)}`,
+        url: `https://${address}:${cluster.topology.cluster.apiPort}`,
       })),
       serverName: serverNameOf(cluster.topology),
       elections: electionsOf(cluster.topology),

@@ -5,7 +5,7 @@ import { UsageError } from '../../util/errors.ts';
 import { oneOf } from '../../util/suggest.ts';
 import { type ClusterDescription, type Description, hostsWithRole } from '../description.ts';
 import { etcdMembers, withEtcdMembers } from '../etcd-members.ts';
-import { hasVrrp, timerOf, vipLease } from '../facts.ts';
+import { hasVrrp, timerOf } from '../facts.ts';
 import { type KubeVipTimes, wrongTimeOf } from '../kube-vip.ts';
 import { needsVersion3, type TrackScript, type VrrpInstance } from '../vrrp.ts';
 import { etcd, keepalived, kubeVip } from './schema.ts';
@@ -117,7 +117,7 @@ function ofLease(key: keyof KubeVipTimes, kind: Omit<Kind, 'unit'>): Setting {
     ...kind,
     unit: 's',
     of: ({ topology }) => {
-      const lease = vipLease(topology);
+      const lease = topology.cluster.vip.lease;
       const value = lease?.isGuess ? undefined : lease?.[key];
       return value === undefined ? [] : [value];
     },
@@ -197,13 +197,14 @@ export function requireUsable(design: Design, changes: readonly Change[]): void 
   const { topology } = design;
   const keeperOf = ({ name }: Change): string | undefined => {
     if (name.startsWith('keepalived.') && !hasVrrp(topology)) return 'keepalived';
-    return name.startsWith('vip.') && !vipLease(topology) ? 'kube-vip' : undefined;
+    return name.startsWith('vip.') && !topology.cluster.vip.lease ? 'kube-vip' : undefined;
   };
   for (const change of changes) {
     const keeper = keeperOf(change);
     if (keeper) throw new UsageError(`${change.text}: ${keeper} does not manage the VIP of ${topology.name}`);
   }
-  const { durationS, renewDeadlineS, retryPeriodS } = vipLease(withChanges(design, changes).topology) ?? {};
+  const { durationS, renewDeadlineS, retryPeriodS } =
+    withChanges(design, changes).topology.cluster.vip.lease ?? {};
   if (durationS === undefined || renewDeadlineS === undefined || retryPeriodS === undefined) return;
   const wrong = wrongTimeOf({ durationS, renewDeadlineS, retryPeriodS });
   if (!wrong) return;

@@ -11,7 +11,6 @@ import {
 } from '../../hosts/pod-access/host-access.ts';
 import { InventoryProvider } from '../../lab/providers/inventory/inventory.ts';
 import { connectAll, reach } from '../../lab/providers/inventory/reach.ts';
-import { isLab } from '../../model/facts.ts';
 import { newRunId } from '../../record/run-folder.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { podsRecords } from '../pods/records.ts';
@@ -22,7 +21,7 @@ export async function attach(
   openAccess?: () => Promise<void>,
 ): Promise<{ readonly discovery: Discovery; readonly runId: string }> {
   const provider = new InventoryProvider();
-  const records = (await provider.list()).filter(({ topology }) => !isLab(topology));
+  const records = (await provider.list()).filter(({ topology }) => !topology.cluster.isLab);
   const known = records.find(({ topology }) => topology.name === inventory.name);
   requireSameAccess(
     records.map(({ topology }) => topology),

@@ -3,7 +3,6 @@ import type { Lab } from '../../hosts/provider.ts';
 import { removeBuildRemains } from '../../lab/images/index.ts';
 import { findEngine, releaseEngine } from '../../lab/providers/engine/engine.ts';
 import { dismantleLedger } from '../../measure/workload/ledger.ts';
-import { isLab } from '../../model/facts.ts';
 import { needsConsent } from '../../scenario/safety/policy.ts';
 import { asError } from '../../util/errors.ts';
 import { withDefaults, type Caller } from '../caller.ts';
@@ -34,7 +33,7 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
   // A cluster in whose pod holdfast runs has no other record here. Its name does not mean a lab with the same name.
   const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;
   const labs = clustersNamed(await findLabs(caller.note, providers), cluster).filter(
-    ({ descriptor }) => !isWithPods || !isLab(descriptor.topology),
+    ({ descriptor }) => !isWithPods || !descriptor.topology.cluster.isLab,
   );
   if (!force) await requireUnused(labs);
   for (const found of labs) {
@@ -45,7 +44,9 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
   const runs = labs.length > 0 && cluster !== undefined ? labs.map((lab) => lab.descriptor.runId) : [cluster];
   for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
   // A run ID means the pods of that cluster too.
-  const attached = labs.flatMap(({ descriptor: { topology } }) => (isLab(topology) ? [] : topology.name));
+  const attached = labs.flatMap(({ descriptor: { topology } }) =>
+    topology.cluster.isLab ? [] : topology.name,
+  );
   const names = cluster === undefined ? [undefined] : new Set([cluster, ...attached]);
   for (const record of [...names].flatMap((name) => podsRecords(name))) {
     // Imported on demand, because the client of Kubernetes is slow to load.
@@ -71,7 +72,7 @@ async function healKeptHosts(lab: Lab, { note, phase }: Required<Caller>): Promi
     healLeftovers({ lab, progress, keepNotes }),
   );
   for (const line of describeHealing(healing)) note(line);
-  if (isLab(descriptor.topology)) return;
+  if (descriptor.topology.cluster.isLab) return;
   await removeLoadRemains(lab, note);
   await withCluster(lab, dismantleLedger).catch((thrown: unknown) =>
     note(

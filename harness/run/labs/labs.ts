@@ -5,7 +5,6 @@ import { findEngine } from '../../lab/providers/engine/engine.ts';
 import { InventoryProvider } from '../../lab/providers/inventory/inventory.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
 import type { LabDescriptor } from '../../model/description.ts';
-import { isLab } from '../../model/facts.ts';
 import { currentName } from '../../model/former-names.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
@@ -58,7 +57,7 @@ async function readable(provider: Provider, note: Note): Promise<readonly LabDes
 
 async function attachedClusters(note: Note): Promise<readonly Pick<FoundLab, 'descriptor'>[]> {
   const labs = await readable(new InventoryProvider(), note);
-  return labs.filter(({ topology }) => !isLab(topology)).map((descriptor) => ({ descriptor }));
+  return labs.filter(({ topology }) => !topology.cluster.isLab).map((descriptor) => ({ descriptor }));
 }
 
 export async function isAttached(cluster: string): Promise<boolean> {
@@ -94,7 +93,7 @@ export function clustersNamed<L extends Pick<FoundLab, 'descriptor'>>(
     labs.filter(({ descriptor: { runId, topology } }) => [runId, topology.name].includes(name));
   const exact = named(cluster);
   const matching = exact.length > 0 ? exact : named(currentName(cluster));
-  const attached = matching.filter(({ descriptor }) => !isLab(descriptor.topology));
+  const attached = matching.filter(({ descriptor }) => !descriptor.topology.cluster.isLab);
   return attached.length > 0 ? attached : matching;
 }
 

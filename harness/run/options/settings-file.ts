@@ -10,7 +10,7 @@ import {
 } from '../../cluster/survey/inventory.ts';
 import { LocatedYaml } from '../../config/located-yaml.ts';
 import { readUserFile } from '../../config/user-file.ts';
-import { parseYaml } from '../../config/yaml-documents.ts';
+import { isMapping, parseYaml } from '../../config/yaml-documents.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
 import type { Problem } from '../../model/topology/rules.ts';
@@ -233,10 +233,9 @@ function withVariables<T>(value: T): T {
 
 /** The file without the entry that has the problem, such as one probe or one limit. */
 function withoutEntry(file: unknown, { path: [key = '', name = ''] }: Pick<Problem, 'path'>): unknown {
-  if (typeof file !== 'object' || file === null) return {};
-  const entries = (file as Readonly<Record<string, unknown>>)[key];
-  const isDivided = typeof entries === 'object' && entries !== null && !Array.isArray(entries);
-  return isDivided && name !== '' && key !== 'prometheus'
+  if (!isMapping(file)) return {};
+  const entries = file[key];
+  return isMapping(entries) && name !== '' && key !== 'prometheus'
     ? { ...file, [key]: without(entries, name) }
     : without(file, key);
 }

@@ -1,7 +1,6 @@
 // What the user has allowed, and whether a cluster is a lab or attached. Plain JSON, because it is passed to the scenario
 // process.
 import type { LabDescriptor } from '../../model/description.ts';
-import { isLab } from '../../model/facts.ts';
 import { currentName } from '../../model/former-names.ts';
 import { UsageError } from '../../util/errors.ts';
 
@@ -26,7 +25,7 @@ const FOREIGN_PROVIDER = 'inventory';
 
 /** Whether the cluster is attached or runs on existing hosts, so that stricter safety rules apply. */
 export function needsConsent({ provider, topology }: ClusterRecord): boolean {
-  return provider === FOREIGN_PROVIDER || !isLab(topology);
+  return provider === FOREIGN_PROVIDER || !topology.cluster.isLab;
 }
 
 export function hostLimit(clusterRecord: ClusterRecord, { allowHosts }: SafetyPolicy): number {
@@ -60,7 +59,7 @@ export function requireConsent(clusterRecord: ClusterRecord, { yesBreak }: Safet
   const { name } = clusterRecord.topology;
   const hint = `Add --yes-break ${name} to allow this. --dry-run shows what would be done on each host and how it is undone`;
   const isMeant =
-    yesBreak === name || (isLab(clusterRecord.topology) && currentName(yesBreak ?? '') === name);
+    yesBreak === name || (clusterRecord.topology.cluster.isLab && currentName(yesBreak ?? '') === name);
   if (yesBreak !== undefined && !isMeant) {
     throw new UsageError(
       `--yes-break ${yesBreak} does not match the cluster ${name}: ${what} did not run, and nothing was changed`,

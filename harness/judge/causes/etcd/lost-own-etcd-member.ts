@@ -2,7 +2,7 @@
 //
 // kubeadm configures each apiserver to use only the member on its own host (kubernetes.io, "Options for Highly Available Topology").
 import { type Description, hostsWithRole } from '../../../model/description.ts';
-import { asksOwnMemberOnly, balancerOf } from '../../../model/facts.ts';
+import { asksOwnMemberOnly } from '../../../model/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
@@ -22,7 +22,7 @@ export const lostOwnEtcdMember: Cause = {
   consequences: ['hanging-health-check', 'slow-health-check', 'vip-waits-for-lease'],
   prove(record, result) {
     // Behind a proxy, clients do not depend on the apiserver of the host with the VIP.
-    if (balancerOf(record.run.topology)) return undefined;
+    if (record.run.topology.cluster.balancer) return undefined;
     const [loss] = injectedFaults(record).flatMap((fault) => lossBy(record, result, fault));
     const remedy = loss && remedyFor(record, loss);
     if (!remedy) return undefined;

@@ -1,6 +1,5 @@
 // A proxy behind the VIP leaves out an apiserver that fails, but only for new connections. That of k0s never closes open ones, and HAProxy
 // only with on-marked-down shutdown-sessions.
-import { balancerOf } from '../../../model/facts.ts';
 import { THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample } from '../../../record/events.ts';
 import { injectedFaults, seriesOf } from '../../scenario-view.ts';
@@ -12,7 +11,7 @@ export const connectionOutlastsCheck: Cause = {
   explanation:
     'The proxy behind the VIP sends new connections to other apiservers, but leaves open ones as they are. kubelets and controllers keep one connection, so they get errors for as long as that apiserver runs without serving.',
   prove(record, result) {
-    if (!balancerOf(record.run.topology)) return undefined;
+    if (!record.run.topology.cluster.balancer) return undefined;
     const kept = seriesOf(record).filter(
       ({ definition: { connection, capability } }) => connection === 'reused' && THROUGH_VIP.has(capability),
     );

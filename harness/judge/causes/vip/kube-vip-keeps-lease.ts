@@ -2,7 +2,7 @@
 //
 // Without a kubeconfig, kube-vip reaches the API through the Service "kubernetes" (kube-vip, pkg/manager), so any apiserver renews its lease.
 // In ARP mode it has no other check of the apiserver on its own host.
-import { apiPort, asksOwnMemberOnly, vipLease } from '../../../model/facts.ts';
+import { asksOwnMemberOnly } from '../../../model/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
@@ -20,7 +20,7 @@ export const kubeVipKeepsLease: Cause = {
     'As a DaemonSet, kube-vip reaches the API through the Service "kubernetes", which leads to any apiserver. It does not notice that the one on its own host has failed.',
   prove(record, result) {
     const { topology } = record.run;
-    const lease = vipLease(topology);
+    const lease = topology.cluster.vip.lease;
     if (!lease?.isThroughService) return undefined;
     const [kept] = injectedFaults(record)
       .flatMap((fault) => keptUnder(record, result, fault))
@@ -33,7 +33,7 @@ export const kubeVipKeepsLease: Cause = {
         { atMs: fromMs, text: `${holder} has the VIP, and clients have no API` },
         { atMs: toMs, text: `${holder} has kept the VIP for ${formatDuration(lengthMs(kept))}` },
       ],
-      remedy: `Set ${ownApiserverSettings(apiPort(topology))} in the DaemonSet: kube-vip then loses its lease together with its apiserver.`,
+      remedy: `Set ${ownApiserverSettings(topology.cluster.apiPort)} in the DaemonSet: kube-vip then loses its lease together with its apiserver.`,
       effectMs: lengthMs(kept),
     };
   },

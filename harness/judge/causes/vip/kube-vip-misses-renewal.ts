@@ -3,7 +3,7 @@
 // A write that was sent to the lost leader waits until etcd gives it up, after 5 s and two election timeouts (etcd, server/config:
 // ReqTimeout). If that takes as long as kube-vip may take to renew its lease, it stops leading (client-go, tools/leaderelection: renew).
 // With an election timeout of 2.5 s this happened in 3 of 3 runs, with 1 s in none, and never when the lost host did not lead etcd.
-import { etcdMembersOf, timerOf, vipLease } from '../../../model/facts.ts';
+import { etcdMembersOf, timerOf } from '../../../model/facts.ts';
 import type { EtcdMember, ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { etcdElectionMs, etcdRequestMs } from '../../expectations/timers.ts';
 import type { ScenarioResult } from '../../result.ts';
@@ -54,7 +54,7 @@ interface Loss {
 }
 
 function lossesIn(record: ScenarioRecord): Loss[] {
-  const lease = vipLease(record.run.topology);
+  const lease = record.run.topology.cluster.vip.lease;
   if (!lease) return [];
   const faults = injectedFaults(record);
   const released = eventsOfType(record.events, 'vip.address').filter(
@@ -125,7 +125,7 @@ function remedyFor({ run: { topology } }: ScenarioRecord): string | undefined {
   const election = `${SHORT_ELECTION.join(' and ')} for etcd (timeout now ${electionMs}), if its network and disks answer within 100 ms`;
   const [waitedMs, leastMs] = [etcdRequestMs(electionMs), etcdRequestMs(ELECTION_MS)];
   // The renew deadline is shorter than the lease, so it may be long enough only if this one is.
-  const isLeaseLong = 1000 * (vipLease(topology)?.durationS ?? 0) > leastMs;
+  const isLeaseLong = 1000 * (topology.cluster.vip.lease?.durationS ?? 0) > leastMs;
   if (electionMs > ELECTION_MS && isLeaseLong) {
     return `Set ${election}: a renewal then waits for up to ${leastMs / 1000} s instead of ${waitedMs / 1000} s, and the holder keeps the VIP.`;
   }

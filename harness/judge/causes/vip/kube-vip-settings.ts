@@ -1,6 +1,6 @@
 // The lease of kube-vip, whose holder has the VIP: settings with which no cause of kube-vip occurs, and why a lease expired.
 import type { Description, KubeVipLease } from '../../../model/description.ts';
-import { timerOf, vipLease } from '../../../model/facts.ts';
+import { timerOf } from '../../../model/facts.ts';
 import { type KubeVipTimes, releasedWithinS } from '../../../model/kube-vip.ts';
 import { API_PORT } from '../../../model/ports.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
@@ -42,7 +42,7 @@ export function betterLease(
   topology: Description,
   electionMs = timerOf(topology, 'etcdElection')?.value,
 ): { readonly settings: string; readonly failover: string } | undefined {
-  const lease = vipLease(topology);
+  const lease = topology.cluster.vip.lease;
   if (!lease || lease.isGuess) return undefined;
   const { durationS, retryPeriodS } = lease;
   const better = betterTimes(electionMs);
@@ -58,7 +58,7 @@ export function betterLease(
  * Why another host could take the VIP at that time. The last renewal may have been one retry period before the fault.
  */
 export function faultThatEndedLease(record: ScenarioRecord, takenMs: number): InjectedFault | undefined {
-  const { durationS = Infinity, retryPeriodS = 0 } = vipLease(record.run.topology) ?? {};
+  const { durationS = Infinity, retryPeriodS = 0 } = record.run.topology.cluster.vip.lease ?? {};
   return injectedFaults(record).findLast(
     ({ injected }) => takenMs - injected.fromMs >= 1000 * (durationS - retryPeriodS),
   );
@@ -66,7 +66,7 @@ export function faultThatEndedLease(record: ScenarioRecord, takenMs: number): In
 
 /** For the advice to list all members in --etcd-servers, which brings the cause kube-vip-asks-lost-member. */
 export function priceOfAllMembers(topology: Description): string {
-  return vipLease(topology)
+  return topology.cluster.vip.lease
     ? ' In return, kube-vip can lose its lease when the host of another member goes silent.'
     : '';
 }

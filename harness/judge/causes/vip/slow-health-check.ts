@@ -2,7 +2,7 @@
 //
 // The health check must fail several times before it lowers the priority, and the next host then waits for three adverts
 // (keepalived.conf(5), vrrp_script; RFC 3768, section 6.4.2).
-import { hasVrrp, isLab } from '../../../model/facts.ts';
+import { hasVrrp } from '../../../model/facts.ts';
 import {
   type Design,
   presentValues,
@@ -115,7 +115,7 @@ export function fasterCheck(
     return `${text} (now ${present.join(' and ')})`;
   });
   const change = `--change ${changes.map(({ text }) => text).join(',')}`;
-  const command = isLab(topology)
+  const command = topology.cluster.isLab
     ? `To try it: holdfast run ${record.started.scenario} ${change}`
     : `For the lines to change: holdfast run ${record.started.scenario} --cluster ${topology.name} ${change}`;
   return `Set ${settings.join(', ')}: the VIP then leaves such a host within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. ${command}`;

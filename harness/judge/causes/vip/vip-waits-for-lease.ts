@@ -2,7 +2,6 @@
 //
 // Another host may take a lease only when it has not seen a renewal for the lease's duration (client-go, tools/leaderelection). A shorter
 // lease has other costs: see kube-vip-settings.ts.
-import { vipLease } from '../../../model/facts.ts';
 import { TAKEOVER_ALLOWANCE_MS } from '../../../model/vrrp.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { leaseTakeoverMs } from '../../expectations/lease-election.ts';
@@ -21,7 +20,7 @@ export const vipWaitsForLease: Cause = {
   explanation:
     'With kube-vip, the holder of a lease has the VIP. When it is lost, other hosts wait until the lease expires, and no host serves clients meanwhile.',
   prove(record, result) {
-    const lease = vipLease(record.run.topology);
+    const lease = record.run.topology.cluster.vip.lease;
     if (!lease || lease.isGuess) return undefined;
     const [wait] = result.vip.moves.flatMap(({ from, to, atMs }) => {
       const fault = faultThatEndedLease(record, atMs);

@@ -6,7 +6,6 @@ import type { Lab, Provider, ProvisionOptions } from '../../../hosts/provider.ts
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
 import type { LabDescriptor } from '../../../model/description.ts';
-import { isLab } from '../../../model/facts.ts';
 import { asError, EnvironmentError, UsageError } from '../../../util/errors.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
 import { LabNotes } from '../lab-notes.ts';
@@ -121,10 +120,12 @@ export class InventoryProvider implements Provider {
       if (runId !== undefined && note.runId !== runId) continue;
       const { topology } = note;
       // Watchdogs of an attached cluster keep running: they may still have to switch hosts on.
-      if (isLab(topology)) await this.#removeCluster(note);
+      if (topology.cluster.isLab) await this.#removeCluster(note);
       else await this.#forget(note);
       await this.#notes.remove(note.runId);
-      removed.push(`${isLab(topology) ? 'the cluster on the hosts of' : 'the record of'} ${topology.name}`);
+      removed.push(
+        `${topology.cluster.isLab ? 'the cluster on the hosts of' : 'the record of'} ${topology.name}`,
+      );
     }
     return removed;
   }

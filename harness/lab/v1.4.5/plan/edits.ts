@@ -1,5 +1,6 @@
 // The design document's manual file edits as functions. Each returns the text unchanged if the edit is already done.
 import { parse, parseAllDocuments, stringify } from 'yaml';
+import { isMapping } from '../../../config/yaml-documents.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import { API_GROUPS, CLUSTER_DNS } from './names.ts';
 import type { SeedEdit } from './row.ts';
@@ -106,7 +107,7 @@ function withoutHostPathType(volume: Tree): Tree {
 
 function tree(parent: Tree, key: string): Tree {
   const value = parent[key];
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Tree;
+  if (isMapping(value)) return value;
   throw new HoldfastError(`expected a mapping under "${key}" in the manifest`);
 }
 
