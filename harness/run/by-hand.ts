@@ -84,7 +84,8 @@ async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller
     return injection;
   };
   journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: true });
-  await healAtEnd(frame, lab);
+  // From memory, in case the journal is deleted meanwhile.
+  await healAtEnd(frame, lab, () => events);
   await scenario.body({ inject, observe: (forMs) => countDown(forMs, events, clock, caller) });
 }
 

@@ -4,6 +4,7 @@ import type { RunResultFile } from '../judge/result.ts';
 import {
   type CleanupFailed,
   JOURNAL_VERSION,
+  type JournalEvent,
   type JournalWriter,
   type RunStarted,
   type StepEvent,
@@ -105,9 +106,13 @@ export async function experiment<Clock extends RunClock = RunClock>(
 }
 
 /** Call it before the first fault. If this process dies, the note on the hosts leads `holdfast heal` to the journal. */
-export async function healAtEnd({ folder, journal, clock, atEnd }: Frame, lab: Lab): Promise<void> {
+export async function healAtEnd(
+  { folder, journal, clock, atEnd }: Frame,
+  lab: Lab,
+  recorded = (): readonly JournalEvent[] => readEvents(folder.journal),
+): Promise<void> {
   const work = async (): Promise<void> => {
-    await healEach(lab, unhealedFaults(readEvents(folder.journal)), journal, clock);
+    await healEach(lab, unhealedFaults(recorded()), journal, clock);
     await forgetRun(lab, folder);
   };
   atEnd({ name: 'healing', what: 'faults', work });

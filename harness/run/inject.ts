@@ -8,6 +8,7 @@ import type { Lab } from '../hosts/provider.ts';
 import { readMarker } from '../lab/build/marker.ts';
 import { makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
+import { withHosts } from '../scenario/declared-faults.ts';
 import { type OneFault, scenarioWith } from '../scenario/one-fault.ts';
 import { requireAllowed, requireHealthy } from '../scenario/safeguard.ts';
 import { needsConsent, type ClusterRecord, requireConsent } from '../scenario/safety/policy.ts';
@@ -58,12 +59,13 @@ export async function inject(request: InjectRequest, hooks: InjectCaller = {}): 
   return withLab(found, async (lab) => {
     const seed = randomInt(SEED_LIMIT);
     const targets = await targetsOn(lab, named ?? request.target, seed);
-    const plan = { topology, targets, params: intended.params };
+    const params = await withHosts(intended.params, (role) => targetsOn(lab, role, seed));
+    const plan = { topology, targets, params };
     const circumstances = { clusterRecord: descriptor, policy: safety, standing: [], losesQuorum: true };
     requireAllowed(plannedFault(intended.fault, plan), circumstances);
     if (needsConsent(descriptor)) await withCluster(lab, requireHealthy);
     caller.signal.throwIfAborted();
-    return injectOn(lab, request, { ...intended, targets, safety, seed }, caller);
+    return injectOn(lab, request, { ...intended, targets, params, safety, seed }, caller);
   });
 }
 
@@ -116,7 +118,8 @@ export async function previewInjection(
   const named = namedTargets(found.descriptor.topology, target);
   return withLab(found, async (lab) => {
     const targets = await targetsOn(lab, named ?? target, seed);
-    const { fault, params, limitMs } = intended;
+    const { fault, limitMs } = intended;
+    const params = await withHosts(intended.params, (role) => targetsOn(lab, role, seed));
     const call = { topology: found.descriptor.topology, targets, params, limitMs };
     const unavailable = await fault.unavailable?.({ ...call, id: `${fault.name}-00000000`, lab });
     if (unavailable !== undefined) {
@@ -125,7 +128,7 @@ export async function previewInjection(
     const note = named
       ? undefined
       : `${target} is currently ${targets.join(', ')}; it is resolved again at injection`;
-    return { ...(await previewOn(found.descriptor, { ...intended, targets }, request)), note };
+    return { ...(await previewOn(found.descriptor, { ...intended, targets, params }, request)), note };
   });
 }
 

@@ -14,7 +14,9 @@ export const cutLink = cutFault({
   name: 'cut-link',
   summary: 'Cuts the links between the targets and other hosts, or only some TCP ports on these links.',
   parameters: {
-    to: { summary: 'other end of the links: comma-separated hosts or roles (masters, nodes, etcd)' },
+    to: {
+      summary: 'other end of the links: comma-separated hosts or targets, such as masters or etcd-leader',
+    },
     direction: DIRECTION_PARAMETER,
     ports: {
       summary: 'comma-separated TCP ports to cut, such as 2379,2380 for etcd; empty cuts all traffic',

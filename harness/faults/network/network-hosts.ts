@@ -5,12 +5,7 @@ import { UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
 import type { FaultPlan } from '../fault.ts';
 
-const ROLES: Readonly<Record<string, HostRole>> = {
-  masters: 'master',
-  nodes: 'node',
-  etcd: 'etcd',
-  'etcd-members': 'etcd',
-};
+const ROLES: Readonly<Record<string, HostRole>> = { masters: 'master', nodes: 'node', etcd: 'etcd' };
 const ALL = 'all';
 
 /**
