@@ -122,12 +122,12 @@ function servedAgainMs(record: ScenarioRecord, result: ScenarioResult, { atMs }:
 
 function remedyFor({ run: { topology } }: ScenarioRecord): string | undefined {
   const electionMs = timerOf(topology, 'etcdElection')?.value ?? ELECTION_MS;
-  const election = `${SHORT_ELECTION.join(' and ')} for etcd (timeout now ${electionMs}), if its network and disks answer within 100 ms`;
+  const election = `${SHORT_ELECTION.join(` (now ${electionMs}) and `)} if etcd's network and disks are fast`;
   const [waitedMs, leastMs] = [etcdRequestMs(electionMs), etcdRequestMs(ELECTION_MS)];
   // The renew deadline is shorter than the lease, so it may be long enough only if this one is.
   const isLeaseLong = 1000 * (topology.cluster.vip.lease?.durationS ?? 0) > leastMs;
   if (electionMs > ELECTION_MS && isLeaseLong) {
-    return `Set ${election}: a renewal then waits for up to ${leastMs / 1000} s instead of ${waitedMs / 1000} s, and the holder keeps the VIP.`;
+    return `Set ${election}: renewals then wait up to ${leastMs / 1000} s instead of ${waitedMs / 1000} s, and the VIP stays.`;
   }
   const better = betterLease(topology, Math.min(electionMs, ELECTION_MS));
   if (!better) return undefined;
