@@ -25,7 +25,7 @@ import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.t
 
 /** On the host. It keeps a copy of the former /etc/kubernetes. */
 const REPLACEMENT_FOLDER = '/var/lib/holdfast/replaced-node';
-const [LEAVING, JOINED] = ['leaving', 'joined'];
+const [LEAVING, RELEASED, JOINED] = ['leaving', 'released', 'joined'];
 const READY_TIMEOUT_MS = 120_000;
 /** Of requests that fail while the VIP moves or etcd elects a leader. */
 const ATTEMPTS = 30;
@@ -60,7 +60,10 @@ export function replaceNode(cluster: Cluster, name: string): Operation {
     begin: async () => {
       await prepare(cluster, host);
       await startJob(job);
-      return untilStage(job, [LEAVING]);
+      // The VIP is given up at some time between these two.
+      const { fromNs } = await untilStage(job, [LEAVING]);
+      const { toNs } = await untilStage(job, [RELEASED]);
+      return { fromNs, toNs };
     },
     finish: async () => {
       await untilStage(job, [JOINED]);
@@ -180,6 +183,7 @@ kubeadm token create ${token} --ttl 15m --kubeconfig "$KUBECONFIG"
 touch ${LEAVING}
 systemctl stop kubelet ${unit ?? ''}
 ${keeper && !unit ? restartStaticPods([keeper]) : ''}
+touch ${RELEASED}
 ${restartStaticPods(CONTROL_PLANE)}
 ${etcd.length > 0 ? leaveEtcd(topology, plan) : ''}
 retry kubectl --request-timeout 5s delete node ${name} --ignore-not-found
