@@ -359,7 +359,7 @@ api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit i
 measured: 50 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 if etcd's network and disks are fast: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
 </failure>
 </testcase>
 <testcase classname="power-off-master" name="acknowledged-writes-kept" time="0.000">
@@ -462,7 +462,7 @@ api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × tim
 measured: 47 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 if etcd's network and disks are fast: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
 </failure>
 </testcase>
 <testcase classname="reboot-master" name="acknowledged-writes-kept" time="0.000">
@@ -562,7 +562,7 @@ api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × tim
 measured: 252 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 if etcd's network and disks are fast: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
 </failure>
 </testcase>
 <testcase classname="reboot-masters-in-turn" name="acknowledged-writes-kept" time="0.000">
@@ -1903,7 +1903,7 @@ api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeo
 measured: 50 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 if etcd's network and disks are fast: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
 </failure>
 </testcase>
 <testcase classname="power-off-master2" name="acknowledged-writes-kept" time="0.000">
@@ -2190,7 +2190,7 @@ api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × tim
 measured: 40 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 if etcd's network and disks are fast: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
 </failure>
 </testcase>
 <testcase classname="scale-logapi-while-master2-down" name="acknowledged-writes-kept" time="0.000">

@@ -60,7 +60,7 @@ describe('nine failures with kube-vip', () => {
   test('have remedies with the present values, and what they improve', () => {
     expect(causes.map(({ remedy }) => remedy)).toEqual([
       'Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.',
-      "Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 if etcd's network and disks are fast: renewals then wait up to 7 s instead of 10 s, and the VIP stays.",
+      'Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.',
     ]);
   });
 

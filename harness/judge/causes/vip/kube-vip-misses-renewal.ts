@@ -122,7 +122,7 @@ function servedAgainMs(record: ScenarioRecord, result: ScenarioResult, { atMs }:
 
 function remedyFor({ run: { topology } }: ScenarioRecord): string | undefined {
   const electionMs = timerOf(topology, 'etcdElection')?.value ?? ELECTION_MS;
-  const election = `${SHORT_ELECTION.join(` (now ${electionMs}) and `)} if etcd's network and disks are fast`;
+  const election = `${SHORT_ELECTION.join(` (now ${electionMs}) and `)} for etcd on fast networks and disks`;
   const [waitedMs, leastMs] = [etcdRequestMs(electionMs), etcdRequestMs(ELECTION_MS)];
   // The renew deadline is shorter than the lease, so it may be long enough only if this one is.
   const isLeaseLong = 1000 * (topology.cluster.vip.lease?.durationS ?? 0) > leastMs;
