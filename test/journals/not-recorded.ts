@@ -6,9 +6,5 @@ const TO_RECORD = 'not recorded yet';
 export const NOT_RECORDED: Readonly<Record<string, string>> = {
   'clock-step-on-standby': 'needs hosts with clocks of their own, which containers lack',
   'delay-on-etcd-leader': 'needs a kernel with netem',
-  'hang-kube-vip-on-vip-holder': TO_RECORD,
-  'reboot-all-in-turn': TO_RECORD,
-  'upgrade-after-moving-vip': TO_RECORD,
   'upgrade-control-plane': TO_RECORD,
-  'upgrade-interrupted': TO_RECORD,
 };
