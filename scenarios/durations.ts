@@ -18,6 +18,7 @@ export const SCENARIO_SECONDS: Readonly<Record<string, number>> = {
   'drop-vrrp-only': 48,
   'flap-vip-holder-link': 31,
   'power-off-vip-holder': 27,
+  'every-master-takes-over': 50,
   'power-off-master2': 29,
   'power-off-two-masters': 33,
   'reboot-vip-holder': 19,

@@ -25,6 +25,7 @@ export default {
           { text: 'Overview', link: '/' },
           ...pages('docs/', {
             tutorial: 'The first 15 minutes',
+            defects: 'Would my cluster survive?',
             lint: 'Check files',
             watch: 'Measure an upgrade',
             attach: 'Your own cluster',

@@ -1,8 +1,10 @@
 // Checks a running cluster for problems that have cost others their control plane. Changes nothing.
 import { certificatesOn } from '../cluster/inspection/certificates.ts';
+import { Coverage } from '../cluster/inspection/coverage.ts';
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
 import { readWebhooks } from '../cluster/inspection/webhooks.ts';
 import type { Lab } from '../hosts/provider.ts';
+import { lossesOf } from '../judge/defects/losses.ts';
 import { knownFrom } from '../judge/lint/known.ts';
 import { dayOf, lintCertificates } from '../judge/lint/lint-certificates.ts';
 import { databaseSize, lintEtcd } from '../judge/lint/lint-etcd.ts';
@@ -11,9 +13,12 @@ import { lintLease } from '../judge/lint/lint-kube-vip-lease.ts';
 import { lintRoutes } from '../judge/lint/lint-kube-vip.ts';
 import { lintWebhooks } from '../judge/lint/lint-webhooks.ts';
 import type { Api } from '../kube/client.ts';
+import { hostsWithRole } from '../model/description.ts';
 import { hasVrrp, keepalivedConf } from '../model/facts.ts';
+import type { LintFinding } from '../model/finding.ts';
 import type { EtcdMemberState, UsedCertificate } from '../model/inspection.ts';
-import { bySeverity, type LintFinding, lintTopology } from '../model/lint.ts';
+import { bySeverity, lintTopology } from '../model/lint.ts';
+import { findDefects, type Inspection } from '../run/defects.ts';
 import { withCluster } from '../run/labs/labs.ts';
 import { EnvironmentError, explainError } from '../util/errors.ts';
 import { count } from '../util/text.ts';
@@ -26,26 +31,24 @@ export interface Part {
   readonly missed?: readonly string[];
 }
 
-/** Each part is checked on its own, because half of a cluster may be down. */
 export async function inspect(
   subject: string,
+  inspection: (coverage: Coverage) => Promise<Inspection>,
   parts: Readonly<Record<string, () => Promise<Part>>>,
 ): Promise<LintReport> {
-  const results = await Promise.all(
-    Object.entries(parts).map(async ([name, check]) => {
-      try {
-        return await check();
-      } catch (thrown) {
-        return `${name}: ${firstLine(thrown)}`;
-      }
-    }),
-  );
-  const done = results.filter((result) => typeof result !== 'string');
+  const coverage = new Coverage();
+  const [found, ...results] = await Promise.all([
+    coverage.part('hidden defects', () => inspection(coverage)),
+    ...Object.entries(parts).map(([name, check]) => coverage.part(name, check)),
+  ]);
+  const done = results.filter((result) => result !== undefined);
   return {
     subject,
-    findings: bySeverity(done.flatMap(({ findings }) => findings)),
-    checked: done.map(({ checked }) => checked),
-    notChecked: results.flatMap((result) => (typeof result === 'string' ? result : (result.missed ?? []))),
+    hosts: found ? lossesOf(found, found.defects) : [],
+    findings: bySeverity([...(found?.defects ?? []), ...done.flatMap(({ findings }) => findings)]),
+    checked: [...done.map(({ checked }) => checked), ...coverage.checked.sort()],
+    notChecked: [...new Set([...coverage.notChecked, ...done.flatMap(({ missed = [] }) => missed)])].sort(),
+    needsAccess: coverage.needsAccess.sort(),
   };
 }
 
@@ -57,7 +60,9 @@ function firstLine(thrown: unknown): string {
 export async function lintCluster(lab: Lab): Promise<LintReport> {
   const { topology } = lab.descriptor;
   const lease = topology.cluster.vip.lease;
-  return inspect(topology.name, {
+  const inspection = (coverage: Coverage): Promise<Inspection> =>
+    withCluster(lab, (cluster) => findDefects(cluster, coverage));
+  return inspect(topology.name, inspection, {
     design: () =>
       Promise.resolve({ checked: count(topology.hosts.length, 'host'), findings: lintTopology(topology) }),
     certificates: async () => {
@@ -72,11 +77,7 @@ export async function lintCluster(lab: Lab): Promise<LintReport> {
         missed,
       };
     },
-    etcd: async () => {
-      const state = await readEtcdState(lab);
-      if (state.members.length === 0) throw new EnvironmentError('no member answers');
-      return { checked: describeEtcd(state.members), findings: lintEtcd(state) };
-    },
+    ...(hostsWithRole(topology, 'etcd').length > 0 && { etcd: () => lintMembers(lab) }),
     webhooks: () => withCluster(lab, lintApiWebhooks),
     ...(lease &&
       !lease.isGuess && {
@@ -102,6 +103,12 @@ export async function lintCluster(lab: Lab): Promise<LintReport> {
         }),
     }),
   });
+}
+
+async function lintMembers(lab: Lab): Promise<Part> {
+  const state = await readEtcdState(lab);
+  if (state.members.length === 0) throw new EnvironmentError('no member answers');
+  return { checked: describeEtcd(state.members), findings: lintEtcd(state) };
 }
 
 export async function lintApiWebhooks(api: Api): Promise<Part> {

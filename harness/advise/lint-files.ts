@@ -10,6 +10,7 @@ import {
   programOf,
   scriptFileOf,
 } from '../config/keepalived/keepalived-scripts.ts';
+import type { HostLoss } from '../judge/defects/losses.ts';
 import { IS_HEALTH_PUBLIC, type Known, knownFrom, knownOf } from '../judge/lint/known.ts';
 import { lintHaproxyFiles } from '../judge/lint/lint-haproxy.ts';
 import { lintK0s } from '../judge/lint/lint-k0s.ts';
@@ -28,6 +29,10 @@ export interface LintReport extends Omit<FileReading, 'files'> {
   readonly subject: string;
   /** Files in which nothing could be checked, such as an haproxy.cfg without a backend for the API. */
   readonly unrelated?: readonly string[];
+  /** Of a running cluster: what the loss of each host would cost. */
+  readonly hosts?: readonly HostLoss[];
+  /** What could be checked with more access, and with which. */
+  readonly needsAccess?: readonly string[];
 }
 
 /** keepalived.conf does not contain the host's address; it only matters for equal priorities. */

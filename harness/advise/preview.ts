@@ -1,7 +1,9 @@
 // Shows what a run would do on each host, without changing anything.
 import { describeLoad } from '../measure/load/levels.ts';
+import type { Defect } from '../model/finding.ts';
 import type { Design } from '../model/topology/settings.ts';
 import { withDefaults, type Caller } from '../run/caller.ts';
+import { withDefects } from '../run/defects.ts';
 import { findLabs, withCluster, withLab } from '../run/labs/labs.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
 import type { RunRequest } from '../run/options/options.ts';
@@ -36,6 +38,8 @@ export interface RunPreview {
   /** The longest outage of the API that the design allows. */
   readonly worst?: WorstOutage;
   readonly scenarios: readonly ScenarioPreview[];
+  /** Of a running cluster. */
+  readonly defects?: readonly Defect[] | undefined;
   /** On attached clusters: which scenarios were left out, and why. */
   readonly selection: readonly string[];
 }
@@ -55,10 +59,11 @@ async function previewLive(request: CompleteRequest, note: (text: string) => voi
       provider === request.providerName && topology.name === request.topology.name,
   );
   if (!found) return previewDesign(request, 'no cluster with this topology is running');
-  const { descriptor: clusterRecord } = found;
-  const roles = `resolved on the running cluster (${clusterRecord.runId}); they are resolved again during the run`;
+  const { descriptor } = found;
+  const roles = `resolved on the running cluster (${descriptor.runId}); they are resolved again during the run`;
   return withLab(found, (lab) =>
     withCluster(lab, async (cluster) => {
+      const clusterRecord = { ...descriptor, topology: await withDefects(lab, note) };
       const design = { topology: clusterRecord.topology, instances: await cluster.vrrpInstances() };
       return previewOn(request, { clusterRecord, who: cluster, lab, design }, roles);
     }),
@@ -103,6 +108,7 @@ async function previewOn(
     duration,
     ...(worst && { worst }),
     scenarios: previews,
+    defects: topology.cluster.defects,
     selection,
   };
 }

@@ -69,7 +69,8 @@ export class Cluster {
   readonly topology: Description;
   readonly credentials: KubeCredentials;
   readonly #release: ReleaseFacts;
-  readonly #clients: readonly { readonly host: string; readonly client: KubeClient }[];
+  /** One for each apiserver. */
+  readonly clients: readonly { readonly host: string; readonly client: KubeClient }[];
   #hostnames: Readonly<Record<string, string>> | undefined;
 
   private constructor(lab: Lab, credentials: KubeCredentials) {
@@ -84,7 +85,7 @@ export class Cluster {
       timeoutMs: REQUEST_TIMEOUT_MS,
     };
     // Directly, because the VIP is under test, and through the observer, because this machine cannot reach a lab's network.
-    this.#clients = this.masters.map(({ name, address }) => ({
+    this.clients = this.masters.map(({ name, address }) => ({
       host: name,
       client: clientOn({ address, port }, credentials, way),
     }));
@@ -161,7 +162,7 @@ export class Cluster {
 
   /** Masters whose apiserver does not answer that it is ready. */
   async mastersNotReady(): Promise<readonly string[]> {
-    const silent = await filterAsync(this.#clients, async ({ client }) => {
+    const silent = await filterAsync(this.clients, async ({ client }) => {
       const answer = await client.request('GET', this.#release.readyPath).catch(() => undefined);
       return answer?.status !== 200;
     });
@@ -282,7 +283,7 @@ export class Cluster {
   }
 
   close(): void {
-    for (const { client } of this.#clients) client.close();
+    for (const { client } of this.clients) client.close();
   }
 
   #find<T>(path: string): Promise<T | undefined> {
@@ -292,7 +293,7 @@ export class Cluster {
   /** Tries the masters one after the other until one answers. */
   async #ask<T>(question: (client: KubeClient, host: string) => Promise<T>): Promise<T> {
     const errors: unknown[] = [];
-    for (const { client, host } of this.#clients) {
+    for (const { client, host } of this.clients) {
       try {
         return await question(client, host);
       } catch (error) {

@@ -10,7 +10,7 @@ const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
  * none. keepalived, for example, has several. Processes of the same name in another network namespace belong to other pods: control-plane pods use the
  * host network. etcd's program can also be a proxy for a member, as on OpenShift.
  */
-export function staticPodPids(process: ProcessName): string {
+export function staticPodPids(process: string): string {
   return `own=$(readlink /proc/1/ns/net)
 for pid in $(pgrep -f '^([^ ]*/)?${process}${process === 'etcd' ? '( -|$)' : '( |$)'}'); do
   [ "$(readlink /proc/$pid/ns/net)" != "$own" ] || echo $pid

@@ -14,6 +14,7 @@ interface Groups {
   readonly admission: k8s.AdmissionregistrationV1Api;
   readonly authorization: k8s.AuthorizationV1Api;
   readonly discovery: k8s.DiscoveryV1Api;
+  readonly registration: k8s.ApiregistrationV1Api;
 }
 
 /** The API has answered, but not with success. */
@@ -21,15 +22,31 @@ export class StatusError extends HoldfastError {
   readonly answer: ApiAnswer;
 
   constructor(method: string, path: string, answer: ApiAnswer) {
-    super(`${method} ${path}: HTTP ${answer.status} ${answer.body.slice(0, 300)}`);
+    super(`${method} ${path}: ${reasonOf(answer)}`);
     this.answer = answer;
   }
+}
+
+/** "HTTP 403 nodes is forbidden: …" */
+export function reasonOf(answer: ApiAnswer): string {
+  return `HTTP ${answer.status} ${messageOf(answer).slice(0, 300)}`.trim();
+}
+
+/** That of a Status, the failed checks of a health endpoint, or the text. */
+export function messageOf({ body }: ApiAnswer): string {
+  if (body.trimStart().startsWith('<'))
+    return 'with a web page, such as a sign-in page, instead of an answer of the API';
+  const [, quoted] = /"message": ?("(?:[^"\\]|\\.)*")/.exec(body) ?? [];
+  return quoted === undefined
+    ? (body.match(/^\[-\].*/gm)?.join(', ') ?? body.trim())
+    : (JSON.parse(quoted) as string);
 }
 
 /** @returns the body. @throws StatusError */
 async function send(api: Api, method: string, path: string, body?: object): Promise<string> {
   const answer = await api.request(method, path, body);
-  if (answer.status >= 200 && answer.status < 300) return answer.body;
+  if (answer.status >= 200 && answer.status < 300 && !/^\s*<(!doctype|html)/i.test(answer.body))
+    return answer.body;
   throw new StatusError(method, path, answer);
 }
 
@@ -55,6 +72,7 @@ export async function call<T>(api: Api, ask: (groups: Groups) => Promise<T>): Pr
     batch: new library.BatchV1Api(configuration),
     admission: new library.AdmissionregistrationV1Api(configuration),
     authorization: new library.AuthorizationV1Api(configuration),
+    registration: new library.ApiregistrationV1Api(configuration),
     discovery: new library.DiscoveryV1Api(configuration),
   });
 }

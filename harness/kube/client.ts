@@ -69,6 +69,8 @@ export interface ApiConnection {
   /** The host from which connections are opened. Default: this machine. */
   readonly from?: Pick<Host, 'dial'>;
   readonly timeoutMs?: number;
+  /** How many connections are kept for requests at the same time. */
+  readonly sockets?: number;
 }
 
 export class KubeClient implements Api {
@@ -83,8 +85,9 @@ export class KubeClient implements Api {
     this.#connection = connection;
     this.#server = { host: hostOf(url), port: Number(url.port || 443) };
     this.identity = connection.client;
-    // Only connections through a host are kept, because each starts a process there.
-    this.agent = new Agent(connection.from && { keepAlive: true, maxSockets: 2, timeout: IDLE_MS });
+    // Connections through a host are always kept, because each starts a process there.
+    const { sockets: maxSockets = connection.from && 2 } = connection;
+    this.agent = new Agent(maxSockets === undefined ? {} : { keepAlive: true, maxSockets, timeout: IDLE_MS });
     this.agent.createConnection = (_, callback) => {
       this.#connect().then(
         (socket) => callback?.(null, socket),
@@ -104,6 +107,12 @@ export class KubeClient implements Api {
       if (!isBusy || performance.now() + pauseMs > untilMs) return answer;
       await letTimePass(pauseMs);
     }
+  }
+
+  /** Also returns the answer of a busy apiserver. */
+  async requestOnce(method: string, path: string, body?: object, accept?: string): Promise<ApiAnswer> {
+    const [answer] = await this.#send(method, path, body, accept);
+    return answer;
   }
 
   close(): void {
@@ -128,20 +137,23 @@ export class KubeClient implements Api {
     method: string,
     path: string,
     body?: object,
+    accept = 'application/json',
   ): Promise<[ApiAnswer, retryAfter: string | undefined]> {
     const { url, timeoutMs = TIMEOUT_MS } = this.#connection;
     const signal = AbortSignal.timeout(timeoutMs);
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const headers = {
       ...this.identity.headers,
-      accept: 'application/json',
+      accept,
       ...(body && { 'content-type': type }),
     };
     const whole = `${new URL(url).pathname.replace(/\/$/, '')}${path}`;
     const outgoing = request({ ...this.#server, agent: this.agent, method, path: whole, headers, signal });
     outgoing.end(body && JSON.stringify(body));
     try {
-      const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
+      // A request that has no connection yet ignores its signal.
+      outgoing.on('error', () => undefined);
+      const [response] = (await once(outgoing, 'response', { signal })) as [IncomingMessage];
       return [
         { status: response.statusCode ?? 0, body: await text(response) },
         response.headers['retry-after'],
@@ -160,7 +172,7 @@ export class KubeClient implements Api {
 export function clientOn(
   { address, port }: { readonly address: string; readonly port: number },
   { caPem, ...client }: KubeCredentials,
-  more: Pick<ApiConnection, 'from' | 'serverName' | 'timeoutMs'>,
+  more: Pick<ApiConnection, 'from' | 'serverName' | 'timeoutMs' | 'sockets'>,
 ): KubeClient {
   return new KubeClient({ url: `https://${inUrl(address)}:${port}`, caPem, client, ...more });
 }

@@ -1,5 +1,6 @@
 // The description of a cluster: the same for a lab, an attached cluster, and one that is only planned.
 import type { z } from 'zod';
+import type { Defect } from './finding.ts';
 import type { power, ssh, upgrade } from './topology/schema.ts';
 
 /**
@@ -152,6 +153,8 @@ export interface ClusterDescription {
   readonly timers: ClusterTimers;
   /** What is unknown, why, and where holdfast looked. */
   readonly unknown: readonly string[];
+  /** As they were found at the start of a run, without notes. Absent: not looked for. */
+  readonly defects?: readonly Defect[];
   /** What manages the VIP. "Talos": its built-in one. "other": a load balancer, whose failover holdfast cannot calculate. */
   readonly vip: {
     readonly by: 'keepalived' | 'kube-vip' | 'Talos' | 'other';

@@ -14,6 +14,10 @@ export interface Distribution {
   readonly manifests?: string;
   /** Units whose main process contains or starts programs of the cluster. Other programs have units or static pods of their own. */
   readonly units?: Readonly<Record<string, UnitContent>>;
+  /** Shell patterns of the files that these units read at their start. */
+  readonly settings?: string;
+  /** It sets up units, disks and the kernel at each boot, so the files of a host do not show what the next one brings. */
+  readonly configuresEachBoot?: true;
   /** Programs that a static pod starts, and starts again when they end. */
   readonly startedByPods?: readonly ProcessName[];
   /** Programs in static pods that have no manifests on the host. */
@@ -63,6 +67,7 @@ export const DISTRIBUTIONS = {
     marks: ['k0scontroller', 'k0sworker'],
     kubeconfig: '/var/lib/k0s/pki/admin.conf',
     kubectl: 'k0s kubectl',
+    settings: '/etc/k0s/k0s.yaml',
     units: {
       k0scontroller: { starts: [...CONTROL_PLANE, 'etcd', 'keepalived', 'kubelet', 'containerd'] },
       k0sworker: { starts: ['kubelet', 'containerd'] },
@@ -76,6 +81,7 @@ export const DISTRIBUTIONS = {
     kubeconfig: '/etc/rancher/rke2/rke2.yaml',
     kubectl: '/var/lib/rancher/rke2/bin/kubectl',
     manifests: '/var/lib/rancher/rke2/agent/pod-manifests',
+    settings: '/etc/rancher/rke2/config.yaml /etc/rancher/rke2/config.yaml.d/*',
     kubeletLog: '/var/lib/rancher/rke2/agent/logs/kubelet.log',
     units: { 'rke2-server': { ...RKE2_UNIT, holdsLease: true }, 'rke2-agent': RKE2_UNIT },
   },
@@ -88,6 +94,7 @@ export const DISTRIBUTIONS = {
       'k3s-agent': { contains: ['kubelet', 'containerd'] },
     },
     logsFlags: 'k3s',
+    settings: '/etc/rancher/k3s/config.yaml /etc/rancher/k3s/config.yaml.d/*',
     kubeletKubeconfig: '/var/lib/rancher/k3s/agent/kubelet.kubeconfig',
     etcdConfig: '/var/lib/rancher/k3s/server/db/etcd/config',
     etcdTls: { ca: `${K3S_TLS}/server-ca.crt`, cert: `${K3S_TLS}/client.crt`, key: `${K3S_TLS}/client.key` },
@@ -113,6 +120,7 @@ export const DISTRIBUTIONS = {
     podsWithoutManifests: CONTROL_PLANE,
     endWithRuntime: ['etcd', 'kubelet'],
     hasOwnVip: true,
+    configuresEachBoot: true,
     shutsDownOnlyBy: 'the API of Talos',
   },
   OpenShift: {
@@ -123,6 +131,7 @@ export const DISTRIBUTIONS = {
   },
   kOps: {
     marks: ['/opt/kops'],
+    configuresEachBoot: true,
     kubeconfig: '/var/lib/kubectl/kubeconfig',
     // By etcd-manager.
     startedByPods: ['etcd'],

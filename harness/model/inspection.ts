@@ -45,3 +45,90 @@ export interface RequiredWebhook {
   /** Whether it has matchConditions, which holdfast does not evaluate. */
   readonly isConditional: boolean;
 }
+
+/** What clients ask of an apiserver. */
+export type QuestionKind =
+  | 'ready'
+  | 'certificate'
+  | 'service-certificate'
+  | 'login'
+  | 'token'
+  | 'secret'
+  | 'kubelet'
+  | 'aggregated-api'
+  | 'webhook';
+
+export interface Answer {
+  readonly kind: QuestionKind;
+  /** The name in the certificate, the issuer of the token, the node, the API or the webhook. */
+  readonly about: string;
+  /** forbidden: the user lacks the right to ask. silent: no connection, or no answer in time. */
+  readonly outcome: 'ok' | 'failed' | 'forbidden' | 'silent';
+  /** Request and answer, unless it is ok. */
+  readonly detail?: string;
+}
+
+export interface Apiserver {
+  readonly host: string;
+  readonly address: string;
+  readonly port: number;
+}
+
+export interface AskedApiserver extends Apiserver {
+  readonly version: string | undefined;
+  readonly answers: readonly Answer[];
+}
+
+/** A program of the cluster on one host. */
+export interface ProgramFacts {
+  readonly host: string;
+  readonly name: string;
+  readonly isRunning: boolean;
+  /** Of its image. */
+  readonly version?: string | undefined;
+  /** Without dashes. The values of a repeated flag are joined by commas. */
+  readonly flags: Readonly<Record<string, string>>;
+  /** Those that it names; absent without access to the host. */
+  readonly files?: readonly FileFacts[];
+}
+
+export interface FileFacts {
+  readonly flag: string;
+  readonly path: string;
+  /** changed: after the program had started. */
+  readonly state: 'read' | 'changed' | 'missing';
+  /** Without comments and empty lines; the second also without the address and name of its host. */
+  readonly fingerprints: readonly string[];
+  /** Of a certificate: the flags that name its authority. */
+  readonly signedBy?: readonly string[] | undefined;
+}
+
+/** A place where a client of the API is configured. */
+export interface ApiUser {
+  /** "kubelet on worker-2" */
+  readonly who: string;
+  /** A file or an object. */
+  readonly where: string;
+  /** Set if it runs on this host only. */
+  readonly host?: string | undefined;
+  /** Names and addresses, with a port if they have one. */
+  readonly servers: readonly string[];
+}
+
+/** A line of inspection/host.sh: its kind, and its fields. */
+export type HostFact = readonly [kind: string, ...fields: string[]];
+
+export interface InspectedHost {
+  readonly host: string;
+  readonly programs: readonly ProgramFacts[];
+  readonly facts: readonly HostFact[];
+}
+
+export interface NetworkPath {
+  readonly kind: 'apiserver' | 'etcd-peer' | 'etcd-client' | 'vrrp' | 'large-packets';
+  readonly from: string;
+  readonly to: string;
+  /** Address and port. */
+  readonly target: string;
+  readonly isOpen: boolean;
+}

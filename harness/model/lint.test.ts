@@ -3,7 +3,8 @@ import { NODES, TOPOLOGY, VRRP_INSTANCES } from '../../fixtures/runs/good-run-pl
 import { lintConfFiles, lintInstances } from '../judge/lint/lint-keepalived.ts';
 import { UsageError } from '../util/errors.ts';
 import type { HostPlan } from './description.ts';
-import { bySeverity, type LintFinding, lintTopology } from './lint.ts';
+import type { LintFinding } from './finding.ts';
+import { bySeverity, lintTopology } from './lint.ts';
 import type { Plan } from './topology/topology.ts';
 import type { TrackScript, VrrpInstance } from './vrrp.ts';
 

@@ -1,23 +1,8 @@
 // Finds weaknesses of a design from its topology alone.
 import { count } from '../util/text.ts';
 import { type Description, type HostRole, hostsWithRole } from './description.ts';
+import type { LintFinding, Severity } from './finding.ts';
 import { quorumOf, toleratedFailures } from './quorum.ts';
-
-/** mistake: does not work as intended. weakness: works until something fails. note: for information. */
-export type Severity = 'mistake' | 'weakness' | 'note';
-
-export interface LintFinding {
-  /** Stable, so that findings can be ignored by id: etcd-tolerates-nothing, check-ignores-errors … */
-  readonly id: string;
-  readonly severity: Severity;
-  /** A path in the topology, a host, or file:line. */
-  readonly where: string;
-  readonly what: string;
-  readonly consequence: string;
-  readonly remedy: string;
-  /** Public reports of clusters that failed for this reason. */
-  readonly seenIn?: readonly string[];
-}
 
 /** The findings in some files, and how far they were read. */
 export interface FileReading {

@@ -1,6 +1,7 @@
 // The events of a run's journal, one JSON object per line. `atMs` is the time since the start of the run (harness/util/clock.ts).
 // Everything that holdfast reports is computed from these events.
 import type { ClusterDescription, Description, LabDescriptor, ProcessName } from '../model/description.ts';
+import type { Answer } from '../model/inspection.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
 import type { ClockOrigin } from '../util/clock.ts';
 import type { ChangeTried } from './change-tried.ts';
@@ -131,6 +132,16 @@ export interface DemandMade {
   readonly found: string;
   /** Absent if the state was required immediately. */
   readonly limitMs?: number;
+}
+
+/** What the hosts that took over have answered through the clients' address. Without answers, the API was down. */
+export interface SurvivorAsked {
+  readonly type: 'survivor.asked';
+  readonly fromMs: number;
+  readonly atMs: number;
+  /** Several behind a balancer. */
+  readonly hosts: readonly string[];
+  readonly answers: readonly Answer[];
 }
 
 /** Written before the injection, so that any process can undo it. */
@@ -323,6 +334,7 @@ export type JournalEvent =
   | VrrpConfigured
   | SteadyState
   | DemandMade
+  | SurvivorAsked
   | Observation
   | FaultRefused
   | FaultPrepared

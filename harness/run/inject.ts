@@ -6,6 +6,7 @@ import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { readMarker } from '../lab/build/marker.ts';
+import type { FaultEffect } from '../record/events.ts';
 import { makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { withHosts } from '../scenario/declared-faults.ts';
@@ -19,6 +20,7 @@ import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
 import { seededRandom } from '../util/random.ts';
 import { type HandOrder, type HandOutcome, type InjectCaller, injectByHand } from './by-hand.ts';
 import { withDefaults, type Caller } from './caller.ts';
+import { withDefects } from './defects.ts';
 import { requireReachable } from './healing/leftovers.ts';
 import { claimLab, requireUnused } from './labs/lab-leases.ts';
 import { findLabs, pickCluster, withCluster, withLab } from './labs/labs.ts';
@@ -62,11 +64,27 @@ export async function inject(request: InjectRequest, hooks: InjectCaller = {}): 
     const params = await withHosts(intended.params, (role) => targetsOn(lab, role, seed));
     const plan = { topology, targets, params };
     const circumstances = { clusterRecord: descriptor, policy: safety, standing: [], losesQuorum: true };
-    requireAllowed(plannedFault(intended.fault, plan), circumstances);
+    const planned = plannedFault(intended.fault, plan);
+    requireAllowed(planned, circumstances);
     if (needsConsent(descriptor)) await withCluster(lab, requireHealthy);
+    requireAllowed(planned, {
+      ...circumstances,
+      clusterRecord: await inspectedFor(planned.effect, lab, caller),
+    });
     caller.signal.throwIfAborted();
     return injectOn(lab, request, { ...intended, targets, params, safety, seed }, caller);
   });
+}
+
+/** With its hidden defects, if they could forbid the fault. */
+async function inspectedFor(
+  { hostsDown, processesDown = [] }: FaultEffect,
+  lab: Lab,
+  { note }: Required<Caller>,
+): Promise<ClusterRecord> {
+  const isRestart = hostsDown !== undefined || processesDown.some(({ how }) => how !== 'paused');
+  if (!isRestart || !needsConsent(lab.descriptor)) return lab.descriptor;
+  return { ...lab.descriptor, topology: await withDefects(lab, note) };
 }
 
 async function injectOn(
@@ -128,7 +146,8 @@ export async function previewInjection(
     const note = named
       ? undefined
       : `${target} is currently ${targets.join(', ')}; it is resolved again at injection`;
-    return { ...(await previewOn(found.descriptor, { ...intended, targets, params }, request)), note };
+    const inspected = await inspectedFor(fault.effect(call), lab, withDefaults(hooks));
+    return { ...(await previewOn(inspected, { ...intended, targets, params }, request)), note };
   });
 }
 

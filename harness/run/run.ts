@@ -1,7 +1,6 @@
 // One run: get a cluster, perform the scenarios, heal, judge, report, clean up.
 import { join } from 'node:path';
 import { collectHostLogs } from '../cluster/state/host-logs.ts';
-import { knownCluster } from '../cluster/survey/known-cluster.ts';
 import type { Lab, Provider } from '../hosts/provider.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
 import { providerKind } from '../lab/providers/providers.ts';
@@ -27,6 +26,7 @@ import { findIdleCluster } from './labs/idle-cluster.ts';
 import { claimFound, claimLab, isLabBusy } from './labs/lab-leases.ts';
 import { withCluster } from './labs/labs.ts';
 import { withEngine } from './labs/prepare-images.ts';
+import { requireComingBack, surveyed } from './labs/surveyed.ts';
 import { startLoad } from './load.ts';
 import {
   type CompleteRequest,
@@ -103,6 +103,7 @@ async function act(context: RunContext, open: Open): Promise<void> {
       context.atEnd({ name: 'removing the cluster', what: 'lab', work: () => provider.destroy(folder.id) });
     const lab = await surveyed(context, found, provider);
     open.lab = lab;
+    await requireComingBack(lab, request);
     context.atEnd({
       name: "hosts' logs",
       work: () => collectHostLogs(lab.hosts, join(folder.path, 'hosts')),
@@ -182,20 +183,6 @@ async function clusterFor(context: RunContext, provider: Provider): Promise<Lab>
   );
   journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: false });
   return lab;
-}
-
-/** The same lab, with what is true of its cluster now. */
-async function surveyed({ note, journal, clock }: RunContext, lab: Lab, provider: Provider): Promise<Lab> {
-  const { cluster, problem } = await knownCluster(lab);
-  if (problem !== undefined) {
-    const instead = cluster.isPlanned ? 'its topology' : 'an earlier survey';
-    note(`cannot survey the cluster, so limits depend on ${instead}: ${problem}`);
-  }
-  if (cluster.isPlanned) return lab;
-  journal.append({ type: 'cluster.surveyed', atMs: clock.now(), cluster });
-  const { descriptor } = lab;
-  lab.close?.();
-  return provider.attach({ ...descriptor, topology: { ...descriptor.topology, cluster } });
 }
 
 /** Heals what killed runs left, so that this run does not measure it. */

@@ -1,13 +1,10 @@
 // Runs one scenario: wait for steady state, measure, inject and heal, wait for steady state again. The verdict is computed later
 // from the journal.
 import { Cluster } from '../cluster/cluster.ts';
-import { takeFingerprint } from '../cluster/state/fingerprint.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
-import { inspectSteadyState, steadyStateAttempts } from '../cluster/state/steady.ts';
 import { checksOf } from '../judge/checks/index.ts';
-import { Logapi } from '../measure/workload/logapi.ts';
 import type { Description } from '../model/description.ts';
-import { missingRequirement, releaseOf } from '../model/facts.ts';
+import { missingRequirement } from '../model/facts.ts';
 import type {
   FingerprintTaken,
   JournalEvent,
@@ -18,23 +15,20 @@ import type {
 } from '../record/events.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
-import { type Attempt, letTimePass, untilAborted, waitFor, withTimeout } from '../util/wait.ts';
+import { letTimePass, untilAborted, withTimeout } from '../util/wait.ts';
 import { AbortMonitor } from './abort-monitor.ts';
 import type { ExecuteOptions } from './context.ts';
 import { declaredInjection } from './declared-faults.ts';
 import type { ScenarioDefinition, Stage } from './definition.ts';
-import { attemptWorkloadAsDeployed, createDemand } from './demands.ts';
-import { FlawRepair, mayRepair } from './flaw-repair.ts';
+import { createDemand } from './demands.ts';
 import { Injections, UnavailableFaultError } from './injections.ts';
 import { awaitVipMove, outlastFailures, outlastOutage } from './observing.ts';
 import { abortConditions } from './safety/policy.ts';
+import { awaitSteady, logapiOf, recordHosts, recordNodes } from './state.ts';
+import { Survivor } from './survivor.ts';
 import { resolveTargets, type Targets } from './targets.ts';
 
-const STEADY_TIMEOUT_MS = 210_000;
-/** Each look costs a lab CPU time, which it needs for its clients while it recovers. */
-const STEADY_INTERVAL_MS = 2_000;
 const STEADY_AGAIN_MS = 180_000;
-const LOGAPI_RESTORED = 'initial state of logapi';
 const BODY_TIMEOUT_MS = 180_000;
 /** An upgrade brings 130 MB to each host, and unpacks them. */
 const SETTING_TIMEOUT_MS = 300_000;
@@ -147,7 +141,9 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
   const hostsBefore = isRecent ? undefined : await awaitSteady(options, cluster, 'before');
   const isChanged = definition.setting !== undefined;
   const window = { fromMs, probes: definition.probes ?? {}, isChanged, processes };
+  const survivor = new Survivor(options, cluster);
   await Promise.all([
+    isFaultless(definition) ? undefined : survivor.prepare(faultLimitMs(options)),
     isRecent ? recordNodes(options, cluster) : recordHosts(options, cluster, 'before', hostsBefore),
     unlessAborted(signal, measuring.open(window)),
   ]);
@@ -161,7 +157,9 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
   const note = (thrown: unknown): undefined => void errors.push(asError(thrown));
   try {
     guard.start();
-    const body = definition.body(stageOf(guarded, cluster, injections)).then(() => untilTested(guarded));
+    const body = definition
+      .body(stageOf(guarded, cluster, injections, survivor))
+      .then(() => untilTested(guarded, survivor));
     await withTimeout(`body of ${name}`, bodyLimitMs(options), unlessAborted(guard.signal, body));
   } catch (thrown) {
     note(thrown);
@@ -181,10 +179,12 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
 }
 
 /** A fault lasts as long as its promise needs to be tested. */
-function untilTested({ measuring, lab, signal, clock }: ExecuteOptions): Promise<void> {
-  return outlastOutage({ live: measuring.live, topology: lab.descriptor.topology, signal }, () =>
-    clock.now(),
-  );
+async function untilTested(
+  { measuring, lab, signal, clock }: ExecuteOptions,
+  survivor: Survivor,
+): Promise<void> {
+  await outlastOutage({ live: measuring.live, topology: lab.descriptor.topology, signal }, () => clock.now());
+  await survivor.ask();
 }
 
 function isFaultless({ faultless, faults }: ScenarioDefinition): boolean {
@@ -216,78 +216,12 @@ async function seeTheEnd(
   return hosts;
 }
 
-/** Waits for steady state and records the findings, even after a timeout. */
-async function awaitSteady(
+function stageOf(
   options: ExecuteOptions,
   cluster: Cluster,
-  when: SteadyState['when'],
-  timeoutMs = STEADY_TIMEOUT_MS,
-): Promise<HostStates | undefined> {
-  const { recorder, clock, signal, definition, lab } = options;
-  const limit = { timeoutMs, intervalMs: STEADY_INTERVAL_MS, signal };
-  const isAllowed = mayRepair(cluster.topology, definition, when);
-  const flawRepair = isAllowed ? new FlawRepair(lab, recorder, clock) : undefined;
-  const waitedMs: Record<string, number> = {};
-  let sinceMs = clock.now();
-  const mending = async <A extends Attempt<unknown> & { readonly condition?: string }>(
-    attempt: Promise<A>,
-  ): Promise<A> => {
-    const found = await attempt;
-    if (!('missing' in found)) return found;
-    await flawRepair?.look().catch(() => undefined);
-    const { condition = LOGAPI_RESTORED } = found;
-    const nowMs = clock.now();
-    waitedMs[condition] = (waitedMs[condition] ?? 0) + nowMs - sinceMs;
-    sinceMs = nowMs;
-    return found;
-  };
-  try {
-    if (when !== 'between' && cluster.topology.cluster.hasWorkload) {
-      const logapi = logapiOf(cluster);
-      await waitFor(LOGAPI_RESTORED, limit, () => mending(attemptWorkloadAsDeployed(logapi)));
-    }
-    // Between two scenarios the cluster is usually steady, so everything is checked at once.
-    const look = when === 'before' ? await inspectSteadyState(cluster) : undefined;
-    const attemptSteadyState = steadyStateAttempts(cluster);
-    const { findings, hosts } = look?.ok
-      ? look
-      : await waitFor(`steady state ${when}`, limit, () => mending(attemptSteadyState()));
-    recorder.append({ type: 'steady', atMs: clock.now(), when, ok: true, findings, waitedMs });
-    return hosts;
-  } catch (thrown) {
-    const { findings } = await inspectSteadyState(cluster);
-    recorder.append({ type: 'steady', atMs: clock.now(), when, ok: false, findings, waitedMs });
-    throw thrown;
-  } finally {
-    await recordNodes(options, cluster);
-  }
-}
-
-/**
- * Records configuration and start times of the hosts, for the comparison before and after.
- * @param hosts as they were when the cluster was steady, if it was
- */
-async function recordHosts(
-  { recorder, clock }: ExecuteOptions,
-  cluster: Cluster,
-  when: 'before' | 'after',
-  hosts: HostStates | undefined,
-): Promise<void> {
-  const [{ parts, lives }, instances] = await Promise.all([
-    takeFingerprint(cluster, hosts),
-    cluster.vrrpInstances(hosts),
-  ]);
-  recorder.append({ type: 'fingerprint', atMs: clock.now(), when, parts });
-  recorder.append({ type: 'vitals', atMs: clock.now(), when, lives });
-  recorder.append({ type: 'vrrp.configured', atMs: clock.now(), instances });
-}
-
-async function recordNodes({ recorder, clock }: ExecuteOptions, cluster: Cluster): Promise<void> {
-  const states = await cluster.nodeStates().catch(() => undefined);
-  if (states) recorder.append({ type: 'nodes', atMs: clock.now(), ...states });
-}
-
-function stageOf(options: ExecuteOptions, cluster: Cluster, injections: Injections): Stage {
+  injections: Injections,
+  survivor: Survivor,
+): Stage {
   const { name, iteration, seed, durationMs, definition, signal, recorder, clock } = options;
   const { live } = options.measuring;
   const random = seededRandom(seedFor(seed, `${name} ${iteration}`));
@@ -300,9 +234,10 @@ function stageOf(options: ExecuteOptions, cluster: Cluster, injections: Injectio
     random,
     hosts,
     inject: async (fault, host) => {
+      await survivor.ask();
       const wanted = await declaredInjection(definition.faults, { name: fault, chosen: host }, hosts);
       const injection = await injections.inject({ ...wanted, limitMs });
-      return { ...injection, heal: () => untilTested(options).then(() => injection.heal()) };
+      return { ...injection, heal: () => untilTested(options, survivor).then(() => injection.heal()) };
     },
     perform: (operation) => injections.perform(operation),
     observe: (durationMs) => letTimePass(durationMs, signal),
@@ -335,8 +270,4 @@ function bodyLimitMs({
   durationMs = 0,
 }: Pick<ExecuteOptions, 'definition' | 'durationMs'>): number {
   return (definition.bodyTimeoutMs ?? BODY_TIMEOUT_MS) + durationMs;
-}
-
-function logapiOf(cluster: Cluster): Logapi {
-  return new Logapi(cluster, releaseOf(cluster.topology));
 }

@@ -53,7 +53,7 @@ export async function talosAccess(lab: Lab, folder: string): Promise<PodAccess> 
  * This machine does not use the lab's network, so the API is reached through a proxy, whose connections start at the observer.
  * @param path of a kubeconfig on the first master
  */
-async function throughProxy(
+export async function throughProxy(
   lab: Lab,
   folder: string,
   path: string,

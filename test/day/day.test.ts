@@ -145,12 +145,24 @@ describe("a user's day", () => {
       expect(await faultsOn(lab)).toEqual([]);
     });
 
-    test('lint finds that two etcd members tolerate no failure', async () => {
-      const { exitCode, stdout, stderr } = await stranger.holdfast('lint', ...CLUSTER, '--json');
+    test('lint finds that two etcd members tolerate no failure, and the one hidden defect', async () => {
+      const [, second, third] = lab.hosts;
+      const rule = (verb: string) =>
+        third?.run(`iptables ${verb} INPUT -s ${second?.address} -p 112 -j DROP`.split(' '));
+      await rule('-I');
+      const { exitCode, stdout, stderr } = await stranger
+        .holdfast('lint', ...CLUSTER, '--json')
+        .finally(() => rule('-D'));
       expect(exitCode, stderr).toBe(1);
       const [report] = JSON.parse(stdout) as LintReport[];
       expect(report?.notChecked).toEqual([]);
       expect(JSON.stringify(report?.findings)).toContain('tolerates no failure');
+      expect(report?.findings.filter(({ proof }) => proof).map(({ what }) => what)).toEqual([
+        `${third?.name} does not hear VRRP from ${second?.name}`,
+      ]);
+      expect(report?.checked).toContain(
+        '3 apiservers, each directly: readiness, certificates, your login, tokens of pods',
+      );
     });
 
     test('down detaches, and leaves the cluster as it was', async () => {

@@ -2,8 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import type { LintReport } from '../../harness/advise/lint-files.ts';
 import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
-import { HoldfastError } from '../../harness/util/errors.ts';
+import { EXIT_CODES, HoldfastError } from '../../harness/util/errors.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { SUITES } from '../../scenarios/suites.ts';
 import type { ForeignCluster } from '../clusters/foreign-cluster.ts';
@@ -39,6 +40,30 @@ export class User {
   /** @returns what a run without names would do */
   async preview(): Promise<string> {
     return (await this.#succeed('run', ...CLUSTER, '--dry-run')).stdout;
+  }
+
+  async lint(subject: readonly string[] = CLUSTER): Promise<LintReport> {
+    const { stdout, stderr } = await this.#start('lint', ...subject, '--json').ended;
+    const [report] = JSON.parse(stdout || '[]') as LintReport[];
+    if (!report) throw new HoldfastError(`holdfast lint: ${stderr}`);
+    writeFileSync(join(this.#folder, 'commands.log'), stdout, { flag: 'a' });
+    return report;
+  }
+
+  /** Findings without a proof are about the design. @throws HoldfastError */
+  async requireNoDefects(subject?: readonly string[]): Promise<void> {
+    const { findings, notChecked } = await this.lint(subject);
+    const found = findings.filter(({ proof, severity }) => proof !== undefined && severity !== 'note');
+    const problems = [...found.map(({ what, proof }) => `${what} (${proof})`), ...notChecked];
+    if (problems.length > 0)
+      throw new HoldfastError(`holdfast lint on a healthy cluster: ${problems.join('; ')}`);
+  }
+
+  /** @returns the error; empty unless the run is refused */
+  async refusalOf(scenario: string): Promise<string> {
+    const { exitCode, stderr } = await this.#start('run', scenario, ...CONSENT, ...this.#reports(), '--quiet')
+      .ended;
+    return exitCode === EXIT_CODES.usage ? stderr : '';
   }
 
   /** @throws HoldfastError if the run is refused */

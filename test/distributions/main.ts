@@ -54,6 +54,7 @@ function tryOn(subject: Subject): Promise<number> {
       const access = variant === 'Talos' ? await talosAccess(cluster.lab, folder) : undefined;
       try {
         await user.attach([cluster.inventory, ...(access?.flags ?? [])]);
+        await user.requireNoDefects();
         const scenarios = await user.runAll();
         if (values.write) await writeRow({ subject, hasKubeVip: kubeVip !== undefined, scenarios });
         await user.healAfterKill();

@@ -33,11 +33,11 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
     expectCovered(record);
     expectTrueFigures(record, result);
     const { checks = [] } = await loadScenario(scenario);
-    expect(record.started.checks, 'the scenario has new checks: record it again').toEqual(
+    expect(checkNames(record.started.checks), 'the scenario has new checks: record it again').toEqual(
       expect.arrayContaining([...checkNames(checks)]),
     );
     expect(storedText(scenario)).not.toMatch(
-      /BEGIN [A-Z ]*(KEY|CERTIFICATE)|bearer|"token"|client-key-data/i,
+      /BEGIN [A-Z ]*(KEY|CERTIFICATE)|bearer|"token":|eyJhbGci|client-key-data/i,
     );
   });
 

@@ -68,6 +68,7 @@ export const PARTS: readonly NightPart[] = [
   onCluster('change', 4, 'clusters/change'),
   onCluster('macos', 4, 'clusters/macos'),
   { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
+  { name: 'defects', minutes: 45, argv: program('test/defects/main.ts') },
   ...SCENARIOS,
   ...UNDO,
   ...DISTRIBUTIONS,

@@ -7,7 +7,7 @@ import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { lintCluster } from '../../harness/advise/lint-cluster.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { hostsWithRole } from '../../harness/model/description.ts';
-import type { LintFinding } from '../../harness/model/lint.ts';
+import type { LintFinding } from '../../harness/model/finding.ts';
 import { fakeLab } from '../support/hosts/fake-lab.ts';
 import type { ScriptedApi } from '../support/probes/scripted-api.ts';
 import { makeCertificate } from '../support/probes/scripted-servers.ts';
@@ -26,6 +26,7 @@ interface Linted {
     readonly findings: readonly LintFinding[];
     readonly checked: readonly string[];
     readonly notChecked: readonly string[];
+    readonly needsAccess: readonly string[];
   }[];
 }
 
@@ -73,7 +74,12 @@ test('a kubeconfig shows certificate, size of etcd and webhooks', LIMIT, async (
     rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['*'], resources: ['services'] }],
   });
 
-  const { code, reports } = await lint('--kubeconfig', await writeKubeconfig(folder, api.url, certificate));
+  const { code, reports } = await lint(
+    '--kubeconfig',
+    await writeKubeconfig(folder, api.url, certificate),
+    '--junit',
+    join(folder, 'lint.xml'),
+  );
   const [report] = reports;
   expect(report?.notChecked).toEqual([]);
   expect(report?.subject).toBe('prod');
@@ -90,6 +96,11 @@ test('a kubeconfig shows certificate, size of etcd and webhooks', LIMIT, async (
   expect(found?.[0]?.consequence).toContain('pods in kube-system; pods in policy, its own namespace');
   expect(code).toBe(1);
 
+  expect(report?.needsAccess.join()).toMatch(/control plane is managed.*holdfast attach/);
+  expect(readFileSync(join(folder, 'lint.xml'), 'utf8')).toMatch(
+    /name="etcd-nearly-full \(etcd\)">\s<failure.*<skipped/s,
+  );
+
   // Nothing was written.
   expect(api.creates).toBe(0);
 });
@@ -103,6 +114,7 @@ test('what cannot be read is named, and the result is not a pass', LIMIT, async 
   expect(reports[0]?.notChecked.map((text) => text.split(':')[0])).toEqual([
     'certificates',
     'etcd',
+    'hidden defects',
     'webhooks',
   ]);
   expect(code).toBe(2);
@@ -149,8 +161,9 @@ describe('on the hosts of a cluster', () => {
     );
     expect(notChecked.map((text) => text.split(':')[0])).toEqual([
       `certificates of ${NODE}`,
-      'webhooks',
+      'hidden defects',
       'keepalived',
+      'webhooks',
     ]);
     const found = findings.map(({ id, where }) => `${id} ${where}`);
     expect(found).toContain(`etcd-alarm ${OTHER}`);

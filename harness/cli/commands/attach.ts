@@ -11,6 +11,7 @@ import type { AccessPlan } from '../../hosts/pod-access/manifest.ts';
 import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
 import { type Description, type HostPlan, hostsWithRole, type ProcessName } from '../../model/description.ts';
 import { inUrl, supervisorOf, unitOf } from '../../model/facts.ts';
+import type { Defect } from '../../model/finding.ts';
 import { attach } from '../../run/labs/attach.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
 import { POD_OBSERVER } from '../../run/pods/nodes-as-hosts.ts';
@@ -24,6 +25,7 @@ import { jsonFlag } from '../flags/options.ts';
 import { TO_TERMINAL } from '../in-pod.ts';
 import { attachedJson } from '../terminal/former-keys.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
+import { defectLines } from '../views/lint.ts';
 
 /** Gives holdfast's user the rights it needs. */
 const ACCESS = new URL('../../../fixtures/access/allow-holdfast.sh', import.meta.url);
@@ -162,10 +164,13 @@ async function openAndAttach(access: PodAccess, flags: AttachFlags, progress: Pr
   if (process.exitCode !== EXIT_CODES.pass) await access.abandon();
 }
 
-function report({ discovery, runId }: Awaited<ReturnType<typeof attach>>, { output }: AttachFlags): void {
+function report(
+  { discovery, runId, defects }: Awaited<ReturnType<typeof attach>>,
+  { output }: AttachFlags,
+): void {
   const limits = limitsOf(discovery);
-  const value = { run: runId, topology: attachedJson(discovery.topology), limits };
-  print(output, value, describe(discovery, limits).join('\n'));
+  const value = { run: runId, topology: attachedJson(discovery.topology), limits, defects };
+  print(output, value, describe(discovery, limits, defects).join('\n'));
 }
 
 /** Lines in the terminal; `--json` has all. */
@@ -174,6 +179,7 @@ const MOST_LIMITS = 4;
 export function describe(
   { topology, kubernetes, vip }: Discovery,
   all: readonly string[],
+  defects?: readonly Defect[],
 ): readonly string[] {
   const { name, cluster, observer } = topology;
   const { distribution = 'kubeadm' } = cluster;
@@ -187,6 +193,7 @@ export function describe(
     `  etcd: ${describeEtcd(topology)}`,
     `  client: ${observer.name === POD_OBSERVER ? 'the pod in which holdfast runs' : observer.local ? 'this machine' : `${observer.name} (${observer.address})`}${topology.protect ? `; protected: ${topology.protect.join(', ')}` : ''}`,
     ...(limits.length === 0 ? [] : ['Limitations:', ...limits.map((limit) => `  - ${limit}`)]),
+    ...defectLines(name, defects),
     isThroughPods(topology)
       ? `The hosts accept logins with a key of holdfast, until: holdfast down --cluster ${name}`
       : 'No changes were made to the cluster.',

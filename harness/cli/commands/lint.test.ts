@@ -7,7 +7,8 @@ import { Command } from 'commander';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { lint } from '../../advise/lint-files.ts';
 import { UsageError } from '../../util/errors.ts';
-import { defineCommand, renderLint } from './lint.ts';
+import { renderLint } from '../views/lint.ts';
+import { defineCommand } from './lint.ts';
 
 const CONF = (priority: number): string => `vrrp_script check {
   script "curl -fsk -m 1 https://127.0.0.1:6443/healthz"

@@ -1,20 +1,21 @@
 // holdfast lint: checks a topology, the files of hosts, or a running cluster. Changes nothing.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { lint, type LintReport } from '../../advise/lint-files.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
-import { type LintFinding, type Severity } from '../../model/lint.ts';
 import { findLabs, pickCluster, withLab } from '../../run/labs/labs.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { count } from '../../util/text.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
+import { lintJunit, renderLint } from '../views/lint.ts';
 
 const HELP = `
 Files are recognised by their content. Pass the files of all hosts together to check them against each other. The output says
 what was read, and what was not (docs/lint.md).
 
-With --cluster, holdfast reads certificates, etcd, admission webhooks and keepalived on the hosts of a lab or an attached cluster. With
---kubeconfig or --context, it reads what the API shows of them. Neither changes anything.
+On a running cluster, holdfast looks for defects that only a failover or a reboot would show, and says what the loss of each host
+would cost. --kubeconfig and --context use the API alone; --cluster also reads the hosts. Neither changes anything.
 
 Exit code: 0 without findings or with notes only, 1 for weaknesses or mistakes, 2 if a part of a cluster or a whole file could not be
 checked, 3 if a subject is something else or cannot be read.
@@ -31,6 +32,7 @@ Examples:
 
 interface LintFlags extends ProgressFlags, KubeconfigChoice {
   readonly cluster?: string;
+  readonly junit?: string;
 }
 
 export function defineCommand(command: Command): void {
@@ -43,12 +45,14 @@ export function defineCommand(command: Command): void {
     .option('--context <name>', 'check the running cluster of this context of the kubeconfig')
     .option('--kubeconfig <file>', 'kubeconfig (default: as kubectl: KUBECONFIG, or ~/.kube/config)')
     .addOption(jsonFlag('print JSON: one list of findings for each subject'))
+    .option('--junit <file>', 'file for the results as JUnit XML')
     .addHelpText('after', HELP)
     .action(async (subjects: readonly string[], flags: LintFlags) => {
       const running = await lintRunning(subjects, flags);
       const reports = running ? [running] : lint(subjects.length > 0 ? subjects : ['reference']);
       print(flags.output, reports, renderLint(reports));
-      if (reports.some(({ findings }) => findings.some(({ severity }) => severity !== 'note'))) {
+      if (flags.junit !== undefined) writeJunit(flags.junit, reports);
+      if (reports.some(hasFailed)) {
         process.exitCode = EXIT_CODES.fail;
       } else if (running ? running.notChecked.length > 0 : reports.some(({ unrelated }) => unrelated)) {
         process.exitCode = EXIT_CODES.inconclusive;
@@ -77,31 +81,20 @@ async function lintRunning(
   return withLab(found, lintCluster);
 }
 
-const HEADINGS: Readonly<Record<Severity, string>> = {
-  mistake: 'Mistakes (do not work as intended)',
-  weakness: 'Weaknesses (can cost availability when something fails)',
-  note: 'Notes',
-};
-
-export function renderLint(reports: readonly LintReport[]): string {
-  return reports.map(renderReport).join('\n');
+function hasFailed({ findings, hosts = [] }: LintReport): boolean {
+  return (
+    findings.some(({ severity }) => severity !== 'note') || hosts.some(({ survives }) => survives === false)
+  );
 }
 
-function renderReport({ subject, findings, checked, notChecked }: LintReport): string {
-  const skipped = [
-    ...checked.map((text) => `Checked: ${text}\n`),
-    ...notChecked.map((text) => `Not checked: ${text}\n`),
-  ].join('');
-  if (findings.length === 0)
-    return `${subject}: ${checked.length === 0 ? 'nothing could be checked' : 'no findings'}\n${skipped}`;
-  const groups = Object.entries(HEADINGS).map(([severity, heading]) => {
-    const own = findings.filter((finding) => finding.severity === severity).map(renderFinding);
-    return own.length === 0 ? '' : `\n${heading}\n${own.join('')}`;
-  });
-  return `${subject}: ${count(findings.length, 'finding')}\n${skipped}${groups.join('')}`;
-}
-
-function renderFinding({ id, where, what, consequence, remedy, seenIn = [] }: LintFinding): string {
-  const seen = seenIn.length === 0 ? '' : `    seen in ${seenIn.join(' ')}\n`;
-  return `  ${id}  (${where})\n    ${what}:\n    ${consequence}\n    → ${remedy}\n${seen}`;
+function writeJunit(path: string, reports: readonly LintReport[]): void {
+  try {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, lintJunit(reports));
+  } catch (cause) {
+    throw new UsageError(`--junit: cannot write ${path}`, {
+      cause,
+      hint: 'name a file in a folder that you may write to',
+    });
+  }
 }

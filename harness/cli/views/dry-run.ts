@@ -5,6 +5,7 @@ import { renderScenarioPreview, summaryOf, whyImpossible } from '../../run/scena
 import { formatDuration } from '../../util/text.ts';
 import { runJson } from '../terminal/former-keys.ts';
 import { aligned, type OutputFormat, print } from '../terminal/outputs.ts';
+import { defectLines } from './lint.ts';
 
 /** More names would hide the other facts, and the list follows. */
 const NAMES_MAX = 4;
@@ -27,6 +28,7 @@ export function renderPreview(preview: RunPreview, { verbose = false, settings }
   const head = [
     `dry run on ${cluster}: no changes are made`,
     ...aligned(facts.map(([label, text]) => [`  ${label}`, text])),
+    ...defectLines(cluster, preview.defects),
   ].join('\n');
   if (verbose || scenarios.length <= 1) {
     return `${head}\n\n${scenarios.map(renderScenarioPreview).join('')}`;

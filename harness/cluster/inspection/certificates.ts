@@ -41,12 +41,15 @@ export function usedCertificate(where: string, text: string): readonly UsedCerti
   const decoded = text.replaceAll(/^data (.+)$/gm, (_, data: string) =>
     Buffer.from(data, 'base64').toString(),
   );
-  const pems = decoded.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  const all = pems.map((pem) => {
-    const { ca, validFrom, validTo } = new X509Certificate(pem);
+  const all = certificatesIn(decoded).map(({ ca, validFrom, validTo }) => {
     return { where, isCa: ca, fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) };
   });
   const [first] = all;
   if (!first?.isCa) return first ? [first] : [];
   return all.toSorted((one, other) => other.untilMs - one.untilMs).slice(0, 1);
+}
+
+export function certificatesIn(text: string): readonly X509Certificate[] {
+  const pems = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return pems.map((pem) => new X509Certificate(pem));
 }

@@ -4,7 +4,7 @@ import { call, listAll } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import type { RequiredWebhook } from '../../model/inspection.ts';
 
-type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
+export type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
 type Labels = Readonly<Record<string, string>>;
 
 const SYSTEM = 'kube-system';
@@ -15,12 +15,12 @@ export interface Webhooks {
 }
 
 /** @throws HoldfastError if the user may not list them */
-export async function readWebhooks(api: Api): Promise<Webhooks> {
+export async function listWebhooks(api: Api): Promise<readonly { webhook: Webhook; where: string }[]> {
   const [validating, mutating] = await Promise.all([
     listAll(api, ({ admission }, page) => admission.listValidatingWebhookConfiguration(page)),
     listAll(api, ({ admission }, page) => admission.listMutatingWebhookConfiguration(page)),
   ]);
-  const all = Object.entries({ validating, mutating }).flatMap(([kind, found]) =>
+  return Object.entries({ validating, mutating }).flatMap(([kind, found]) =>
     found.flatMap(({ metadata, webhooks = [] }) =>
       webhooks.map((webhook) => ({
         webhook,
@@ -28,6 +28,10 @@ export async function readWebhooks(api: Api): Promise<Webhooks> {
       })),
     ),
   );
+}
+
+export async function readWebhooks(api: Api): Promise<Webhooks> {
+  const all = await listWebhooks(api);
   const required = await Promise.all(all.map(({ webhook, where }) => requiredWebhook(api, webhook, where)));
   return { total: all.length, required: required.filter((one) => one !== undefined) };
 }
@@ -53,7 +57,9 @@ async function requiredWebhook(
     where,
     blocks,
     service: service && `${service.namespace}/${service.name}`,
-    isReady: service && (await hasReadyPod(api, service)),
+    // A missing condition means ready (EndpointConditions).
+    isReady:
+      service && (await endpointsOf(api, service))?.some(({ conditions }) => conditions?.ready !== false),
     isConditional: (webhook.matchConditions ?? []).length > 0,
   };
 }
@@ -76,7 +82,7 @@ function takesLeases(webhook: Webhook): boolean {
   return hasRule(webhook, { group: 'coordination.k8s.io', resource: 'leases', operations: ['UPDATE'] });
 }
 
-function hasRule(
+export function hasRule(
   { rules = [] }: Webhook,
   { group, resource, operations }: { group: string; resource: string; operations: readonly string[] },
 ): boolean {
@@ -97,7 +103,7 @@ async function selects(api: Api, { namespaceSelector }: Webhook, namespace: stri
 }
 
 /** As the API does (k8s.io/apimachinery, labels.Selector): an empty selector matches everything. */
-function matches(selector: k8s.V1LabelSelector | undefined, labels: Labels): boolean {
+export function matches(selector: k8s.V1LabelSelector | undefined, labels: Labels): boolean {
   const matchExpressions = selector?.matchExpressions ?? [];
   const hasAll = Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value);
   return (
@@ -112,16 +118,14 @@ function matches(selector: k8s.V1LabelSelector | undefined, labels: Labels): boo
   );
 }
 
-async function hasReadyPod(
+/** undefined: unknown. */
+export async function endpointsOf(
   api: Api,
-  { namespace, name }: k8s.AdmissionregistrationV1ServiceReference,
-): Promise<boolean | undefined> {
+  { namespace = '', name = '' }: k8s.ApiregistrationV1ServiceReference,
+): Promise<readonly k8s.V1Endpoint[] | undefined> {
   const labelSelector = `kubernetes.io/service-name=${name}`;
   const slices = await listAll(api, ({ discovery }, page) =>
     discovery.listNamespacedEndpointSlice({ namespace, labelSelector, ...page }),
   ).catch(() => undefined);
-  // A missing condition means ready (EndpointConditions).
-  return slices?.some(({ endpoints }) =>
-    (endpoints as k8s.V1Endpoint[] | undefined)?.some(({ conditions }) => conditions?.ready !== false),
-  );
+  return slices?.flatMap(({ endpoints }) => (endpoints as k8s.V1Endpoint[] | undefined) ?? []);
 }

@@ -2,7 +2,7 @@
 import type { KubeClient } from '../../kube/client.ts';
 
 /** Pods use it, so every apiserver has it. */
-const SERVICE_NAME = 'kubernetes.default.svc';
+export const SERVICE_NAME = 'kubernetes.default.svc';
 
 /**
  * @param known by which clients know the server

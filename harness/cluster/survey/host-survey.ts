@@ -36,6 +36,8 @@ export interface HostSurvey {
   readonly pods: readonly StaticPod[];
   /** The processes of the cluster that run there, and programs that are parts of another process but have files with their settings. */
   readonly programs: Readonly<Partial<Record<ProcessName, RunningProgram>>>;
+  /** An apiserver that is a part of another process, by its log. It listens behind a proxy. */
+  readonly loggedApiserver?: RunningProgram;
   /** Server URL from its kubeconfig. */
   readonly server?: string;
   /** How its kubelet reaches the API. */
@@ -105,15 +107,15 @@ function partWithFlags(name: string, folder: string): string {
   return `[ ! -r ${folder}/${name} ] || { section "process ${name}"; echo ${name}; ${words} ${folder}/${name}; }`;
 }
 
-/** The newest lines like: msg="Running kube-scheduler --bind-address=127.0.0.1 …". Those of its apiserver name a port behind a proxy. */
+/** The newest lines like: msg="Running kube-scheduler --bind-address=127.0.0.1 …". */
 function loggedParts(unit: string): string {
-  return `! systemctl is-active --quiet ${unit} || for name in kube-controller-manager kube-scheduler; do
+  return `! systemctl is-active --quiet ${unit} || for name in ${CONTROL_PLANE.join(' ')}; do
   words=$(timeout 10 journalctl --unit ${unit} --boot --reverse --output cat 2> /dev/null | grep -m 1 -o "Running $name -[^\\"]*")
-  [ -z "$words" ] || { section "process $name"; echo "\${words#Running }" | tr ' ' '\\n'; }; done`;
+  [ -z "$words" ] || { [ $name = kube-apiserver ] && section logged || section "process $name"; echo "\${words#Running }" | tr ' ' '\\n'; }; done`;
 }
 
 /** Shell: the first process id that it reads, except that of a second etcd for events, as kOps has one. */
-const MAIN_PROCESS = `main() { while read -r pid; do
+export const MAIN_PROCESS = `main() { while read -r pid; do
   grep -qszE '^(ETCD_NAME|--name)=.*events' /proc/$pid/environ /proc/$pid/cmdline || { echo $pid; return; }; done; }`;
 
 function etcdPart(config: string): string {
@@ -196,6 +198,7 @@ export async function surveyHost(host: Host): Promise<HostSurvey> {
         return [name, program];
       }),
     ),
+    ...(sections.has('logged') && { loggedApiserver: { words: lines('logged') } }),
     ...(server !== undefined && { server }),
     ...(kubeconfig && ofKubelet && { kubeletAccess: { kubeconfig, server: ofKubelet } }),
     keepalivedConfs: Object.fromEntries(files('keepalived')),

@@ -92,3 +92,23 @@ export function flagOf(program: Pick<StaticPod, 'words'> | undefined, flag: stri
   const [, value] = /=(.*)$/s.exec(words[at] ?? '') ?? [];
   return at < 0 ? undefined : (value ?? words[at + 1]);
 }
+
+/** Flags that add up if they are repeated. */
+const LISTS =
+  /^(service-account-(key-file|issuer)|api-audiences|feature-gates|runtime-config|.*admission-plugins)$/;
+
+/** All flags, without their dashes, and without passwords. */
+export function flagsOf(words: readonly string[]): Readonly<Record<string, string>> {
+  const flags: Record<string, string> = {};
+  for (const [index, word] of words.entries()) {
+    const [, flag, own] = /^--?([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
+    if (flag === undefined) continue;
+    const next = words[index + 1] ?? '-';
+    const given = own ?? (next.startsWith('-') ? 'true' : next);
+    const value = /(pass|password|secret|token|peers)$/i.test(flag)
+      ? 'set'
+      : given.replaceAll(/\/\/[^/@]+@/g, '//');
+    flags[flag] = LISTS.test(flag) && flags[flag] !== undefined ? `${flags[flag]},${value}` : value;
+  }
+  return flags;
+}

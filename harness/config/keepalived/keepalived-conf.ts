@@ -1,6 +1,6 @@
 // Reads the VRRP part of a keepalived.conf as keepalived 2.2 does: instances with their checks and the defaults
 // (keepalived.conf(5); vrrp_complete_instance in keepalived's vrrp.c).
-import type { LintFinding } from '../../model/lint.ts';
+import type { LintFinding } from '../../model/finding.ts';
 import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
 import { readChecks } from './keepalived-checks.ts';
 import type { ReadInclude } from './keepalived-lines.ts';

@@ -18,6 +18,8 @@ type Step = Proof['steps'][number];
 export interface Cause extends Pick<ScenarioCause, 'name' | 'title' | 'explanation'> {
   /** Causes that follow from this one. They are not reported beside it. */
   readonly consequences?: readonly string[] | 'all';
+  /** It follows from no other cause. */
+  readonly wasThereBefore?: true;
   /** @returns undefined when the record does not prove it */
   readonly prove: (record: ScenarioRecord, result: ScenarioResult) => Proof | undefined;
 }

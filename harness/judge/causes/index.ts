@@ -10,6 +10,7 @@ import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
 import { lostOwnEtcdMember } from './etcd/lost-own-etcd-member.ts';
 import { ownApiserverWithoutEtcd } from './etcd/own-apiserver-without-etcd.ts';
 import { readyWithoutEtcd } from './etcd/ready-without-etcd.ts';
+import { hiddenDefects } from './hidden-defects.ts';
 import { leaderLeaseNotExpired } from './leader-lease-not-expired.ts';
 import { missedChanges } from './missed-changes.ts';
 import { nodeKeepsLostServer } from './node-keeps-lost-server.ts';
@@ -64,7 +65,7 @@ const LAST: readonly Cause[] = [busyMachine];
 /** Why a scenario failed. Empty if it did not fail, or if no rule proves its cause. */
 export function causesOf(record: ScenarioRecord, result: ScenarioResult): readonly ScenarioCause[] {
   if (result.verdict !== 'fail' || record.started.changedByOthers) return [];
-  const proven = provenBy(CAUSES, record, result);
+  const proven = provenBy([...hiddenDefects(record), ...CAUSES], record, result);
   return proven.length > 0 ? proven : provenBy(LAST, record, result);
 }
 
@@ -85,7 +86,7 @@ function provenBy(
       consequences === 'all' ? other !== name : consequences.includes(name),
     );
   return proven
-    .filter(({ cause }) => !isConsequence(cause.name))
+    .filter(({ cause }) => cause.wasThereBefore ?? !isConsequence(cause.name))
     .map(({ cause: { name, title, explanation }, proof }) => ({ name, title, explanation, ...proof }));
 }
 

@@ -17,6 +17,7 @@ import { outcomeAsExpected } from './outcome-as-expected.ts';
 import { scenarioCompleted } from './scenario-completed.ts';
 import { serviceUninterrupted } from './service-uninterrupted.ts';
 import { steadyBefore } from './steady-before.ts';
+import { survivorDidItsJob } from './survivor-did-its-job.ts';
 import { vipHeldOnce } from './vip-held-once.ts';
 import { vipMovedWithinBudget } from './vip-moved-within-budget.ts';
 
@@ -33,6 +34,7 @@ const always = [
   acknowledgedWritesKept,
   vipHeldOnce,
   otherNodesReady,
+  survivorDidItsJob,
 ];
 const onRequest = [
   vipMovedWithinBudget,

@@ -1,6 +1,7 @@
 // Published defects of etcd that a crash, a pause or a restart brings out. The versions are those of its change logs.
+import type { LintFinding, Severity } from '../../model/finding.ts';
 import type { EtcdMemberState } from '../../model/inspection.ts';
-import { bySeverity, type LintFinding, type Severity } from '../../model/lint.ts';
+import { bySeverity } from '../../model/lint.ts';
 
 interface Defect {
   readonly id: string;

@@ -1,6 +1,6 @@
 // Finds certificates that have expired, or soon will.
+import type { LintFinding } from '../../model/finding.ts';
 import type { UsedCertificate } from '../../model/inspection.ts';
-import type { LintFinding } from '../../model/lint.ts';
 import { count } from '../../util/text.ts';
 
 const DAY_MS = 86_400_000;

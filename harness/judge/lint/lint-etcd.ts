@@ -1,6 +1,6 @@
 // Finds problems of a running etcd from its own status.
+import type { LintFinding } from '../../model/finding.ts';
 import type { EtcdMemberState, EtcdState } from '../../model/inspection.ts';
-import type { LintFinding } from '../../model/lint.ts';
 import { lintVersion } from './etcd-defects.ts';
 
 const MIB = 1024 * 1024;

@@ -2,7 +2,8 @@
 import { servesApi } from '../../config/haproxy/api-backends.ts';
 import { type Backend, parseHaproxyCfg } from '../../config/haproxy/haproxy-cfg.ts';
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
-import type { FileReading, LintFinding } from '../../model/lint.ts';
+import type { LintFinding } from '../../model/finding.ts';
+import type { FileReading } from '../../model/lint.ts';
 import { count } from '../../util/text.ts';
 import { IS_HEALTH_PUBLIC, type Known, withCondition } from './known.ts';
 import { HAPROXY_CERTIFICATE, hasCredentials, lintHealthCheck } from './lint-health-check.ts';

@@ -1,7 +1,7 @@
 // Finds health checks of HAProxy that an apiserver refuses, or that prove little.
 import type { Backend } from '../../config/haproxy/haproxy-cfg.ts';
 import type { CheckRequest } from '../../config/haproxy/haproxy-checks.ts';
-import type { LintFinding } from '../../model/lint.ts';
+import type { LintFinding } from '../../model/finding.ts';
 import { isPublicPath, type Known, withCondition } from './known.ts';
 
 type Finding = Omit<LintFinding, 'where'>;

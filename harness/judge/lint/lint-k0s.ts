@@ -10,7 +10,8 @@ import {
 import { isUnknown } from '../../config/placeholders.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 import { DISTRIBUTIONS } from '../../model/distributions.ts';
-import { type FileReading, type LintFinding, lintMemberCount } from '../../model/lint.ts';
+import type { LintFinding } from '../../model/finding.ts';
+import { type FileReading, lintMemberCount } from '../../model/lint.ts';
 import { count } from '../../util/text.ts';
 import { lintPeers } from './lint-peers.ts';
 

@@ -1,5 +1,5 @@
 // Finds weaknesses and mistakes in the checks of keepalived instances.
-import type { LintFinding } from '../../model/lint.ts';
+import type { LintFinding } from '../../model/finding.ts';
 import {
   electMaster,
   type IgnoredCheck,

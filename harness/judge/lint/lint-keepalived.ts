@@ -1,6 +1,6 @@
 // Finds weaknesses and mistakes in keepalived configurations.
 import { type ConfSource, readKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
-import type { LintFinding } from '../../model/lint.ts';
+import type { LintFinding } from '../../model/finding.ts';
 import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
 import { type Known, withCondition } from './known.ts';
 import { lintIgnoredChecks, lintScript, lintWeights, type PlaceOf } from './lint-keepalived-checks.ts';

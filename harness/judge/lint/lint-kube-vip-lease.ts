@@ -2,8 +2,8 @@
 import type { ApiWay } from '../../config/kube-vip/api-way.ts';
 import { type KnownTimes, TIME_VARIABLES } from '../../config/kube-vip/settings.ts';
 import type { Description } from '../../model/description.ts';
+import type { LintFinding, Severity } from '../../model/finding.ts';
 import { releasedWithinS, wrongTimeOf } from '../../model/kube-vip.ts';
-import type { LintFinding, Severity } from '../../model/lint.ts';
 import { betterTimes, ELECTION_MS, ownApiserverSettings } from '../causes/vip/kube-vip-settings.ts';
 import { etcdRequestMs } from '../expectations/timers.ts';
 import { CLOSED_NAMES, type Known, knownFrom, LONG_ELECTION_MS } from './known.ts';

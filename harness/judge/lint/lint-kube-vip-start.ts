@@ -2,8 +2,8 @@
 import type { KubeVipManifest } from '../../config/kube-vip/manifests.ts';
 import { isOn, MODES, unparsable, vipIn } from '../../config/kube-vip/settings.ts';
 import { isUnknown } from '../../config/placeholders.ts';
+import type { LintFinding } from '../../model/finding.ts';
 import { isKubeVipFrom } from '../../model/kube-vip.ts';
-import type { LintFinding } from '../../model/lint.ts';
 
 type Refusal = readonly [what: string, remedy: string];
 

@@ -4,8 +4,9 @@ import { type KubeVipManifest, OWN_HOST } from '../../config/kube-vip/manifests.
 import { isJudgedVariable, isOn, MODES, timesIn, vipIn } from '../../config/kube-vip/settings.ts';
 import { isUnknown } from '../../config/placeholders.ts';
 import type { Description } from '../../model/description.ts';
+import type { LintFinding } from '../../model/finding.ts';
 import { KUBE_VIP_LEASE, kubeVipVersion, possibleKubeVipDefaults } from '../../model/kube-vip.ts';
-import type { FileReading, LintFinding } from '../../model/lint.ts';
+import type { FileReading } from '../../model/lint.ts';
 import { API_PORT } from '../../model/ports.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { etcdRequestMs } from '../expectations/timers.ts';

@@ -1,6 +1,6 @@
 // Finds contradictions between the keepalived instances of different hosts.
 import ipaddr from 'ipaddr.js';
-import type { LintFinding } from '../../model/lint.ts';
+import type { LintFinding } from '../../model/finding.ts';
 import { effectivePriority, isIpv6, type VrrpInstance } from '../../model/vrrp.ts';
 import { groupedBy } from '../../util/grouped.ts';
 

@@ -1,5 +1,5 @@
 // Finds requests of keepalived's check scripts that ignore errors, or that an apiserver refuses.
-import type { LintFinding } from '../../model/lint.ts';
+import type { LintFinding } from '../../model/finding.ts';
 import type { TrackScript } from '../../model/vrrp.ts';
 import { failsOnStatus, requestsOf } from '../expectations/election.ts';
 import { isPublicPath, type Known, withCondition } from './known.ts';

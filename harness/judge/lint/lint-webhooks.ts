@@ -1,6 +1,6 @@
 // Finds admission webhooks that can keep a cluster from recovering.
+import type { LintFinding } from '../../model/finding.ts';
 import type { RequiredWebhook } from '../../model/inspection.ts';
-import type { LintFinding } from '../../model/lint.ts';
 
 const SEEN_IN = [
   'https://github.com/cozystack/cozystack/issues/3125',

@@ -7,6 +7,7 @@ import { faultSpans } from '../expectations/fault-spans.ts';
 import { otherNodes, silenceShowsMs } from '../expectations/other-nodes.ts';
 import { parseLimit } from '../limits.ts';
 import type { CheckResult } from '../result.ts';
+import { eventsOfType } from '../scenario-view.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';
 import type { NotJudged } from './schema.ts';
 
@@ -34,7 +35,7 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
     )
     .toSorted((one, other) => (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0))
     .flatMap(openPromise);
-  const all = [...ofClients, ...leases(record, promises), ...nodes(record, checks)];
+  const all = [...ofClients, ...leases(record, promises), ...nodes(record, checks), ...survivor(record)];
   const hasApi = all.some(({ what }) => what === SUBJECTS.api);
   return all
     .filter(({ what }, index) => all.findIndex((one) => one.what === what) === index)
@@ -92,5 +93,16 @@ function nodes(record: ScenarioRecord, checks: readonly CheckResult[]): NotJudge
   const needed = neededMs < Infinity ? `takes a fault of ${ms(neededMs)}` : 'takes an unknown time';
   return [
     { what: 'other nodes', why: `it ${needed} to show whether a node that lost its apiserver stays Ready` },
+  ];
+}
+
+function survivor({ events }: ScenarioRecord): NotJudged[] {
+  const asked = eventsOfType(events, 'survivor.asked');
+  if (asked.length === 0 || asked.some(({ answers }) => answers.length > 0)) return [];
+  return [
+    {
+      what: 'tokens, Secrets and kubelets',
+      why: 'they could not be tried after the failover: the API was down, or holdfast lacks the rights',
+    },
   ];
 }

@@ -43,6 +43,8 @@ describe('the good run', () => {
     expect(scenario.checks.filter(({ verdict }) => verdict !== 'pass')).toEqual([]);
     const names = new Set([...CHECKS.values()].map(({ name }) => name));
     names.delete('limits-kept');
+    // Its record has no questions.
+    names.delete('survivor-did-its-job');
     // The fault is too short.
     names.delete('other-nodes-ready');
     expect([...names].toSorted()).toEqual(scenario.checks.map(({ name }) => name).toSorted());

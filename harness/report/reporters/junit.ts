@@ -34,12 +34,44 @@ export function junitXml({ result, scenarios, plan }: RunReport): string {
       cleanupFailures.map(({ what, reason }) => [what, reason]),
     ),
   ];
+  return documentOf(`holdfast ${run.id}`, suites);
+}
+
+export interface PlainCase extends Pick<Case, 'outcome'> {
+  readonly name: string;
+  readonly message: string;
+}
+
+/** For results without times and figures. */
+export function plainJunitXml(
+  title: string,
+  suites: readonly (readonly [name: string, cases: readonly PlainCase[]])[],
+): string {
+  const caseIn = (classname: string, { name, outcome, message }: PlainCase): Case => {
+    const content =
+      outcome === 'passed'
+        ? element('system-out', {}, [escapeXml(message)])
+        : element(outcome, { message }, [escapeXml(message)]);
+    return { outcome, xml: element('testcase', { classname, name }, [content]) };
+  };
+  return documentOf(
+    title,
+    suites.map(([name, cases]) =>
+      suite(
+        { name },
+        cases.map((one) => caseIn(name, one)),
+      ),
+    ),
+  );
+}
+
+function documentOf(name: string, suites: readonly Suite[]): string {
   const totals = totalsOf(suites.flatMap(({ cases }) => cases));
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     element(
       'testsuites',
-      { name: `holdfast ${run.id}`, ...totals, skipped: undefined },
+      { name, ...totals, skipped: undefined },
       suites.map(({ xml }) => xml),
     ),
     '',

@@ -11,15 +11,22 @@ import {
 } from '../../hosts/pod-access/host-access.ts';
 import { InventoryProvider } from '../../lab/providers/inventory/inventory.ts';
 import { connectAll, reach } from '../../lab/providers/inventory/reach.ts';
+import type { Defect } from '../../model/finding.ts';
 import { newRunId } from '../../record/run-folder.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
+import { withDefects } from '../defects.ts';
 import { podsRecords } from '../pods/records.ts';
+import { withLab } from './labs.ts';
 
 /** @param openAccess lets holdfast log in to the hosts */
 export async function attach(
   inventory: Inventory,
   openAccess?: () => Promise<void>,
-): Promise<{ readonly discovery: Discovery; readonly runId: string }> {
+): Promise<{
+  readonly discovery: Discovery;
+  readonly runId: string;
+  readonly defects: readonly Defect[] | undefined;
+}> {
   const provider = new InventoryProvider();
   const records = (await provider.list()).filter(({ topology }) => !topology.cluster.isLab);
   const known = records.find(({ topology }) => topology.name === inventory.name);
@@ -43,15 +50,20 @@ export async function attach(
     requireNode(reached.observer, inventory.name),
   ]);
   const runId = known?.runId ?? newRunId(new Date());
-  await provider.adopt({
+  const descriptor = {
     provider: provider.name,
     runId,
     instance: 0,
     createdAt: new Date().toISOString(),
     topology: discovery.topology,
-  });
+  };
+  await provider.adopt(descriptor);
   if (isThroughPods(inventory)) await keepAccess(reached.hosts);
-  return { discovery, runId };
+  // They are not stored: each run looks again.
+  const { cluster } = await withLab({ attach: () => provider.attach(descriptor) }, (lab) =>
+    withDefects(lab, () => undefined),
+  );
+  return { discovery, runId, defects: cluster.defects };
 }
 
 /** The build target of the prober (harness/util/processes/bundle.ts). */

@@ -104,15 +104,16 @@ const CONSENT_OPTIONS = {
     SWITCH,
     'allow faults that can break etcd quorum on an attached cluster',
   ),
+  allowLastingChanges: option(
+    '--allow-lasting-changes',
+    SWITCH,
+    'allow changes to an attached cluster that cannot be undone, and restarts of what would not come back',
+  ),
 };
 
 export const SAFETY_OPTIONS = {
   ...CONSENT_OPTIONS,
-  allowLastingChanges: option(
-    '--allow-lasting-changes',
-    SWITCH,
-    'allow scenarios whose changes to an attached cluster cannot be undone',
-  ),
+
   allowLoad: option(
     '--allow-load <n>',
     integerFrom(1),

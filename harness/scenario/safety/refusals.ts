@@ -1,5 +1,6 @@
 // Rules for faults that must not be injected. They need only the plan, so they also apply to --dry-run.
 import type { Fault, FaultCall, FaultPlan, HostAction } from '../../faults/fault.ts';
+import { restarts } from '../../judge/defects/came-true.ts';
 import { damageOf } from '../../judge/expectations/damage.ts';
 import { etcdQuorum, quorumInWords } from '../../judge/expectations/quorum.ts';
 import { hostsWithRole } from '../../model/description.ts';
@@ -52,6 +53,7 @@ const RULES: readonly Rule[] = [
   refusesPods,
   hasNoWayBack,
   isLasting,
+  wouldNotComeBack,
   losesQuorum,
 ];
 
@@ -128,6 +130,24 @@ function isLasting(
   if (!isSo) return undefined;
   if (hasLastingChanges || !needsConsent(clusterRecord)) return lastingRefusal(clusterRecord, policy);
   return { reason: 'it cannot be undone, and the scenario does not declare lastingChanges' };
+}
+
+function wouldNotComeBack(
+  { effect }: PlannedFault,
+  { clusterRecord, policy }: Circumstances,
+): Refusal | undefined {
+  const { defects = [] } = clusterRecord.topology.cluster;
+  const found = defects.filter(
+    ({ shows }) => shows?.when === 'boot' && shows.hosts.some((host) => restarts(effect, host, shows)),
+  );
+  const [defect] = found;
+  const refusal = defect && lastingRefusal(clusterRecord, policy);
+  return (
+    refusal && {
+      ...refusal,
+      reason: `${defect.where} would not come back as it is: ${found.map(({ what }) => what).join('; ')}`,
+    }
+  );
 }
 
 /** Against everything that cannot be undone on this cluster. */

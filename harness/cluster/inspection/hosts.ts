@@ -1,0 +1,207 @@
+// Reads the programs of a host, the files that they name, and what its next boot would change (host.sh).
+import { readFile } from 'node:fs/promises';
+import { staticPodPids } from '../../config/static-pods.ts';
+import { parseYaml } from '../../config/yaml-documents.ts';
+import { type Host, shellQuote, YIELD } from '../../hosts/host.ts';
+import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
+import type { FileFacts, HostFact, InspectedHost, ProgramFacts } from '../../model/inspection.ts';
+import { type Description, type ProcessName, vipHosts } from '../../model/description.ts';
+import { endpointPort, hasVipHolder, keepalivedConf, rowOf } from '../../model/facts.ts';
+import type { VrrpInstance } from '../../model/vrrp.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { type HostSurvey, MAIN_PROCESS } from '../survey/host-survey.ts';
+import { flagsOf, onHost, podRunning, type StaticPod } from '../survey/manifests.ts';
+import { programOn } from '../survey/settings.ts';
+import { certificatesIn } from './certificates.ts';
+import { versionIn } from './objects.ts';
+
+const FUNCTIONS = new URL('host.sh', import.meta.url);
+const WITH_FLAGS = [...CONTROL_PLANE, 'etcd', 'kube-vip', 'kubelet'] as const;
+const NAMES_FILE = /(file|config|certificate|key|authority)$/;
+/** The program writes these, or starts without them. */
+const OPTIONAL = /bootstrap|log|lock|cloud-config/;
+const SYSCTLS = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables', 'net.ipv4.ip_nonlocal_bind'];
+const HAPROXY = '/etc/haproxy/haproxy.cfg';
+
+interface Subject {
+  readonly host: Host;
+  readonly survey: HostSurvey;
+  readonly topology: Description;
+  readonly instance: VrrpInstance | undefined;
+}
+
+export async function inspectHost(subject: Subject): Promise<InspectedHost> {
+  const { host, survey } = subject;
+  const found = WITH_FLAGS.flatMap((name) => {
+    const flags = flagsOn(survey, name);
+    return flags ? { name, flags } : [];
+  });
+  const calls = [
+    ...found.flatMap(({ name, flags }) => programCalls(subject, name, flags)),
+    ...helperCalls(subject),
+    ...bootCalls(subject, JSON.stringify(found)),
+  ];
+  // In one block, so that no command reads the rest of the script.
+  const stdin = [
+    await readFile(FUNCTIONS, 'utf8'),
+    MAIN_PROCESS,
+    YIELD,
+    '{',
+    ...calls,
+    '} < /dev/null 2> /dev/null; true',
+  ].join('\n');
+  const { stdout } = await host.run(['sh', '-s'], { stdin });
+  const facts = stdout.split('\n').map((line) => line.split('\t') as unknown as HostFact);
+  const programs = found.map(({ name, flags }): ProgramFacts => {
+    const pod = podRunning(survey.pods, name);
+    const files = filesIn(facts.filter(([kind, program]) => kind === 'file' && program === name));
+    return {
+      host: host.name,
+      name,
+      flags,
+      files,
+      version: versionIn(pod?.images[0]),
+      isRunning: !pod || name in survey.programs,
+    };
+  });
+  const more = [
+    ...doubleManifests(survey),
+    ...lostManifests(survey),
+    ...(await kubeletFacts(host, programs, facts)),
+  ];
+  return { host: host.name, programs, facts: [...facts.filter(([kind]) => kind !== 'file'), ...more] };
+}
+
+/** With the settings that are variables, or in etcd's file. */
+function flagsOn(survey: HostSurvey, name: ProcessName): ProgramFacts['flags'] | undefined {
+  const program = programOn(survey, name) ?? (name === 'kube-apiserver' ? survey.loggedApiserver : undefined);
+  const kubeconfig = name === 'kubelet' ? survey.kubeletAccess?.kubeconfig : undefined;
+  if (!program) return kubeconfig === undefined ? undefined : { kubeconfig };
+  const { words, env = {}, config = '' } = program;
+  const ofEtcd = [
+    ...Object.entries(env).flatMap(([key, value]) =>
+      key.startsWith('ETCD_') ? `--${key.slice(5).toLowerCase().replaceAll('_', '-')}=${value}` : [],
+    ),
+    ...[...config.matchAll(/^([\w-]+): *"?([^\s"]+)/gm)].map(
+      ([, key = '', value = '']) => `--${key}=${value}`,
+    ),
+  ];
+  return { ...(name === 'etcd' && flagsOf(ofEtcd)), ...(name === 'kube-vip' && env), ...flagsOf(words) };
+}
+
+function about(name: string): string {
+  return `program ${name} "$(${staticPodPids(name)} | main)"`;
+}
+
+function programCalls({ host, survey }: Subject, name: ProcessName, flags: ProgramFacts['flags']): string[] {
+  const pod = podRunning(survey.pods, name) ?? {};
+  const { mounts = {} }: Pick<StaticPod, 'mounts'> = pod;
+  const files = Object.entries(flags)
+    .filter(([flag]) => NAMES_FILE.test(flag) && !OPTIONAL.test(flag))
+    .flatMap(([flag, value]) => value.split(',').map((path) => ({ flag, path })))
+    .filter(({ path }) => /^\/[^:]+$/.test(path));
+  return [
+    about(name),
+    ...files.map(({ flag, path }) => {
+      // A container keeps a mounted file that was replaced on the host, until its next start.
+      const isMounted = Object.keys(mounts).some((mount) => path.startsWith(mount));
+      return `${shellQuote(['named_file', flag, onHost(pod, path)])} "${isMounted ? '' : '$root'}" ${shellQuote([host.address])}`;
+    }),
+  ];
+}
+
+/** Programs without flags of interest. */
+function helperCalls({ topology, instance, survey, host }: Subject): string[] {
+  const scripts = (instance?.trackScripts ?? []).map(
+    ({ name, command }) => `${name}=${command.split(' ')[0] ?? ''}`,
+  );
+  const mayHoldVip = hasVipHolder(topology) && vipHosts(topology).some(({ name }) => name === host.name);
+  return [
+    about('keepalived'),
+    shellQuote(['keepalived_state', keepalivedConf(topology), instance?.interface ?? '', ...scripts]),
+    mayHoldVip ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology))]) : '',
+    // A reload starts a new process.
+    `program haproxy "$(pgrep -nx haproxy)"; proxy_servers ${HAPROXY}; own_file ${HAPROXY} haproxy -c -f ${HAPROXY}`,
+    'program nginx "$(pgrep -nx nginx)"; proxy_servers /etc/nginx/nginx.conf',
+    survey.units.includes('containerd')
+      ? `${about('containerd')}; own_file /etc/containerd/config.toml containerd config dump`
+      : '',
+    about('kube-proxy'),
+    'own_kubeconfig',
+    ...Object.keys(rowOf(topology).units ?? {})
+      .filter((unit) => survey.units.includes(unit))
+      .map(
+        (unit) =>
+          `program ${unit} "$(property ${unit} MainPID)"; for one in ${rowOf(topology).settings ?? ''}; do own_file "$one"; done`,
+      ),
+  ];
+}
+
+/** @param settings of all programs, in which addresses of the host may appear */
+function bootCalls({ host, survey, topology }: Subject, settings: string): string[] {
+  if (rowOf(topology).configuresEachBoot) return [];
+  const { address: vip } = topology.vip;
+  const named = new Set([host.address, ...(settings.match(/\d+(\.\d+){3}/g) ?? [])]);
+  const used = survey.addresses
+    .map((one) => one.replace(/\/.*/, ''))
+    .filter((one) => one !== vip && named.has(one));
+  const data = topology.hosts.find(({ name }) => name === host.name)?.etcdDataDir;
+  return [
+    ...survey.units.map((unit) => ['unit', unit]),
+    ['other_units', ...survey.units],
+    ['fstab'],
+    ['host_name'],
+    ...(survey.units.includes('containerd') && topology.cluster.runtime === 'containerd'
+      ? [['images', ...survey.pods.flatMap(({ images }) => images)]]
+      : []),
+    ['sysctls', ...SYSCTLS],
+    ['modules'],
+    ['addresses', hasVipHolder(topology) ? vip : '', ...used],
+    ...(data === undefined ? [] : [['data_folder', data]]),
+  ].map(shellQuote);
+}
+
+function filesIn(facts: readonly HostFact[]): readonly FileFacts[] {
+  const files = facts.map(([, , flag = '', path = '', state, plain = '', neutral = '', pems = '']) => ({
+    ...{ flag, path, state: state as FileFacts['state'], fingerprints: [plain, neutral] },
+    chain: certificatesIn(pems.replaceAll('|', '\n')),
+  }));
+  return files.map(({ chain, ...file }) => {
+    const signers = files.filter((other) =>
+      other.chain.some(({ publicKey }) => chain.some((one) => one.verify(publicKey))),
+    );
+    return { ...file, signedBy: chain.length > 0 ? signers.map(({ flag }) => flag) : undefined };
+  });
+}
+
+/** kubelet also reads copies such as kube-apiserver.yaml.bak. */
+function doubleManifests({ pods }: HostSurvey): HostFact[] {
+  return [...groupedBy(pods, ({ name }) => name)]
+    .filter(([name, same]) => name !== '' && same.length > 1)
+    .map(([name]) => ['manifests', name]);
+}
+
+/** kubelet keeps a pod whose manifest has become invalid, until the next boot. */
+function lostManifests({ pods, programs }: HostSurvey): HostFact[] {
+  const without = CONTROL_PLANE.filter((name) => !podRunning(pods, name));
+  if (without.length === CONTROL_PLANE.length) return [];
+  return without
+    .filter((name) => name in programs)
+    .map((name) => ['refused', name, 'its manifest', 'it runs, but has no valid manifest']);
+}
+
+/** Its configuration is only read if something depends on it. */
+async function kubeletFacts(
+  host: Host,
+  programs: readonly ProgramFacts[],
+  facts: readonly HostFact[],
+): Promise<HostFact[]> {
+  const kubelet = programs.find(({ name }) => name === 'kubelet');
+  const file = kubelet?.files?.find(({ flag, state }) => flag === 'config' && state !== 'missing');
+  if (!file || (file.state === 'read' && !facts.some(([kind]) => kind === 'swap'))) return [];
+  const [document] = parseYaml((await host.download(file.path)).toString(), true).documents;
+  const { kind, failSwapOn = true } = (document?.value ?? {}) as { kind?: string; failSwapOn?: boolean };
+  if (kind !== 'KubeletConfiguration')
+    return [['refused', 'kubelet', file.path, 'it is no valid KubeletConfiguration']];
+  return (kubelet?.flags['fail-swap-on'] ?? String(failSwapOn)) === 'true' ? [['refuses-swap']] : [];
+}

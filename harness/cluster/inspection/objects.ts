@@ -1,0 +1,192 @@
+// What the objects in the API show of the control plane, and of the clients that have their own address for it.
+import type * as k8s from '@kubernetes/client-node';
+import { call, listPods, unless } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
+import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
+import type { Apiserver, ApiUser, ProgramFacts } from '../../model/inspection.ts';
+import { count } from '../../util/text.ts';
+import { isPodReady } from '../state/readiness.ts';
+import { flagsOf } from '../survey/manifests.ts';
+import { type Coverage, sampleInWords } from './coverage.ts';
+
+const SYSTEM = 'kube-system';
+/** Objects of each kind. */
+const MOST = 500;
+/** ConfigMaps outside of kube-system that workloads refer to. */
+const MOST_REFERRED = 24;
+/** Read by name, for users who may not list them. */
+const KNOWN_MAPS = ['kube-public/cluster-info', 'kube-system/kube-proxy', 'kube-system/kubeadm-config'];
+
+/** Those that the Service kubernetes leads to. */
+export async function listedApiservers(
+  api: Api,
+  nodes: readonly k8s.V1Node[],
+): Promise<readonly Apiserver[]> {
+  const found = await call(api, ({ core }) =>
+    core.readNamespacedEndpoints({ namespace: 'default', name: 'kubernetes' }),
+  ).catch(unless(404));
+  return (found?.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
+    addresses.map(({ ip }) => {
+      const node = nodes.find(({ status }) => status?.addresses?.some(({ address }) => address === ip));
+      return { host: node?.metadata?.name ?? ip, address: ip, port: ports[0]?.port ?? 443 };
+    }),
+  );
+}
+
+/** As far as it runs in static pods. */
+export async function mirroredPrograms(api: Api): Promise<readonly ProgramFacts[]> {
+  const lists = [...CONTROL_PLANE, 'etcd'].map(async (name) => {
+    const pods = await listPods(api, { namespace: SYSTEM, labelSelector: `component=${name}` });
+    return pods.map((pod) => {
+      const { command = [], args = [], image = '' } = pod.spec?.containers[0] ?? {};
+      const flags = flagsOf([...command, ...args]);
+      return {
+        host: pod.spec?.nodeName ?? '',
+        name,
+        isRunning: isPodReady(pod),
+        version: versionIn(image),
+        flags,
+      };
+    });
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+export function versionIn(image = ''): string | undefined {
+  return /:(v?\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
+}
+
+/** The node of each pod of the cluster's DNS that is ready. */
+export async function dnsNodes(api: Api): Promise<readonly string[]> {
+  const lists = ['kube-dns', 'coredns'].map((name) =>
+    listPods(api, { namespace: SYSTEM, labelSelector: `k8s-app=${name}` }),
+  );
+  return (await Promise.all(lists))
+    .flat()
+    .filter(isPodReady)
+    .flatMap(({ spec }) => spec?.nodeName ?? []);
+}
+
+interface Workload {
+  readonly kind: string;
+  readonly metadata?: k8s.V1ObjectMeta | undefined;
+  readonly pod: k8s.V1PodSpec | undefined;
+}
+
+export async function apiUsers(api: Api, coverage: Coverage): Promise<readonly ApiUser[]> {
+  const workloads = await readWorkloads(api, coverage);
+  const maps = await readConfigMaps(api, workloads, coverage);
+  coverage.checked.push(
+    `the address of the API in ${count(workloads.length, 'workload')} and ${count(maps.length, 'ConfigMap')}`,
+  );
+  return [
+    ...maps.map(({ metadata, data = {} }) =>
+      userOf(
+        'ConfigMap',
+        metadata,
+        Object.entries(data).map((pair) => pair.join('=')),
+      ),
+    ),
+    ...workloads.map(({ kind, metadata, pod }) => ({
+      ...userOf(kind, metadata, settingsOf(pod)),
+      host: pod?.nodeName,
+    })),
+  ];
+}
+
+async function readWorkloads(api: Api, coverage: Coverage): Promise<readonly Workload[]> {
+  const page = { limit: MOST };
+  const lists = {
+    DaemonSet: () => call(api, ({ apps }) => apps.listDaemonSetForAllNamespaces(page)),
+    Deployment: () => call(api, ({ apps }) => apps.listDeploymentForAllNamespaces(page)),
+    StatefulSet: () => call(api, ({ apps }) => apps.listStatefulSetForAllNamespaces(page)),
+  };
+  const read = Object.entries(lists).map(async ([kind, list]) => {
+    const found = await coverage.part(
+      `the address of the API in ${kind}s`,
+      async () => list().catch(unless(404)),
+      `list ${kind.toLowerCase()}s`,
+    );
+    if (found?.metadata?._continue) coverage.checked.push(`a sample of ${MOST} ${kind}s`);
+    return (found?.items ?? []).map(({ metadata, spec }) => ({ kind, metadata, pod: spec?.template.spec }));
+  });
+  const pods = await call(api, ({ core }) => core.listNamespacedPod({ namespace: SYSTEM, ...page })).catch(
+    unless(403),
+  );
+  const single = (pods?.items ?? []).filter(({ metadata }) =>
+    (metadata?.ownerReferences ?? []).every(({ kind }) => kind === 'Node' || kind === 'Job'),
+  );
+  return [
+    ...(await Promise.all(read)).flat(),
+    ...single.map(({ metadata, spec: pod }) => ({ kind: 'Pod', metadata, pod })),
+  ];
+}
+
+async function readConfigMaps(
+  api: Api,
+  workloads: readonly Workload[],
+  coverage: Coverage,
+): Promise<readonly k8s.V1ConfigMap[]> {
+  const listed = await coverage.part(
+    'the address of the API in ConfigMaps of add-ons',
+    () => call(api, ({ core }) => core.listNamespacedConfigMap({ namespace: SYSTEM, limit: MOST })),
+    `list configmaps in ${SYSTEM}`,
+  );
+  // Network plugins come first: they run before Services work, so they need an address of their own.
+  const referred = workloads
+    .toSorted((one, other) => Number(other.pod?.hostNetwork === true) - Number(one.pod?.hostNetwork === true))
+    .flatMap(({ metadata, pod }) => mapsOf(pod).map((name) => `${metadata?.namespace ?? ''}/${name}`));
+  const wanted = [...new Set([...KNOWN_MAPS, ...referred])].filter(
+    (path) => !listed || !path.startsWith(`${SYSTEM}/`),
+  );
+  if (wanted.length > MOST_REFERRED)
+    coverage.checked.push(`${sampleInWords(MOST_REFERRED, wanted.length, 'ConfigMap')} outside of ${SYSTEM}`);
+  const maps = [...(listed?.items ?? [])];
+  for (const path of wanted.slice(0, MOST_REFERRED)) {
+    const [namespace = '', name = ''] = path.split('/');
+    const found = await call(api, ({ core }) => core.readNamespacedConfigMap({ namespace, name })).catch(
+      unless(403, 404),
+    );
+    if (found) maps.push(found);
+  }
+  return maps;
+}
+
+function containersOf(pod: k8s.V1PodSpec | undefined): readonly k8s.V1Container[] {
+  return [...(pod?.initContainers ?? []), ...(pod?.containers ?? [])];
+}
+
+function mapsOf(pod: k8s.V1PodSpec | undefined): readonly string[] {
+  return [
+    ...containersOf(pod).flatMap(({ env = [], envFrom = [] }) => [
+      ...env.map(({ valueFrom }) => valueFrom?.configMapKeyRef),
+      ...envFrom.map(({ configMapRef }) => configMapRef),
+    ]),
+    ...(pod?.volumes ?? []).map(({ configMap }) => configMap),
+  ].flatMap((reference) => reference?.name ?? []);
+}
+
+function settingsOf(pod: k8s.V1PodSpec | undefined): readonly string[] {
+  return containersOf(pod).flatMap(({ command = [], args = [], env = [] }) => [
+    [...command, ...args].join(' '),
+    ...(pod?.hostAliases ?? [])
+      .filter(({ hostnames }) => /kubernetes|api/.test(hostnames?.join() ?? ''))
+      .map(({ ip }) => `apiserver-ip=${ip}`),
+    ...env.map(({ name, value = '' }) => `${name}=${value}`),
+  ]);
+}
+
+const WITH_PORT = /(?<![\w.-])(?:[\w.-]{1,253}|\[[\da-f:]+\]):\d{2,5}\b/gi;
+const WITHOUT_PORT =
+  /(?:(?:kubernetes|k8s)[-_]?(?:service|api)|api[-_]?server)[-_]?(?:host|address|ip)["']?[ =:]+["']?([\w.-]+)/gi;
+
+/** Keeps only names and addresses, because settings may contain secrets. */
+function userOf(kind: string, metadata: k8s.V1ObjectMeta | undefined, settings: readonly string[]): ApiUser {
+  const { namespace = '', name = '' } = metadata ?? {};
+  const text = settings.join('\n').replaceAll(/^[ \t]*#.*/gm, '');
+  const servers = [
+    ...(text.match(WITH_PORT) ?? []),
+    ...[...text.matchAll(WITHOUT_PORT)].map(([, host = '']) => host),
+  ];
+  return { who: name, where: `${kind} ${namespace}/${name}`, servers };
+}

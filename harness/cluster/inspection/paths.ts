@@ -1,0 +1,85 @@
+// Tries the connections between hosts that only a failure uses.
+import type { Host } from '../../hosts/host.ts';
+import type { Lab } from '../../hosts/provider.ts';
+import { askEtcd } from '../../kube/etcd.ts';
+import type { NetworkPath } from '../../model/inspection.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { etcdMembersOf, etcdUrl, inUrl } from '../../model/facts.ts';
+import { EnvironmentError } from '../../util/errors.ts';
+import { hostOf } from '../../util/host-of-url.ts';
+
+type Wanted = Omit<NetworkPath, 'isOpen'>;
+
+/**
+ * Prints the targets that are closed: "address:port" to two connections, "address" to packets of full size while small ones arrive and
+ * no router reports a limit.
+ */
+const SCRIPT = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
+connects() { curl -gsk --noproxy '*' -m 2 -o /dev/null -w '%{time_connect}' "https://$1/version" | grep -q '[1-9]'; }
+carries() {
+  ping -c 1 -W 1 "$1" > /dev/null 2>&1 || return 0
+  mtu=$(cat "/sys/class/net/$(ip route get "$1" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')/mtu") || return 0
+  ! ping -c 3 -i 0.2 -W 1 -M do -s $((mtu - 28)) "$1" 2>&1 | grep -q ' 0 received, 100% packet loss'
+}
+for target; do
+  case $target in *:*) connects "$target" || connects "$target" ;; *) carries "$target" ;; esac || echo "$target" &
+done
+wait`;
+
+/** Host → address and port at which the other members of etcd reach it. */
+export async function etcdPeers(lab: Lab): Promise<ReadonlyMap<string, string>> {
+  const plans = hostsWithRole(lab.descriptor.topology, 'etcd');
+  for (const { name: asked } of plans) {
+    const { members } = await askEtcd<{ members: { name?: string; peerURLs: string[] }[] }>(
+      lab,
+      asked,
+      'cluster/member/list',
+    );
+    if (!members) continue;
+    return new Map(
+      members.flatMap(({ name, peerURLs: [peer = ''] }) => {
+        const url = new URL(peer);
+        const plan = plans.find(({ address, etcdName }) => address === hostOf(url) || etcdName === name);
+        return plan ? [[plan.name, url.host] as const] : [];
+      }),
+    );
+  }
+  if (plans.length > 0) throw new EnvironmentError('no member lists the others');
+  return new Map();
+}
+
+export async function tryPaths(
+  host: Host,
+  topology: Description,
+  peers: ReadonlyMap<string, string>,
+): Promise<readonly NetworkPath[]> {
+  const from = host.name;
+  const masters = hostsWithRole(topology, 'master');
+  const { roles = [] } = topology.hosts.find(({ name }) => name === from) ?? {};
+  const servers = topology.hosts.filter(({ name }) => etcdMembersOf(topology, from)?.includes(name));
+  const to = (
+    plans: readonly HostPlan[],
+    kind: Wanted['kind'],
+    target: (address: string) => string,
+  ): Wanted[] => plans.map(({ name, address }) => ({ kind, from, to: name, target: target(address) }));
+  const apiservers = roles.some((role) => role !== 'etcd') ? masters : [];
+  const wanted = [
+    ...to(apiservers, 'apiserver', (address) => `${inUrl(address)}:${topology.cluster.apiPort}`),
+    ...to(
+      masters.filter(({ address }) => !address.includes(':')),
+      'large-packets',
+      (address) => address,
+    ),
+    ...to(servers, 'etcd-client', (address) => new URL(etcdUrl(topology, address)).host),
+    ...[...(peers.has(from) ? peers : [])].map(([name, target]): Wanted => ({
+      kind: 'etcd-peer',
+      from,
+      to: name,
+      target,
+    })),
+  ].filter((path) => path.to !== from);
+  const { stdout } = await host.run(['sh', '-c', SCRIPT, 'sh', ...wanted.map(({ target }) => target)], {
+    timeoutMs: 20_000,
+  });
+  return wanted.map((path) => ({ ...path, isOpen: !stdout.split('\n').includes(path.target) }));
+}

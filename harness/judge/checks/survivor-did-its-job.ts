@@ -1,0 +1,57 @@
+// A failover is survived only if the host that takes over does everything that the lost one did.
+import { groupedBy } from '../../util/grouped.ts';
+import { type Check, pass } from '../check.ts';
+import { MEANINGS } from '../defects/answers.ts';
+import { cameTrue } from '../defects/came-true.ts';
+import { named } from '../defects/inspected.ts';
+import { count, sentences } from '../../util/text.ts';
+import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
+import { eventsOfType } from '../scenario-view.ts';
+import { worstVerdict } from '../verdict.ts';
+
+export const survivorDidItsJob = {
+  name: 'survivor-did-its-job',
+  question:
+    'After a failover, did tokens, Secrets, kubelets, aggregated APIs and webhooks work, and did no hidden defect come true?',
+  limit: 'every question answered, and no hidden defect brought out',
+  judge(record) {
+    const asked = eventsOfType(record.events, 'survivor.asked');
+    const failures = [
+      ...asked.flatMap(({ hosts, answers, fromMs, atMs }) => {
+        const moment = { fromMs, toMs: atMs };
+        const failed = groupedBy(
+          answers.filter(({ outcome }) => outcome !== 'ok'),
+          ({ kind }) => kind,
+        );
+        return [...failed].map(([kind, same]) => ({
+          moment,
+          verdict: same.every(({ outcome }) => outcome === 'silent')
+            ? unlessStarved('fail', starvedTimes(record), moment)
+            : 'fail',
+          text: `${hosts.join(' or ')} took over, and ${MEANINGS[kind].what(named(same.map(({ about }) => about)))}. ${same[0]?.detail ?? ''}`,
+        }));
+      }),
+      // At the end of the fault, so that what was measured counts as the first thing that went wrong.
+      ...cameTrue(record).map(({ defect, how, untilMs }) => ({
+        moment: { fromMs: untilMs - 1, toMs: untilMs },
+        verdict: 'fail' as const,
+        text: `${how}, so ${defect.consequence}. Found beforehand: ${defect.what}`,
+      })),
+    ];
+    const [first] = failures;
+    if (first) {
+      const explanation = sentences([...new Set(failures.map(({ text }) => text))]);
+      return {
+        verdict: worstVerdict(failures.map(({ verdict }) => verdict)),
+        explanation,
+        moment: first.moment,
+      };
+    }
+    const answers = asked.flatMap((one) => one.answers);
+    if (answers.length === 0) return undefined;
+    const subjects = [...new Set(answers.map(({ kind }) => MEANINGS[kind].subject))].join(', ');
+    return pass(
+      `${named(asked.flatMap(({ hosts }) => hosts))} answered ${count(answers.length, 'question')}: ${subjects}.`,
+    );
+  },
+} as const satisfies Check;

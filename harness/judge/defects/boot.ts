@@ -1,0 +1,209 @@
+// Would a host come back from a reboot as it is now?
+import type { Defect } from '../../model/finding.ts';
+import type { HostFact, ProgramFacts } from '../../model/inspection.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { factsOf, type Inspected } from './inspected.ts';
+
+interface Meaning extends Pick<Defect, 'id' | 'what' | 'consequence' | 'proof' | 'remedy'> {
+  /** Default: the host does not come back. */
+  readonly doubt?: 'weakness' | 'note' | undefined;
+  /** A restart of this program brings it out too. */
+  readonly program?: string;
+}
+
+/** The programs notice changes of these by themselves, or holdfast tries them. */
+const RELOADED =
+  /kubeconfig$|^(tls-|proxy-client|kubelet-client|cluster-signing|peer-(cert|key)|cert-file|key-file|etcd-(cert|key))|client-ca-file|^(authentication|authorization)-config$/;
+
+/** By the kind of a fact; each gets its host and fields. */
+const MEANINGS: Readonly<
+  Record<string, (host: string, first: string, second: string, third: string) => Meaning>
+> = {
+  unit: (host, unit, state) => ({
+    id: 'unit-not-enabled',
+    what: `${unit} runs on ${host}, but is not enabled`,
+    consequence: `${unit} does not start`,
+    proof: `systemctl is-enabled ${unit}: ${state}`,
+    remedy: `${state === 'masked' ? `systemctl unmask ${unit}; ` : ''}systemctl enable ${unit}`,
+  }),
+  'own-unit': (host, unit) => ({
+    id: 'unit-not-enabled',
+    what: `${unit} runs on ${host}, but is not enabled`,
+    consequence: `${unit} does not start at the next boot`,
+    proof: `systemctl is-enabled ${unit}: disabled`,
+    remedy: `if the cluster needs it: systemctl enable ${unit}`,
+    doubt: 'weakness',
+  }),
+  firewall: (host, unit) => ({
+    id: 'firewall-returns',
+    what: `${unit} is stopped on ${host}, but enabled`,
+    consequence: 'the next boot may close ports of the cluster',
+    proof: `systemctl is-enabled ${unit}: enabled`,
+    remedy: `allow the ports of the cluster in ${unit} and start it, or disable it`,
+    doubt: 'weakness',
+  }),
+  swap: (host, source, refuses) => ({
+    id: 'swap-returns',
+    what: `swap is off on ${host} only until its next boot`,
+    consequence: refuses ? 'kubelet refuses to start' : 'the host swaps after its next boot',
+    proof: `/etc/fstab has ${source}`,
+    remedy: 'add the option noauto to that line of /etc/fstab',
+    doubt: refuses ? undefined : 'weakness',
+  }),
+  disk: (host, source, target) => ({
+    id: 'disk-missing',
+    what: `/etc/fstab of ${host} requires a disk that does not exist`,
+    consequence: 'the boot stops in emergency mode',
+    proof: `${source} for ${target}`,
+    remedy: 'correct that line, or add the option nofail',
+  }),
+  data: (host, folder, proof) => ({
+    id: 'etcd-data-not-kept',
+    what: `${folder} on ${host} would be another folder after a boot`,
+    consequence: 'its etcd member has no data',
+    proof,
+    remedy: 'keep that folder on a disk that /etc/fstab mounts',
+  }),
+  sysctl: (host, key, file) => ({
+    id: 'sysctl-not-kept',
+    what: `${key} is 1 on ${host} only until its next boot`,
+    consequence: key.includes('bind') ? 'programs cannot listen on the VIP' : 'traffic of pods is lost',
+    proof: `${file} sets it to 0`,
+    remedy: `set it to 1 in ${file}`,
+  }),
+  unset: (host, name, folder) => ({
+    id: name.includes('.') ? 'sysctl-not-kept' : 'module-not-kept',
+    what: `${name} is on at ${host}, but no file turns it on`,
+    consequence: 'it is off after the next boot, unless a program turns it on',
+    proof: `it is not in ${folder}`,
+    remedy: `add ${name}${name.includes('.') ? '=1' : ''} to a file in ${folder}`,
+    // Most distributions and network plugins turn on the others.
+    doubt: name.includes('bind') ? 'weakness' : 'note',
+  }),
+  forgotten: (host, name) => ({
+    id: name.includes('.') ? 'sysctl-not-kept' : 'module-not-kept',
+    what: `only ${host} has no file that turns on ${name}`,
+    consequence: 'it is off after the next boot, unless a program turns it on',
+    proof: `all other hosts have it in ${name.includes('.') ? 'sysctl.d' : 'modules-load.d'}`,
+    remedy: 'copy that file from another host',
+    doubt: 'weakness',
+  }),
+  image: (host, image) => ({
+    id: 'image-missing',
+    what: `${host} no longer has the image ${image}`,
+    consequence: 'its pod starts again only if the registry has it',
+    proof: 'containerd does not list it',
+    remedy: 'pull or import it now',
+    doubt: 'weakness',
+  }),
+  hostname: (host, name) => ({
+    id: 'hostname-not-kept',
+    what: `${host} gets another hostname at its next boot`,
+    consequence: 'kubelet may register as another node',
+    proof: `/etc/hostname has ${name}`,
+    remedy: 'write the present name there',
+    doubt: 'weakness',
+  }),
+  keys: (host, program, file) => ({
+    id: 'file-changed',
+    what: `the keys for Secrets in ${file} on ${host} have changed since its apiserver read them`,
+    consequence: 'its apiserver starts only if no key in use was removed',
+    proof: 'the file is newer than the process',
+    remedy: 'check that it has all former keys, then restart one apiserver, and check again',
+    program,
+  }),
+  module: (host, name, file) => ({
+    id: 'module-not-kept',
+    what: `${host} uses the kernel module ${name}, but forbids loading it`,
+    consequence: 'pods or Services may not work after the next boot',
+    proof: `${file} names it`,
+    remedy: `allow ${name} in ${file}`,
+    doubt: 'weakness',
+  }),
+  address: (host, address) => ({
+    id: 'address-not-kept',
+    what: `the cluster uses the address ${address} of ${host}, which no file configures`,
+    consequence: 'it is gone after the next boot, unless a program adds it',
+    proof: 'it is not from DHCP, and in no file of netplan, NetworkManager, networkd or ifupdown',
+    remedy: 'add it to the configuration of the network',
+    doubt: 'weakness',
+  }),
+  'fixed-vip': (host, vip, file) => ({
+    id: 'vip-configured-statically',
+    what: `the network of ${host} is configured with the VIP`,
+    consequence: 'two hosts may have the VIP after its next boot',
+    proof: `${file} has ${vip}`,
+    remedy: 'leave that address to the program that moves it',
+    doubt: 'weakness',
+  }),
+  manifests: (host, pod) => ({
+    id: 'two-manifests',
+    what: `${host} has several manifests of ${pod}`,
+    consequence: 'kubelet may start another one next time',
+    proof: 'kubelet reads every file in its folder of manifests whose name does not start with a dot',
+    remedy: 'move copies out of that folder',
+    doubt: 'weakness',
+  }),
+  changed: (host, program, file) => ({
+    id: 'file-changed',
+    what: `${file} on ${host} has changed since ${program} read it`,
+    consequence: `${program} uses untried settings after its next start`,
+    proof: 'the file is newer than the process',
+    remedy: `review the file, and restart ${program} while the other hosts are healthy`,
+    doubt: 'weakness',
+  }),
+  refused: (host, program, file, proof) => ({
+    id: 'would-not-start',
+    what: `${program} on ${host} would not start again with ${file}`,
+    consequence: `${program} does not work`,
+    proof,
+    remedy: `repair ${file} before ${program} restarts`,
+    program,
+  }),
+};
+
+export function bootDefects(inspected: Inspected): readonly Defect[] {
+  const { hosts, nodes } = inspected;
+  const kept = [...groupedBy(factsOf(inspected, 'kept'), ([, name = '']) => name)];
+  return hosts.flatMap(({ host, facts, programs }) => {
+    const refusesSwap = facts.some(([kind]) => kind === 'refuses-swap');
+    const isNode = hosts.length > 2 && nodes.some(({ name }) => name === host);
+    const forgotten = kept.filter(
+      ([, same]) => isNode && same.length === hosts.length - 1 && same.every(([other]) => other !== host),
+    );
+    const all = [
+      ...facts,
+      ...forgotten.map(([name]): HostFact => ['forgotten', name]),
+      ...programs.flatMap(factsOfProgram),
+    ].map(([kind, ...fields]): HostFact => {
+      if (kind === 'swap' && refusesSwap) return [kind, ...fields, 'refuses'];
+      return [
+        kind === 'login' && ['kubelet', 'kube-proxy'].includes(fields[0] ?? '') ? 'refused' : kind,
+        ...fields,
+      ];
+    });
+    const refused = all.filter(([kind]) => kind === 'refused').map(([, , file]) => file);
+    const defects = all.flatMap(([kind, first = '', second = '', third = '']): Defect[] => {
+      const meaning = MEANINGS[kind]?.(host, first, second, third);
+      if (!meaning || (kind === 'changed' && refused.includes(second))) return [];
+      const { doubt, program, ...texts } = meaning;
+      const shows = doubt ? undefined : ({ when: 'boot', hosts: [host], program } as const);
+      return [{ ...texts, severity: doubt ?? 'weakness', where: host, shows }];
+    });
+    return [...new Map(defects.map((one) => [one.what, one])).values()];
+  });
+}
+
+function factsOfProgram({ name, flags, files = [] }: ProgramFacts): HostFact[] {
+  const ofFiles = files.flatMap(({ flag, path, state }): HostFact[] => {
+    if (state === 'missing') return [['refused', name, path, `--${flag} names it, but it does not exist`]];
+    const isReloaded = RELOADED.test(flag) || flags[`${flag}-automatic-reload`] === 'true';
+    return state === 'changed' && !isReloaded
+      ? [[flag === 'encryption-provider-config' ? 'keys' : 'changed', name, path]]
+      : [];
+  });
+  const isForced = flags['force-new-cluster'] === 'true';
+  return isForced
+    ? [...ofFiles, ['refused', name, 'its flags', '--force-new-cluster makes it leave the other members']]
+    : ofFiles;
+}

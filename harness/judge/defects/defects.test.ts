@@ -1,0 +1,133 @@
+// What is no defect, and who is blamed. The defects themselves are tried on a real cluster (test/defects).
+import { describe, expect, test } from 'vitest';
+import { flagsOf } from '../../cluster/survey/manifests.ts';
+import type { Answer, AskedApiserver, ProgramFacts } from '../../model/inspection.ts';
+import { answerCoverage } from './answers.ts';
+import { defectsIn } from './index.ts';
+import type { Inspected } from './inspected.ts';
+import { lossesOf } from './losses.ts';
+
+const HOSTS = ['a', 'b', 'c'];
+const addressOf = (host: string): string => `10.0.0.${HOSTS.indexOf(host) + 1}`;
+const QUESTIONS = [
+  ['login', ''],
+  ...HOSTS.map((host) => ['token', host]),
+  ['secret', ''],
+  ['kubelet', 'w'],
+] as [Answer['kind'], string][];
+
+function apiservers(
+  outcomeOf: (host: string, kind: string, about: string) => Answer['outcome'] | false = () => false,
+): AskedApiserver[] {
+  return HOSTS.map((host) => ({
+    ...{ host, address: addressOf(host), port: 6443, version: 'v1.34.3' },
+    answers: QUESTIONS.map(([kind, about]) => ({
+      kind,
+      about,
+      outcome: outcomeOf(host, kind, about) || 'ok',
+    })),
+  }));
+}
+
+const HEALTHY: Inspected = {
+  ...{ endpoint: 'https://10.0.0.100:6443', holder: 'a', apiservers: apiservers(), etcdHosts: HOSTS },
+  ...{ programs: [], users: [], dnsNodes: [], nodes: [], hosts: [], paths: [] },
+};
+
+const found = (change: Partial<Inspected>): string[] =>
+  defectsIn({ ...HEALTHY, ...change }).map(({ severity, id, where }) => `${severity} ${id} ${where}`);
+const programs = (...lines: readonly string[]): ProgramFacts[] =>
+  HOSTS.map((host, index) => ({
+    host,
+    name: 'kube-apiserver',
+    isRunning: true,
+    flags: flagsOf((lines[index] ?? lines[0] ?? '').split(' ')),
+  }));
+
+describe('answers', () => {
+  const ownKey = {
+    apiservers: apiservers(
+      (host, kind, about) => kind === 'token' && (host === 'b') !== (about === 'b') && 'failed',
+    ),
+  };
+
+  test('of apiservers that reject each other, the odd one is blamed, and the loss of the holder brings that out', () => {
+    expect(found(ownKey)).toEqual(['weakness tokens-rejected b']);
+    const inspected = { ...HEALTHY, ...ownKey };
+    const losses = lossesOf(inspected, defectsIn(inspected));
+    expect(losses.map(({ survives }) => survives)).toEqual([false, true, true]);
+    expect(losses[0]?.sentence).toBe('Without a: if b takes over, pods cannot use the API.');
+  });
+
+  test('a kubelet that no apiserver reaches is a note', () => {
+    expect(found({ apiservers: apiservers((_, kind) => kind === 'kubelet' && 'silent') })).toEqual([
+      'note fails-everywhere kubelets',
+    ]);
+  });
+
+  test('a missing right is named, and no finding', () => {
+    const asked = apiservers((_, kind) => kind === 'secret' && 'forbidden');
+    expect(found({ apiservers: asked })).toEqual([]);
+    expect(answerCoverage(asked).needsAccess).toEqual([
+      'Secrets through each apiserver: needs the right to list secrets',
+    ]);
+  });
+
+  test('nothing is said to survive if the apiservers are out of reach', () => {
+    const inspected = { ...HEALTHY, apiservers: apiservers(() => 'silent') };
+    expect(defectsIn(inspected)).toEqual([]);
+    expect(lossesOf(inspected, []).map(({ survives }) => survives)).toEqual([
+      undefined,
+      undefined,
+      undefined,
+    ]);
+  });
+
+  test('a rejected login is one finding', () => {
+    expect(found({ apiservers: apiservers((host) => host === 'c' && 'failed') })).toEqual([
+      'weakness login-rejected c',
+    ]);
+  });
+});
+
+describe('flags', () => {
+  test.each([
+    ['--advertise-address=10.0.0.1 --v=2', '--advertise-address=10.0.0.2 --v=4'],
+    ['--feature-gates=A=true,B=true', '--feature-gates B=true --feature-gates=A=true'],
+    ['--anonymous-auth', ''],
+    ['--client-ca-file=/one/ca.crt', '--client-ca-file=/other/ca.crt'],
+  ])('"%s" and "%s" are alike', (one, other) => {
+    expect(found({ programs: programs(one, other) })).toEqual([]);
+  });
+
+  test('a difference is a weakness, but a note during an upgrade', () => {
+    const differing = { programs: programs('', '--feature-gates=A=true') };
+    const upgraded = apiservers().map((one) => (one.host === 'b' ? { ...one, version: 'v1.35.0' } : one));
+    expect(found(differing)).toEqual(['weakness settings-differ b']);
+    expect(found({ ...differing, apiservers: upgraded })).toEqual([
+      'note upgrade-running kube-apiserver',
+      'note settings-differ b',
+    ]);
+  });
+
+  test('passwords are not kept', () => {
+    expect(
+      JSON.stringify(flagsOf(['--peerPass', 'sesame', '--etcd-servers=https://me:sesame@db:2379'])),
+    ).not.toContain('sesame');
+  });
+});
+
+test.each([
+  [['10.0.0.1:6443'], undefined, true],
+  [['a:6443'], 'b', true],
+  [['10.0.0.1:6443'], 'a', false],
+  [['10.0.0.1:6443', '10.0.0.2:6443'], undefined, false],
+  [['10.0.0.1:9100'], undefined, false],
+  [['10.0.0.100:6443'], undefined, false],
+])('a client of %j on the host %s is pinned: %s', (servers, host, isPinned) => {
+  // The node with the VIP reports it.
+  const nodes = [{ name: 'a', zone: undefined, addresses: ['10.0.0.100'] }];
+  expect(found({ nodes, users: [{ who: 'agent', where: 'there', host, servers }] })).toEqual(
+    isPinned ? ['weakness pinned-to-one-apiserver there'] : [],
+  );
+});

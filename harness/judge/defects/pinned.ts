@@ -1,0 +1,181 @@
+// Everything that depends on one host, or on one zone.
+import type { Defect } from '../../model/finding.ts';
+import type { ApiUser } from '../../model/inspection.ts';
+import { inUrl } from '../../model/facts.ts';
+import { quorumOf } from '../../model/quorum.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { hostOf } from '../../util/host-of-url.ts';
+import { count } from '../../util/text.ts';
+import { factsOf, type Inspected, named } from './inspected.ts';
+
+/** By the beginning of the name of the client. */
+const CONSEQUENCES: Readonly<Record<string, string>> = {
+  kubelet: 'other nodes become NotReady',
+  'kube-proxy': 'Services are no longer updated',
+  'cluster-info': 'no node can join',
+  'kubeadm-config': 'kubeadm can neither join nor upgrade nodes',
+};
+
+export function pinnedDefects(inspected: Inspected): readonly Defect[] {
+  const clients = inspected.apiservers.length > 1 ? [...inspected.users, ...usersOnHosts(inspected)] : [];
+  return [
+    ...clients.flatMap((user) => pinnedClient(inspected, user)),
+    ...ownKubeconfig(inspected),
+    ...pinnedToMember(inspected),
+    ...pinnedDns(inspected),
+    ...zones(inspected),
+  ];
+}
+
+function usersOnHosts(inspected: Inspected): readonly ApiUser[] {
+  const userOf = (host: string, program: string, path: string, servers: string): ApiUser => ({
+    ...{ who: `${program} on ${host}`, where: `${host}:${path}`, host },
+    servers: servers.split(' '),
+  });
+  return [
+    // A name counts as what it means on that host.
+    ...factsOf(inspected, 'server').map(([host, program = '', path = '', url = '', addresses]) =>
+      userOf(host, program, path, addresses || url.replace(/^.*\/\//, '')),
+    ),
+    ...factsOf(inspected, 'proxy').map(([host, program = '', path = '', servers = '']) =>
+      userOf(host, program, path, servers),
+    ),
+  ];
+}
+
+/** kubelet may report the VIP as an address of its node. */
+function namesOf({ nodes, apiservers, topology, endpoint }: Inspected, host: string): readonly string[] {
+  const shared = [topology?.vip.address, new URL(endpoint).hostname];
+  return [
+    host,
+    ...apiservers.filter((one) => one.host === host).map(({ address }) => address),
+    ...(topology?.hosts ?? []).filter(({ name }) => name === host).map(({ address }) => address),
+    ...(nodes.find(({ name }) => name === host)?.addresses ?? []).filter(
+      (address) => !shared.includes(address),
+    ),
+  ];
+}
+
+/** The only control-plane node that these servers lead to, and the one that names it. */
+function onlyHostIn(
+  inspected: Inspected,
+  servers: readonly string[],
+): { readonly host: string; readonly server: string } | undefined {
+  const { port: shared } = new URL(inspected.endpoint);
+  const [only, ...others] = inspected.apiservers.flatMap(({ host, port }) => {
+    const forms = namesOf(inspected, host).flatMap((name) => [
+      name,
+      `${inUrl(name)}:${port}`,
+      `${inUrl(name)}:${shared}`,
+    ]);
+    const server = servers.find((one) => forms.includes(one));
+    return server === undefined ? [] : { host, server };
+  });
+  return others.length === 0 ? only : undefined;
+}
+
+function pinnedClient(inspected: Inspected, { who, where, host, servers }: ApiUser): Defect[] {
+  const only = onlyHostIn(inspected, servers);
+  if (!only || only.host === host) return [];
+  const [program = ''] = who.split(' ');
+  const address =
+    ownKubeconfig(inspected).length > 0
+      ? 'an address that leads to all apiservers, and is in their certificates'
+      : inspected.endpoint;
+  const restart = ['cluster-info', 'kubeadm-config'].includes(who) ? '' : ', then restart what reads it';
+  return [
+    {
+      ...{ id: 'pinned-to-one-apiserver', severity: 'weakness', where },
+      what: `${who} depends on ${only.host} alone`,
+      consequence: CONSEQUENCES[program] ?? `${who} loses the API`,
+      proof: `${where} leads to ${only.server}`,
+      remedy: ['haproxy', 'nginx'].includes(program)
+        ? 'list all apiservers there, and reload it'
+        : `let it use ${address}${restart}`,
+      shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
+    },
+  ];
+}
+
+function ownKubeconfig(inspected: Inspected): Defect[] {
+  const { endpoint, apiservers } = inspected;
+  const only = apiservers.length > 1 && onlyHostIn(inspected, [new URL(endpoint).hostname]);
+  if (!only) return [];
+  return [
+    {
+      ...{
+        id: 'pinned-kubeconfig',
+        severity: 'note',
+        where: 'kubeconfig',
+        proof: `its server is ${endpoint}`,
+      },
+      what: `your kubeconfig depends on ${only.host} alone`,
+      consequence: 'you lose the API with that host',
+      remedy: 'use an address that leads to all apiservers, if the cluster has one',
+    },
+  ];
+}
+
+function pinnedToMember(inspected: Inspected): Defect[] {
+  const { programs, etcdHosts } = inspected;
+  return programs.flatMap(({ name, host, flags: { 'etcd-servers': url = '' } }) => {
+    if (name !== 'kube-apiserver' || etcdHosts.length < 2 || url.includes(',') || !URL.canParse(url))
+      return [];
+    const member = etcdHosts.find((one) => namesOf(inspected, one).includes(hostOf(new URL(url))));
+    if (member === undefined || member === host) return [];
+    return {
+      ...({
+        id: 'pinned-to-one-member',
+        severity: 'weakness',
+        where: host,
+        proof: `--etcd-servers=${url}`,
+      } as const),
+      what: `the apiserver on ${host} depends on the etcd member on ${member} alone`,
+      consequence: `the apiserver on ${host} fails too`,
+      remedy: `list all members in --etcd-servers${etcdHosts.includes(host) ? ', or only its own' : ''}`,
+      shows: { when: 'loss', hosts: [member], program: 'etcd' },
+    };
+  });
+}
+
+function pinnedDns({ dnsNodes, nodes }: Inspected): Defect[] {
+  const [node, ...others] = new Set(dnsNodes);
+  if (node === undefined || others.length > 0 || nodes.length === 1) return [];
+  return [
+    {
+      ...{ id: 'dns-on-one-node', severity: 'weakness', where: node },
+      what: `the DNS of the cluster runs on ${node} alone`,
+      consequence: 'names do not resolve until its pods are replaced',
+      proof: `${count(dnsNodes.length, 'ready pod')}, on ${node}`,
+      remedy: 'run two replicas or more, with a podAntiAffinity for kubernetes.io/hostname, and restart them',
+      shows: { when: 'loss', hosts: [node] },
+    },
+  ];
+}
+
+function zones({ nodes, etcdHosts, apiservers, dnsNodes }: Inspected): Defect[] {
+  const labelled = groupedBy(
+    nodes.filter(({ zone }) => zone),
+    ({ zone = '' }) => zone,
+  );
+  return [...labelled].flatMap(([zone, members]) => {
+    const outside = (hosts: readonly string[]): number =>
+      hosts.filter((host) => !members.some(({ name }) => name === host)).length;
+    const [lost] = [
+      { what: 'etcd loses its quorum', hosts: etcdHosts, needed: quorumOf(etcdHosts.length) },
+      { what: 'no apiserver is left', hosts: apiservers.map(({ host }) => host), needed: 1 },
+      { what: 'no pod of DNS is left', hosts: dnsNodes, needed: 1 },
+    ].filter(({ hosts, needed }) => hosts.length > 0 && outside(hosts) < needed);
+    if (!lost) return [];
+    return {
+      id: 'zone-must-not-be-lost',
+      // A cluster in one zone is not meant to survive it.
+      severity: members.length === nodes.length ? 'note' : 'weakness',
+      where: zone,
+      what: `the zone ${zone} must not be lost`,
+      consequence: lost.what,
+      proof: `it has ${named(lost.hosts.filter((host) => outside([host]) === 0))}`,
+      remedy: 'spread them over three zones',
+    };
+  });
+}

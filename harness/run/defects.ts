@@ -1,0 +1,154 @@
+// Finds the hidden defects of a running cluster, through its API and on its hosts. Changes nothing.
+import type * as k8s from '@kubernetes/client-node';
+import { SERVICE_NAME } from '../cluster/survey/certified-name.ts';
+import type { Lab } from '../hosts/provider.ts';
+import { answerCoverage } from '../judge/defects/answers.ts';
+import type { Inspected } from '../judge/defects/inspected.ts';
+import { defectsIn } from '../judge/defects/index.ts';
+import { listNodes } from '../kube/calls.ts';
+import { type Api, clientOn } from '../kube/client.ts';
+import { type Description, hostsWithRole } from '../model/description.ts';
+import { endpointUrl, hasVipHolder, rowOf } from '../model/facts.ts';
+import type { Defect } from '../model/finding.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { surveyHost } from '../cluster/survey/host-survey.ts';
+import { type ApiserverAccess, askApiservers } from '../cluster/inspection/apiservers.ts';
+import { Coverage, sampleInWords, sampleOf } from '../cluster/inspection/coverage.ts';
+import { inspectHost } from '../cluster/inspection/hosts.ts';
+import { apiUsers, dnsNodes, mirroredPrograms } from '../cluster/inspection/objects.ts';
+import { etcdPeers, tryPaths } from '../cluster/inspection/paths.ts';
+import { tryVrrp } from '../cluster/inspection/vrrp-paths.ts';
+import { count } from '../util/text.ts';
+import { withCluster } from './labs/labs.ts';
+
+const MOST_WORKERS = 16;
+const ZONE = 'topology.kubernetes.io/zone';
+
+export interface Inspection extends Inspected {
+  readonly defects: readonly Defect[];
+}
+
+type ThroughApi = Pick<Inspected, 'apiservers' | 'programs' | 'users' | 'dnsNodes' | 'nodes'>;
+
+export async function readNodes(api: Api, coverage: Coverage): Promise<readonly k8s.V1Node[]> {
+  return (await coverage.part('kubelets and zones', () => listNodes(api), 'list nodes')) ?? [];
+}
+
+export async function inspectThroughApi(
+  access: ApiserverAccess,
+  nodes: readonly k8s.V1Node[],
+  coverage: Coverage,
+): Promise<ThroughApi> {
+  const { api } = access;
+  const [apiservers, programs = [], users = [], dns = []] = await Promise.all([
+    access.apiservers.length > 1
+      ? askApiservers(access, nodes, coverage)
+      : access.apiservers.map((one) => ({ ...one, version: undefined, answers: [] })),
+    coverage.part('the pods of the control plane', () => mirroredPrograms(api), 'list pods in kube-system'),
+    coverage.part('the address of the API in add-ons', () => apiUsers(api, coverage)),
+    coverage.part('the pods of DNS', () => dnsNodes(api), 'list pods in kube-system'),
+  ]);
+  const { checked, needsAccess } = answerCoverage(apiservers);
+  coverage.checked.push(...checked);
+  coverage.needsAccess.push(...needsAccess);
+  const described = nodes.map(({ metadata, status }) => ({
+    name: metadata?.name ?? '',
+    zone: metadata?.labels?.[ZONE],
+    addresses: status?.addresses?.map(({ address }) => address) ?? [],
+  }));
+  return { apiservers, programs, users, dnsNodes: dns, nodes: described };
+}
+
+/** Of a lab or an attached cluster. */
+export async function findDefects(cluster: Cluster, coverage: Coverage): Promise<Inspection> {
+  const { topology, credentials, lab } = cluster;
+  const { apiPort: port, endpointName = topology.vip.address } = topology.cluster;
+  const access: ApiserverAccess = {
+    api: cluster,
+    apiservers: cluster.masters.map(({ name: host, address }) => ({ host, address, port })),
+    endpointNames: [endpointName],
+    clientOf: (server, how) => clientOn(server, credentials, { from: lab.observer, ...how }),
+  };
+  const instances = await coverage.part('keepalived', () => cluster.vrrpInstances());
+  const [throughApi, onHosts, holders] = await Promise.all([
+    readNodes(cluster, coverage).then((nodes) => inspectThroughApi(access, nodes, coverage)),
+    inspectHosts(cluster, instances ?? [], coverage),
+    hasVipHolder(topology) ? cluster.vipHolders() : [],
+  ]);
+  const isRead = ({ host }: { readonly host: string }): boolean =>
+    onHosts.hosts.some((one) => one.host === host);
+  const inspected: Inspected = {
+    ...throughApi,
+    ...onHosts,
+    programs: [
+      ...onHosts.hosts.flatMap(({ programs }) => programs),
+      ...throughApi.programs.filter((one) => !isRead(one)),
+    ],
+    endpoint: endpointUrl(topology).replace(
+      topology.vip.address,
+      endpointName === SERVICE_NAME ? topology.vip.address : endpointName,
+    ),
+    holder: holders.length === 1 ? holders[0] : undefined,
+    etcdHosts: hostsWithRole(topology, 'etcd').map(({ name }) => name),
+    topology,
+    instances,
+  };
+  return { ...inspected, defects: defectsIn(inspected) };
+}
+
+async function inspectHosts(
+  { lab, topology }: Cluster,
+  instances: readonly VrrpInstance[],
+  coverage: Coverage,
+): Promise<Pick<Inspected, 'hosts' | 'paths'>> {
+  const workers = topology.hosts.filter(({ roles }) => roles.every((role) => role === 'node'));
+  const chosen = [
+    ...topology.hosts.filter((plan) => !workers.includes(plan)),
+    ...sampleOf(workers, MOST_WORKERS),
+  ];
+  const peers = coverage.part('the paths between the members of etcd', () => etcdPeers(lab));
+  const reading = chosen.map(({ name }) =>
+    coverage.part(`the files of ${name}`, async () => {
+      const host = lab.host(name);
+      const survey = await surveyHost(host);
+      if (survey.isRoot)
+        return inspectHost({ host, survey, topology, instance: instances.find((one) => one.host === name) });
+      coverage.needsAccess.push(`the files of ${name}: needs root; set ssh: { sudo: true } in the inventory`);
+      return undefined;
+    }),
+  );
+  const trying = [
+    ...chosen.map(({ name }) =>
+      coverage.part(`the paths from ${name}`, async () =>
+        tryPaths(lab.host(name), topology, (await peers) ?? new Map<string, string>()),
+      ),
+    ),
+    coverage.part('the paths of VRRP', () => tryVrrp(lab, instances)),
+  ];
+  const hosts = (await Promise.all(reading)).flatMap((one) => one ?? []);
+  const paths = (await Promise.all(trying)).flatMap((some) => some ?? []);
+  const read = rowOf(topology).configuresEachBoot ? 'flags and files' : 'flags, files and the next boot';
+  coverage.checked.push(
+    `${read} of ${sampleInWords(hosts.length, topology.hosts.length, 'host')}; ${count(paths.length, 'path')} between them`,
+  );
+  if (rowOf(topology).configuresEachBoot)
+    coverage.needsAccess.push(
+      `the next boot: needs the configuration that ${topology.cluster.distribution ?? ''} applies at each boot`,
+    );
+  if (hostsWithRole(topology, 'etcd').length === 0)
+    coverage.needsAccess.push('etcd: needs its hosts in the inventory');
+  return { hosts, paths };
+}
+
+/** The description of the cluster with its present defects. @param note gets what could not be checked */
+export async function withDefects(lab: Lab, note: (text: string) => void): Promise<Description> {
+  const { topology } = lab.descriptor;
+  const coverage = new Coverage();
+  const found = await coverage.part('hidden defects', () =>
+    withCluster(lab, (cluster) => findDefects(cluster, coverage)),
+  );
+  for (const text of coverage.notChecked) note(`not checked: ${text}`);
+  const defects = found?.defects.filter(({ severity }) => severity !== 'note');
+  return { ...topology, cluster: { ...topology.cluster, ...(defects && { defects }) } };
+}

@@ -1,0 +1,242 @@
+// Hidden defects for the test cluster (fixtures/foreign-cluster), in which cp-a has the VIP and cp-b is next. All nodes stay Ready.
+import { AFTER_BOOT } from './after-boot.ts';
+import type { CatalogueEntry } from './entry.ts';
+
+const FAILOVER = { scenario: 'kill-apiserver-on-vip-holder' };
+const ALL_FAILOVERS = { scenario: 'every-master-takes-over' };
+
+// A file that begins with a brace is read as JSON.
+const ENCRYPTION = `---\n{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration, resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: $(openssl rand -base64 32)}]}}, {identity: {}}]}]}`;
+const ETCDCTL = 'etcdctl --cacert pki/etcd/ca.crt --cert pki/etcd/peer.crt --key pki/etcd/peer.key';
+
+function deployment(name: string, pod: string, env = ''): string {
+  const labels = `{k8s-app: ${name}}`;
+  const containers = `[{name: main, image: holdfast/logapi:v1, env: [${env}]}]`;
+  return `apply "{apiVersion: apps/v1, kind: Deployment, metadata: {name: ${name}, namespace: kube-system}, spec: {replicas: 2, selector: {matchLabels: ${labels}}, template: {metadata: {labels: ${labels}}, spec: {${pod}, terminationGracePeriodSeconds: 1, containers: ${containers}}}}}"
+    kubectl -n kube-system rollout status deployment ${name}`;
+}
+
+export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
+  'sa-key': {
+    what: 'cp-b has its own key for service accounts',
+    put: {
+      'cp-b':
+        'keep pki/sa.{key,pub}; openssl genrsa -out pki/sa.key; openssl rsa -in pki/sa.key -pubout -out pki/sa.pub; restart kube-apiserver',
+    },
+    finding: ['tokens-rejected', /^cp-b .* its sa.pub differs/],
+    seenIn: 'kubernetes/kubernetes#25063',
+    ...FAILOVER,
+  },
+  issuer: {
+    what: 'cp-b has another issuer of tokens',
+    put: { 'cp-b': 'flag kube-apiserver service-account-issuer https://other.test' },
+    finding: ['tokens-rejected', /^cp-b .*service-account-issuer/],
+    ...FAILOVER,
+  },
+  encryption: {
+    what: 'only cp-a encrypts Secrets',
+    put: {
+      'cp-a': `add pki/secrets.yaml "${ENCRYPTION}"; flag kube-apiserver encryption-provider-config $PWD/pki/secrets.yaml
+      own="kubectl --server https://$(at cp-a):6443"; $own create secret generic new; undo "$own delete secret new"`,
+    },
+    finding: ['secrets-unreadable', /^cp-b .* lacks --encryption-provider-config/],
+    seenIn: 'k3s-io/k3s#5763',
+    ...FAILOVER,
+  },
+  'kubelet-client': {
+    what: 'the certificate of cp-b for kubelets is from another authority',
+    put: { 'cp-b': "certificate apiserver-kubelet-client '' /CN=client; restart kube-apiserver" },
+    finding: ['kubelet-out-of-reach', /^cp-b .*apiserver-kubelet-client.crt/],
+    ...FAILOVER,
+  },
+  'kubelet-port': {
+    what: 'worker-1 drops packets from cp-b to its kubelet',
+    put: { 'worker-1': 'drop INPUT -s $(at cp-b) -p tcp --dport 10250' },
+    finding: ['kubelet-out-of-reach', /^cp-b .* of worker-1$/],
+    seenIn: 'k0sproject/k0s#5503',
+    ...FAILOVER,
+  },
+  'front-proxy': {
+    what: 'the certificate of cp-b for aggregated APIs is from another authority',
+    put: { 'cp-b': "certificate front-proxy-client '' /CN=front-proxy-client; restart kube-apiserver" },
+    finding: ['aggregated-api-out-of-reach', /^cp-b .*front-proxy-client.crt/],
+    seenIn: 'kubernetes/kubernetes#61879',
+    ...FAILOVER,
+  },
+  webhook: {
+    what: 'cp-b cannot reach a webhook',
+    put: { 'cp-b': 'drop OUTPUT -p tcp --dport 9444' },
+    finding: ['webhook-out-of-reach', /^cp-b /],
+    ...FAILOVER,
+  },
+  'vip-certificate': {
+    what: 'the certificate of cp-c lacks the VIP',
+    put: {
+      'cp-c': 'certificate apiserver ca /CN=api DNS:kubernetes.default.svc,IP:10.233.0.1,IP:$(at cp-c)',
+    },
+    finding: ['certificate-not-for-clients', /^cp-c /],
+    seenIn: 'kubernetes-sigs/kubespray#9098',
+    ...ALL_FAILOVERS,
+  },
+  'service-certificate': {
+    what: 'the certificate of cp-b lacks the address of the Service',
+    put: { 'cp-b': 'certificate apiserver ca /CN=api DNS:kubernetes.default.svc,IP:$VIP,IP:$(at cp-b)' },
+    finding: ['certificate-not-for-pods', /^cp-b .*10.233.0.1/],
+    ...FAILOVER,
+  },
+  'token-file': {
+    what: 'only cp-a has a file of tokens',
+    put: {
+      'cp-a':
+        'add pki/tokens.csv "$(openssl rand -hex 16),user,1"; flag kube-apiserver token-auth-file $PWD/pki/tokens.csv',
+    },
+    finding: ['settings-differ', /tokens.csv/],
+    seenIn: 'k3s-io/k3s#4579',
+    ...FAILOVER,
+  },
+  admission: {
+    what: 'cp-b lacks NodeRestriction',
+    put: { 'cp-b': 'edit manifests/kube-apiserver.yaml /NodeRestriction/d; restart kube-apiserver' },
+    finding: ['settings-differ', /on cp-b .* lacks --enable-admission-plugins/],
+    ...FAILOVER,
+  },
+  'feature-gate': {
+    what: 'cp-b has another feature gate',
+    put: { 'cp-b': 'flag kube-apiserver feature-gates APIResponseCompression=false' },
+    finding: ['settings-differ', /on cp-b .*feature-gates/],
+    ...FAILOVER,
+  },
+  election: {
+    what: 'the scheduler on cp-c takes no part in the election',
+    put: { 'cp-c': 'flag kube-scheduler leader-elect false' },
+    finding: ['settings-differ', /kube-scheduler on cp-c .*leader-elect/],
+  },
+  'standby-login': {
+    what: 'the schedulers on cp-b and cp-c cannot reach the API',
+    put: Object.fromEntries(['cp-b', 'cp-c'].map((host) => [host, 'edit scheduler.conf s/:6443/:6444/'])),
+    finding: ['standby-unfit', /kube-scheduler on cp-b/],
+    scenario: 'isolate-vip-holder',
+  },
+  'standby-check': {
+    what: 'the check of keepalived always fails on cp-c',
+    put: { 'cp-c': "undo sleep 8; edit /etc/keepalived/check_apiserver.sh '1a exit 1'; sleep 8" },
+    finding: ['standby-unfit', /keepalived on cp-c .* fails/],
+  },
+  'pinned-kubelet': {
+    what: 'kubelet on worker-2 names cp-a',
+    put: { 'worker-2': 'edit kubelet.conf "s/$VIP/$(at cp-a)/"; restart kubelet' },
+    finding: ['pinned-to-one-apiserver', /kubelet on worker-2 depends on cp-a/],
+    ...FAILOVER,
+  },
+  'pinned-controller': {
+    what: 'the controller-manager on cp-b names cp-a',
+    put: {
+      'cp-b':
+        "edit controller-manager.conf 's|server: .*|server: https://cp-a:6443|'; restart kube-controller-manager",
+    },
+    finding: ['pinned-to-one-apiserver', /kube-controller-manager on cp-b depends on cp-a/],
+    ...FAILOVER,
+  },
+  'pinned-proxy': {
+    what: 'the ConfigMap of kube-proxy names cp-a',
+    put: { 'cp-a': 'pin kube-system kube-proxy' },
+    finding: ['pinned-to-one-apiserver', /kube-proxy depends on cp-a/],
+    ...FAILOVER,
+  },
+  'pinned-cluster-info': {
+    what: 'cluster-info names cp-a',
+    put: { 'cp-a': 'pin kube-public cluster-info' },
+    finding: ['pinned-to-one-apiserver', /cluster-info depends on cp-a/],
+    seenIn: 'kubernetes/kubeadm#2888',
+    ...FAILOVER,
+  },
+  'pinned-add-on': {
+    what: 'an add-on has cp-a as KUBERNETES_SERVICE_HOST',
+    put: {
+      'cp-a': deployment(
+        'network',
+        'restartPolicy: Always',
+        '{name: KUBERNETES_SERVICE_HOST, value: $(at cp-a)}',
+      ),
+    },
+    finding: ['pinned-to-one-apiserver', /network depends on cp-a/],
+    ...FAILOVER,
+  },
+  'pinned-etcd': {
+    what: 'the apiserver on cp-b uses only the etcd member on cp-a',
+    put: { 'cp-b': 'flag kube-apiserver etcd-servers https://$(at cp-a):2379' },
+    finding: ['pinned-to-one-member', /on cp-b .* on cp-a/],
+    scenario: 'isolate-vip-holder',
+  },
+  dns: {
+    what: 'both pods with the label of DNS run on cp-a',
+    put: { 'cp-a': deployment('coredns', 'nodeName: cp-a') },
+    finding: ['dns-on-one-node', /cp-a/],
+    scenario: 'isolate-vip-holder',
+  },
+  zone: {
+    what: 'cp-a and cp-b share a zone',
+    put: {
+      'cp-a':
+        'zone=topology.kubernetes.io/zone; kubectl label node cp-{a,b} $zone=one; kubectl label node cp-c $zone=two; undo kubectl label node --all $zone-',
+    },
+    finding: ['zone-must-not-be-lost', /zone one/],
+  },
+  vrrp: {
+    what: 'cp-c drops VRRP from cp-b',
+    put: { 'cp-c': 'drop INPUT -s $(at cp-b) -p 112' },
+    finding: ['path-of-vrrp', /cp-c does not hear VRRP from cp-b$/],
+    ...FAILOVER,
+  },
+  'etcd-followers': {
+    what: 'port 2380 is closed between the followers of etcd',
+    put: {
+      'cp-a': `${ETCDCTL} --endpoints $(at cp-a):2379,$(at cp-b):2379,$(at cp-c):2379 move-leader $(${ETCDCTL} member list | grep cp-a | cut -d , -f 1)`,
+      'cp-b': 'drop INPUT -s $(at cp-c) -p tcp -m multiport --ports 2380',
+    },
+    finding: ['path-between-members', /cp-b and cp-c/],
+    scenario: 'isolate-vip-holder',
+  },
+  'node-to-standby': {
+    what: 'cp-b drops packets from worker-1 to its apiserver',
+    put: { 'cp-b': 'drop INPUT -s $(at worker-1) -p tcp --dport 6443' },
+    finding: ['path-to-apiserver', /worker-1 .* on cp-b/],
+    ...FAILOVER,
+  },
+  'vip-firewall': {
+    what: 'cp-b drops packets to the VIP',
+    put: { 'cp-b': 'drop INPUT -d $VIP -p tcp --dport 6443' },
+    finding: ['vip-blocked', /cp-b/],
+    ...FAILOVER,
+  },
+  'large-packets': {
+    what: 'large packets from worker-1 to cp-c are lost',
+    put: { 'cp-c': 'drop INPUT -s $(at worker-1) -m length --length 1400:65535' },
+    finding: ['path-loses-large-packets', /worker-1 and cp-c/],
+  },
+  'bind-address': {
+    what: 'the apiserver on cp-c listens only on its own address',
+    put: { 'cp-c': 'flag kube-apiserver bind-address $(at cp-c)' },
+    finding: ['apiserver-address', /cp-c does not listen/],
+  },
+  ...AFTER_BOOT,
+};
+
+/** These do not hide each other, and share a run. The others are tried alone. */
+const TOGETHER = [
+  'admission feature-gate kubelet-port webhook node-to-standby pinned-kubelet pinned-controller pinned-proxy pinned-cluster-info pinned-add-on',
+  'sa-key kubelet-client service-certificate vrrp',
+  'issuer vip-firewall',
+  'token-file encryption',
+  'standby-login dns pinned-etcd',
+  'keepalived-unit swap sysctl disk deleted-key kubelet-flag',
+  'election address standby-check zone large-packets module changed-file manifest-copy',
+  'bind-address kubelet-certificate image hostname broken-manifest',
+].map((names) => names.split(' '));
+
+export const ROUNDS: readonly (readonly string[])[] = [
+  ...TOGETHER,
+  ...Object.keys(CATALOGUE)
+    .filter((name) => !TOGETHER.flat().includes(name))
+    .map((name) => [name]),
+];

@@ -1,0 +1,13 @@
+export interface CatalogueEntry {
+  readonly what: string;
+  /** Host → script with the functions of helpers.sh, which also take it out. In this order. */
+  readonly put: Readonly<Record<string, string>>;
+  /** The id of the finding, and a pattern for its text. */
+  readonly finding: readonly [id: string, text: RegExp];
+  /** One that brings it out. */
+  readonly scenario?: string;
+  /** That scenario would cost a host, so holdfast has to refuse it. */
+  readonly isRefused?: true;
+  /** A public report of its kind. */
+  readonly seenIn?: string;
+}
