@@ -64,11 +64,7 @@ export async function inspectHost(subject: Subject): Promise<InspectedHost> {
       isRunning: !pod || name in survey.programs,
     };
   });
-  const more = [
-    ...doubleManifests(survey),
-    ...lostManifests(survey),
-    ...(await kubeletFacts(host, programs, facts)),
-  ];
+  const more = [...doubleManifests(survey), ...(await kubeletFacts(host, programs, facts))];
   return { host: host.name, programs, facts: [...facts.filter(([kind]) => kind !== 'file'), ...more] };
 }
 
@@ -179,15 +175,6 @@ function doubleManifests({ pods }: HostSurvey): HostFact[] {
   return [...groupedBy(pods, ({ name }) => name)]
     .filter(([name, same]) => name !== '' && same.length > 1)
     .map(([name]) => ['manifests', name]);
-}
-
-/** kubelet keeps a pod whose manifest has become invalid, until the next boot. */
-function lostManifests({ pods, programs }: HostSurvey): HostFact[] {
-  const without = CONTROL_PLANE.filter((name) => !podRunning(pods, name));
-  if (without.length === CONTROL_PLANE.length) return [];
-  return without
-    .filter((name) => name in programs)
-    .map((name) => ['refused', name, 'its manifest', 'it runs, but has no valid manifest']);
 }
 
 /** Its configuration is only read if something depends on it. */
