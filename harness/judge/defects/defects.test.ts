@@ -92,7 +92,7 @@ describe('answers', () => {
 
 describe('flags', () => {
   test.each([
-    ['--advertise-address=10.0.0.1 --v=2', '--advertise-address=10.0.0.2 --v=4'],
+    ['--external-hostname=a --v=2', '--external-hostname=b --v=4'],
     ['--feature-gates=A=true,B=true', '--feature-gates B=true --feature-gates=A=true'],
     ['--anonymous-auth', ''],
     ['--client-ca-file=/one/ca.crt', '--client-ca-file=/other/ca.crt'],
