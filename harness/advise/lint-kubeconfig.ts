@@ -4,7 +4,7 @@ import { TLSSocket } from 'node:tls';
 import type * as k8s from '@kubernetes/client-node';
 import type { ApiserverAccess } from '../cluster/inspection/apiservers.ts';
 import { usedCertificate } from '../cluster/inspection/certificates.ts';
-import { Coverage } from '../cluster/inspection/coverage.ts';
+import type { Coverage } from '../cluster/inspection/coverage.ts';
 import { listedApiservers } from '../cluster/inspection/objects.ts';
 import { askedHosts } from '../judge/defects/answers.ts';
 import { defectsIn } from '../judge/defects/index.ts';

@@ -12,7 +12,7 @@ import {
 } from '../cluster/inspection/questions.ts';
 import { type Damage, damageBy } from '../judge/expectations/damage.ts';
 import { listNodes } from '../kube/calls.ts';
-import { clientOn, KubeClient } from '../kube/client.ts';
+import { clientOn, type KubeClient } from '../kube/client.ts';
 import type { ProcessName } from '../model/description.ts';
 import { endpointPort, hasVipHolder, releaseOf } from '../model/facts.ts';
 import type { Answer } from '../model/inspection.ts';

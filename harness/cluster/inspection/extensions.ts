@@ -39,7 +39,7 @@ export async function extensionQuestions(api: Api, coverage: Coverage): Promise<
 async function apiQuestions(api: Api, coverage: Coverage): Promise<readonly Question[]> {
   const listed = await call(api, ({ registration }) => registration.listAPIService()).catch(unless(404));
   const remote = (listed?.items ?? []).flatMap(({ spec }) =>
-    spec?.service ? { ...spec, service: spec.service } : [],
+    spec?.service ? { group: spec.group, version: spec.version, service: spec.service } : [],
   );
   if (remote.length > MOST) coverage.checked.push(sampleInWords(MOST, remote.length, 'aggregated API'));
   const questions = sampleOf(remote, MOST).map(async ({ group = '', version = '', service }) => {

@@ -127,5 +127,5 @@ export async function endpointsOf(
   const slices = await listAll(api, ({ discovery }, page) =>
     discovery.listNamespacedEndpointSlice({ namespace, labelSelector, ...page }),
   ).catch(() => undefined);
-  return slices?.flatMap(({ endpoints }) => (endpoints as k8s.V1Endpoint[] | undefined) ?? []);
+  return slices?.flatMap(({ endpoints }: Partial<k8s.V1EndpointSlice>) => endpoints ?? []);
 }

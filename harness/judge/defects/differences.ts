@@ -5,9 +5,12 @@ import type { ProgramFacts } from '../../model/inspection.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { type Inspected, named } from './inspected.ts';
 
-/** These must or may differ: addresses, names, logs, and the way to servers, which other rules check. */
+/**
+ * These must or may differ: addresses, names, logs, and the way to servers, which other rules check. So may the authority of the front proxy:
+ * apiservers publish all of theirs, and k0s has one on each controller.
+ */
 const OWN =
-  /^(v|vmodule|profiling|name|master|etcd-servers|config-file|openshift-config|k8s_config_file|tls-sni-cert-key|KUBERNETES_.*|vip_(interface|nodename|loglevel))$|-address$|-urls$|hostname|^initial-|^log|^audit-log-(max|compress)|-dir$|kubeconfig$|force-new-cluster/;
+  /^(v|vmodule|requestheader-client-ca-file|profiling|name|master|etcd-servers|config-file|openshift-config|k8s_config_file|tls-sni-cert-key|KUBERNETES_.*|vip_(interface|nodename|loglevel))$|-address$|-urls$|hostname|^initial-|^log|^audit-log-(max|compress)|-dir$|kubeconfig$|force-new-cluster/;
 /** Each host has its own. Certificates are compared by their authority. */
 const OWN_FILE =
   /^(tls-|peer-|etcd-|kubelet-client-|proxy-client-)?(cert|certificate|key|private-key)(-?file)?$/;

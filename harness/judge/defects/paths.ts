@@ -41,11 +41,8 @@ function meaningOf(
   senders: readonly string[],
 ): Omit<Defect, 'severity' | 'where'> {
   const all = named(senders);
-  const tcp = {
-    proof: `no connection from ${from} to ${target} in two attempts`,
-    remedy: `open ${target} for ${all}: check firewalls and routes`,
-  };
-  const takeover = { when: 'takeover', hosts: [to] } as const;
+  const proof = `no connection from ${from} to ${target} in two attempts`;
+  const tcp = { proof, remedy: `open ${target} for ${all}: check firewalls and routes` };
   switch (kind) {
     case 'apiserver':
       return {
@@ -53,7 +50,7 @@ function meaningOf(
         id: 'path-to-apiserver',
         what: `${all} cannot reach the apiserver on ${to}`,
         consequence: `${all} would have no API`,
-        shows: takeover,
+        shows: { when: 'takeover', hosts: [to] },
       };
     case 'etcd-client':
       return {
@@ -67,7 +64,7 @@ function meaningOf(
       // Members also send over the connections that their peer has opened.
       const isFatal = others.length === 1 && senders.length > 1;
       return {
-        ...{ id: 'path-between-members', proof: tcp.proof },
+        ...{ id: 'path-between-members', proof },
         what:
           senders.length > 1
             ? `the etcd members on ${all} cannot reach each other`
