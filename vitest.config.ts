@@ -112,6 +112,7 @@ export default defineConfig({
         testTimeout: 60_000,
         hookTimeout: 120_000,
       }),
+      project('watch', { testTimeout: 180_000, hookTimeout: 120_000 }),
       project('power', { testTimeout: 600_000 }),
       // Machines that are emulated on a busy machine boot for minutes.
       project('vagrant', { testTimeout: 900_000, hookTimeout: 1_800_000 }),

@@ -17,6 +17,7 @@ export const outageResultSchema = z
       .describe('from the last good sample to the next; absent when either is missing'),
     failures: z.int().positive(),
     cause: z.string().optional().describe('kinds of failure with their counts'),
+    reason: z.string().optional().describe('the most frequent failure in words, with its status and message'),
   })
   .readonly();
 
@@ -28,5 +29,27 @@ export const stretchSchema = z
     lengthMs: durationMs.describe('from the first failed sample to the last'),
     samples: z.int().nonnegative().describe('in that time'),
     failures: z.int().nonnegative(),
+  })
+  .readonly();
+
+export const conditionSchema = z
+  .object({
+    kind: z.enum(['draining', 'not-ready', 'throttled', 'slow']),
+    startMs: atMs,
+    lengthMs: durationMs.describe('from the first such sample to the last'),
+    hosts: z.array(z.string()).readonly().describe('of the apiservers, if they are known'),
+    requests: z.int().positive(),
+    reason: z.string().describe('status and failed check, or the longest duration'),
+  })
+  .readonly();
+
+export type Condition = z.infer<typeof conditionSchema>;
+
+export const paceSchema = z
+  .object({
+    intervalMs: durationMs.describe('between two samples of the main series'),
+    timeoutMs: durationMs,
+    roundTripMs: durationMs.describe('of a request on an open connection, before anything happened'),
+    usualMs: durationMs.describe('the same with a new connection'),
   })
   .readonly();

@@ -8,7 +8,7 @@ import { failureCauses, scenarioCauses } from './causes/schema.ts';
 import { changeResult } from './change-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
 import { betterOrders } from './order-schema.ts';
-import { outageResultSchema, stretchSchema } from './outage-schema.ts';
+import { conditionSchema, outageResultSchema, paceSchema, stretchSchema } from './outage-schema.ts';
 import { promiseKeys } from './promises/schema.ts';
 import { timerResult } from './run-timers.ts';
 import { VERDICTS } from './verdict.ts';
@@ -201,6 +201,9 @@ const scenarioResultSchema = object({
   load: loadResult,
   probes: list(probeResultSchema),
   outages: list(outageResultSchema),
+  conditions: list(conditionSchema)
+    .optional()
+    .describe('what was wrong with the API without being an outage'),
   stretches: list(stretchSchema)
     .optional()
     .describe('times with several outages of a probe, less than a second apart; absent without any'),
@@ -284,6 +287,7 @@ export const runResultSchema = object({
     .optional()
     .describe('what could not be healed or removed at the end of the run; absent when the cleanup succeeded'),
   provision: object({ totalMs: durationMs, steps: list(stepTimeSchema) }),
+  pace: paceSchema.optional(),
   overheadMs: durationMs
     .optional()
     .describe('median time that a scenario took beside its fault and the recovery of the cluster'),

@@ -16,9 +16,16 @@ import type {
 import { isApiClient } from '../record/live-state.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { memoize } from '../util/remembered.ts';
+import { withoutDraining, withoutThrottling, withTravel } from './timelines/as-clients.ts';
 import { timedByEvidence } from './timelines/fault-time.ts';
 import { inOrder, type Outage, outagesOf, stretchesOf } from './timelines/series.ts';
-import { awayTimes, isAway, rejectedTimes, type Unmeasured } from './timelines/unmeasured.ts';
+import {
+  awayTimes,
+  isAway,
+  rejectedTimes,
+  type Unmeasured,
+  wronglyRejected,
+} from './timelines/unmeasured.ts';
 
 type EventOfType<Event, Type> = Event extends { readonly type: infer Own }
   ? Type extends Own
@@ -145,12 +152,20 @@ const awayTimesOf = memoize((record: ScenarioRecord): readonly Unmeasured[] => {
 
 /** When the measuring machine was away, or the login of its user had expired. */
 export const unmeasuredTimesOf = memoize((record: ScenarioRecord): readonly Unmeasured[] => {
-  const hasLogin = eventsOfType(record.events, 'probes.started').some(({ probes }) =>
-    probes.some((one) => one.loginExpires),
+  const logins = eventsOfType(record.events, 'probes.started').flatMap(({ probes }) =>
+    probes.filter((one) => one.loginExpires),
+  );
+  const rejected = logins.length > 0 ? rejectedTimes(apiSamples(record), recordEndMs(record)) : [];
+  // Journals without a baseline lack the renewals too.
+  const known = rejected.length > 0 ? logins.filter(({ usualMs }) => usualMs !== undefined) : [];
+  const samples = inOrder(known.flatMap(({ name }) => samplesByProbe(record).get(name) ?? []));
+  const wrongMs = wronglyRejected(
+    samples,
+    eventsOfType(record.events, 'login.renewed').map(({ atMs }) => atMs),
   );
   return [
     ...awayTimesOf(record),
-    ...(hasLogin ? rejectedTimes(apiSamples(record), recordEndMs(record)) : []),
+    ...rejected.filter(({ fromMs, toMs }) => !wrongMs.some((atMs) => fromMs <= atMs && atMs <= toMs)),
   ];
 }, eventCount);
 
@@ -166,12 +181,39 @@ export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
   return [...definitions.values()].map((definition) => {
     const all = samplesByProbe(record).get(definition.name) ?? [];
     const isMeasured = (sample: Sample): boolean =>
-      !(definition.loginExpires && sample.status === 401) && !isAway(sample, away);
-    const samples = inOrder(away.length > 0 || definition.loginExpires ? all.filter(isMeasured) : all);
-    const judged = definition.slowMs === undefined ? samples : slowAsFailed(samples, definition.slowMs);
-    return { definition, samples, outages: outagesOf(judged), stretches: stretchesOf(judged) };
+      !isOfExpiredLogin(record, definition, sample) && !isAway(sample, away);
+    const samples = withoutDraining(
+      definition,
+      inOrder(away.length > 0 || definition.loginExpires ? all.filter(isMeasured) : all),
+    );
+    const served = definition.loginExpires ? withoutThrottling(samples) : samples;
+    const judged = definition.slowMs === undefined ? served : slowAsFailed(samples, definition.slowMs);
+    return {
+      definition,
+      samples,
+      outages: withTravel(definition, judged, outagesOf(judged)),
+      stretches: stretchesOf(judged),
+    };
   });
 }, eventCount);
+
+function isOfExpiredLogin(
+  record: ScenarioRecord,
+  { loginExpires, usualMs, intervalMs, timeoutMs }: ProbeDefinition,
+  { status, atMs }: Sample,
+): boolean {
+  if (!loginExpires || status !== 401) return false;
+  const isNear = (fromMs: number, toMs = fromMs): boolean =>
+    fromMs - intervalMs - timeoutMs <= atMs && atMs <= toMs + timeoutMs;
+  const isExpired = unmeasuredTimesOf(record).some(
+    ({ why, fromMs, toMs }) => why === 'login' && isNear(fromMs, toMs),
+  );
+  // A renewal can be so quick that the main series is never rejected.
+  const isBrief = (): boolean =>
+    eventsOfType(record.events, 'login.renewed').some((one) => isNear(one.atMs)) &&
+    !apiSamples(record).some((one) => one.status === 401 && isNear(one.atMs));
+  return usualMs === undefined || isExpired || isBrief();
+}
 
 /** Counts late answers as failed, and leaves out real failures. The wait for a connection belongs to the outage before it. */
 function slowAsFailed(samples: readonly Sample[], slowMs: number): readonly Sample[] {

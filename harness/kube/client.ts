@@ -40,7 +40,7 @@ export interface ClientIdentity {
   readonly certPem?: string | undefined;
   readonly keyPem?: string | undefined;
   /** Such as Authorization. */
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string | string[]>>;
 }
 
 /** Options of tls.connect. */

@@ -1,5 +1,6 @@
 // Keeps the journal of a long watch small: steady stretches are folded, outages are kept whole.
 import type { JournalEvent, JournalWriter, ProbeDefinition, ProberNoise, Sample } from './events.ts';
+import { isDraining, isSlow } from './failures.ts';
 import type { FoldedSamples } from './observations.ts';
 
 /** Of the measurement so far, one folded sample covers this share at most, which is less than its chart can show. */
@@ -150,7 +151,14 @@ class SeriesFold {
   #resultOf(sample: Sample): string {
     const isControl = this.#definition.capability === 'control';
     const { ok, failure, status } = sample;
-    return [ok, failure, status, isControl && isTroubled(this.#definition, sample)].join();
+    return [
+      ok,
+      failure,
+      status,
+      isDraining(sample),
+      isSlow(this.#definition, sample),
+      isControl && isTroubled(this.#definition, sample),
+    ].join();
   }
 }
 

@@ -2,6 +2,7 @@
 import type { VrrpInstance } from '../model/vrrp.ts';
 import { THROUGH_VIP } from './capabilities.ts';
 import type { Capability, FaultPrepared, JournalEvent, ProbeDefinition, Sample } from './events.ts';
+import { isDraining } from './failures.ts';
 
 /** Of a definition or a result. */
 type Requests = {
@@ -107,9 +108,11 @@ export class LiveState {
     }
   }
 
-  #seeSample({ probe, ok, atMs, durationMs, status }: Sample): void {
+  #seeSample(sample: Sample): void {
+    const { probe, atMs, durationMs, status } = sample;
     const series = this.#series.get(probe);
     if (!series || (series.loginExpires && status === 401)) return;
+    const ok = sample.ok || (series.capability !== 'apiserver' && isDraining(sample));
     series.isFailing = !ok;
     if (!ok && THROUGH_VIP.has(series.capability)) {
       this.#clientFailedMs = Math.max(this.#clientFailedMs ?? -Infinity, atMs + durationMs);

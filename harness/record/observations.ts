@@ -1,5 +1,6 @@
 // Events of the measurement: samples of the probes, holders of the VIP, VRRP and ARP packets, and the state of the cluster. Part of the
 // journal (harness/record/events.ts). Events that extend Stamp were timestamped by a host: the observer, or the one they name.
+import type { Pace } from '../model/pace.ts';
 import type { Stamp } from '../util/clock.ts';
 import type { Capability } from './capabilities.ts';
 
@@ -17,6 +18,8 @@ export interface ProbeDefinition {
   readonly timeoutMs: number;
   /** Its outages are the times in which requests succeed, but only after more than this. Other series count the failures. */
   readonly slowMs?: number;
+  /** Duration of a request in the baseline. Absent in runs at full pace. */
+  readonly usualMs?: number;
   /** What clients do with it. */
   readonly capability: Capability;
   /** The host that the series is about, if it is a single one. */
@@ -27,7 +30,7 @@ export interface ProbeDefinition {
   readonly kubeconfig?: string;
   /** Presents a client certificate. */
   readonly authenticated?: true;
-  /** With the login of a user, which can expire. HTTP status 401 is then a gap in the measurement, and no outage. */
+  /** With the login of a user, which can expire. HTTP status 401 is then an outage only if that login works later. */
   readonly loginExpires?: true;
   /**
    * What a sample does instead of a plain GET. append: adds a numbered record to the ledger; watch: waits until a watch delivers a
@@ -392,7 +395,22 @@ export interface LoadMeasured {
   readonly objects: number;
 }
 
+/** Before the first scenario. */
+export interface BaselineTaken {
+  readonly type: 'baseline';
+  readonly atMs: number;
+  readonly pace: Pace;
+}
+
+/** From now on, requests have other credentials. */
+export interface LoginRenewed {
+  readonly type: 'login.renewed';
+  readonly atMs: number;
+}
+
 export type Observation =
+  | BaselineTaken
+  | LoginRenewed
   | LoadMeasured
   | ProbesStarted
   | Sample

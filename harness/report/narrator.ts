@@ -2,8 +2,12 @@
 import { UNMEASURED } from '../judge/timelines/unmeasured.ts';
 import { ClusterChanges } from '../record/cluster-changes.ts';
 import type { JournalEvent } from '../record/events.ts';
+import { failureInWords, isDraining } from '../record/failures.ts';
 import { LiveState } from '../record/live-state.ts';
+import type { Sample } from '../record/observations.ts';
 import { changeText, commandText } from './reporters/change-text.ts';
+
+const REMARK_MS = 10_000;
 
 /** For one scenario. */
 export class Narrator {
@@ -12,6 +16,11 @@ export class Narrator {
   #api = 'API through the VIP';
   /** Only of a cluster that others change. */
   #changes: ClusterChanges | undefined;
+
+  /** Whether the last failures began with HTTP status 429. */
+  #isThrottled = false;
+  /** Status → when it was last seen. */
+  readonly #remarkedMs = new Map<number | undefined, number>();
 
   /** A progress line, or undefined for events that are not worth one. */
   tell(event: JournalEvent): string | undefined {
@@ -28,8 +37,18 @@ export class Narrator {
     return text && `+${((atMs - this.#startedAtMs) / 1000).toFixed(2).padStart(6)} s ${text}`;
   }
 
+  /** Draining, throttling and rejected credentials, once while they last. */
+  #remarkOn(sample: Sample): string | undefined {
+    const { status, atMs, probe } = sample;
+    if (status !== 401 && status !== 429 && !isDraining(sample)) return undefined;
+    const isNew = atMs - (this.#remarkedMs.get(status) ?? -Infinity) > REMARK_MS;
+    this.#remarkedMs.set(status, atMs);
+    return isNew ? `${probe}: ${failureInWords(sample, 0)}` : undefined;
+  }
+
   #describe(event: JournalEvent): string | undefined {
     const fault = 'id' in event ? this.live.faults.get(event.id) : undefined;
+    const remark = event.type === 'sample' ? this.#remarkOn(event) : undefined;
     const wasFailingSinceMs = this.live.failingSinceMs();
     this.live.see(event);
     const changes = this.#changes?.see(event) ?? [];
@@ -52,8 +71,10 @@ export class Narrator {
         return `VIP ${event.present ? 'added to' : 'removed from'} ${event.host}`;
       case 'sample': {
         const isFailing = this.live.failingSinceMs() !== undefined;
-        if (isFailing === (wasFailingSinceMs !== undefined)) return undefined;
-        return `${this.#api}: ${isFailing ? (event.failure ?? 'failing') : `back after about ${Math.round(event.atMs - (wasFailingSinceMs ?? 0))} ms`}`;
+        if (isFailing === (wasFailingSinceMs !== undefined)) return remark;
+        if (isFailing) this.#isThrottled = event.status === 429;
+        if (this.#isThrottled) return remark;
+        return `${this.#api}: ${isFailing ? (event.status === undefined ? (event.failure ?? 'failing') : failureInWords(event, 0)) : `back after about ${Math.round(event.atMs - (wasFailingSinceMs ?? 0))} ms`}`;
       }
       case 'command':
         return commandText(event);

@@ -5,14 +5,13 @@ import { expect, onTestFinished, test } from 'vitest';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { readEvents } from '../record/journal.ts';
 import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
-import { UsageError } from '../util/errors.ts';
 import { finishRun, startRun } from './experiment.ts';
 import { addNote } from './note.ts';
 
 test('a note is on the timeline of the running measurement, and no other', () => {
   const reports = mkdtempSync(join(tmpdir(), 'holdfast-note-'));
   onTestFinished(() => rmSync(reports, { recursive: true }));
-  expect(() => addNote('too early', reports)).toThrow(UsageError);
+  expect(addNote('too early', reports)).toBeUndefined();
   const folder = makeJournalFolder(reports, newRunId(new Date()));
   linkLatest(reports, folder.id);
   const [first] = goodRun();
@@ -26,5 +25,5 @@ test('a note is on the timeline of the running measurement, and no other', () =>
   expect(note?.atMs).toBeGreaterThanOrEqual(beforeMs);
   expect(note?.atMs).toBeLessThanOrEqual(run.clock.now());
   finishRun(run);
-  expect(() => addNote('too late', reports)).toThrow('no run is measuring');
+  expect(addNote('too late', reports)).toBeUndefined();
 });

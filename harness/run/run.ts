@@ -26,7 +26,7 @@ import { findIdleCluster } from './labs/idle-cluster.ts';
 import { claimFound, claimLab, isLabBusy } from './labs/lab-leases.ts';
 import { withCluster } from './labs/labs.ts';
 import { withEngine } from './labs/prepare-images.ts';
-import { requireComingBack, surveyed } from './labs/surveyed.ts';
+import { requireComingBack, surveyed, takeBaseline } from './labs/surveyed.ts';
 import { startLoad } from './load.ts';
 import {
   type CompleteRequest,
@@ -209,7 +209,8 @@ async function performScenarios(
   const { folder, request, origin: clock } = context;
   const { journal } = folder;
   const { durationMs, seed, safety, limits, ownProbes, probeImage: podImage } = request;
-  const measured = { lab: lab.descriptor, journal, clock, durationMs, ownProbes, podImage };
+  const pace = await takeBaseline(context, lab, request);
+  const measured = { pace, lab: lab.descriptor, journal, clock, durationMs, ownProbes, podImage };
   const plan = planOf(request);
   let endLoad: (() => Promise<void>) | undefined;
   try {

@@ -8,6 +8,7 @@ import { pasteableCommand } from '../hosts/host.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, InterruptedError, UsageError } from '../util/errors.ts';
+import { isUnderNohup } from '../util/processes/interruptible.ts';
 
 /** A program and its arguments. */
 type Argv = readonly string[];
@@ -46,7 +47,8 @@ export async function runCommand(
   argv: Argv,
   { reports, toStderr, signal, journal, clock }: CommandOptions,
 ): Promise<number> {
-  const [file = '', ...rest] = argv;
+  // Node.js does not pass on that SIGHUP is ignored.
+  const [file = '', ...rest] = isUnderNohup() ? ['sh', '-c', 'trap "" HUP; exec "$@"', 'sh', ...argv] : argv;
   const line = pasteableCommand(argv);
   const child = spawn(file, rest, {
     stdio: ['inherit', toStderr ? 2 : 'inherit', 'inherit'],

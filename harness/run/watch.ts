@@ -5,14 +5,18 @@ import { pasteableCommand } from '../hosts/host.ts';
 import { requireMeasured } from '../judge/limits.ts';
 import { openAccess } from '../kube/login/access.ts';
 import { WakingClock } from '../measure/clock/waking-clock.ts';
+import { atPace, baselineLines } from '../measure/probes/baseline.ts';
 import { ownProbe } from '../measure/probes/own-probes.ts';
 import { subjectsIn } from '../measure/probes/selection.ts';
 import { findWatchedCluster } from '../measure/recorder/api-series.ts';
 import { InsideCluster } from '../measure/recorder/inside-cluster.ts';
 import { startWatchProbing, type WatchSubject } from '../measure/recorder/through-api.ts';
+import type { Pace } from '../model/pace.ts';
 import type { JournalWriter } from '../record/events.ts';
 import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import type { RunClock } from '../util/clock.ts';
+import { UsageError } from '../util/errors.ts';
+import { formatDuration } from '../util/text.ts';
 import { withDefaults, type Caller } from './caller.ts';
 import { experiment, type RunOutcome } from './experiment.ts';
 import { REPORTS, WATCH_OPTIONS, type WatchRequest } from './options/options.ts';
@@ -35,14 +39,21 @@ const RECOVERY_MAX_MS = 60_000;
  */
 export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Promise<WatchOutcome> {
   requireOptions('watch', WATCH_OPTIONS, request);
+  if (request.during && request.durationMs !== undefined)
+    throw new UsageError('--for cannot be used with a command', {
+      hint: 'the watch ends with the command; leave out one of them',
+    });
   if (request.during) requireProgram(request.during);
   const caller = withDefaults(hooks);
   const ownProbes = (request.probes ?? []).map(ownProbe);
   const access = await openAccess(request);
   try {
-    const cluster = await findWatchedCluster(access);
+    const cluster = await findWatchedCluster(access, request);
     const inside = await InsideCluster.plan(request, access, cluster.topology);
-    const definitions = [...cluster.definitions, ...inside.definitions, ...ownProbes];
+    const definitions = [
+      ...cluster.definitions,
+      ...[...inside.definitions, ...ownProbes].map((one) => atPace(one, cluster.pace)),
+    ];
     requireMeasured(request.limits ?? [], subjectsIn([...definitions, ...inside.inPods]));
     const subject = { choice: request, access, cluster, inside, definitions };
     try {
@@ -83,7 +94,13 @@ async function record(context: Context): Promise<WatchOutcome> {
   let ended: Ended = {};
   const plan = { folder, details, caller, clock: (awake: RunClock) => new WakingClock(awake) };
   const outcome = await experiment(plan, async ({ journal, clock, atEnd, interrupt }) => {
-    const { inside } = subject;
+    const {
+      inside,
+      definitions,
+      cluster: { pace },
+    } = subject;
+    journal.append({ type: 'baseline', atMs: clock.now(), pace });
+    for (const line of baselineLines([...definitions, ...inside.inPods], pace)) caller.note(line);
     if (inside.isUsed)
       atEnd({ name: 'removing the namespace', what: 'namespace', work: () => inside.remove() });
     ended = await caller.scenario(folder.journal, clock, () => measure(context, journal, clock));
@@ -101,7 +118,7 @@ interface Ended {
 
 async function measure(context: Context, journal: JournalWriter, clock: WakingClock): Promise<Ended> {
   const { request, caller, subject } = context;
-  const { during, limits = [] } = request;
+  const { during, durationMs, limits = [] } = request;
   const { topology, notes } = subject.cluster;
   const what = { scenario: 'watch', iteration: 1 };
   journal.append({
@@ -124,17 +141,18 @@ async function measure(context: Context, journal: JournalWriter, clock: WakingCl
       probing.lost.aborted ? { lost: `the measurement ended early: ${String(probing.lost.reason)}` } : {};
     try {
       caller.note(
-        `measuring ${topology.name} (${topology.cluster.kubernetesVersion})${during ? '' : '; end with Ctrl-C'}`,
+        `measuring ${topology.name} (${topology.cluster.kubernetesVersion})${during ? '' : durationMs ? ` for ${formatDuration(durationMs)}` : '; end with Ctrl-C'}`,
       );
       if (!during) {
-        await Promise.race([untilAborted(caller.signal), untilAborted(probing.lost)]);
+        const time = durationMs === undefined ? [] : [sleep(durationMs, undefined, { ref: false })];
+        await Promise.race([untilAborted(caller.signal), untilAborted(probing.lost), ...time]);
         return lost();
       }
       caller.signal.throwIfAborted();
       const { toStderr = false, reports = REPORTS } = request;
       const { signal } = caller;
       const exitCode = await runCommand(during, { reports, toStderr, signal, journal, clock });
-      await recovered(probing.failing, caller);
+      await recovered(probing.failing, caller, subject.cluster.pace);
       return { exitCode, ...lost() };
     } finally {
       await probing.stop();
@@ -152,8 +170,10 @@ async function untilAborted(signal: AbortSignal): Promise<void> {
 async function recovered(
   failing: () => readonly string[],
   { signal, note }: Required<Caller>,
+  { intervalMs, timeoutMs }: Pace,
 ): Promise<void> {
-  const pause = (): Promise<unknown> => sleep(AFTERWARDS_MS, undefined, { signal }).catch(() => undefined);
+  const pause = (): Promise<unknown> =>
+    sleep(Math.max(AFTERWARDS_MS, 2 * intervalMs + timeoutMs), undefined, { signal }).catch(() => undefined);
   await pause();
   const untilMs = performance.now() + RECOVERY_MAX_MS;
   if (failing().length > 0 && !signal.aborted)

@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import type { CheckName } from '../judge/checks/index.ts';
 import type { Operation } from '../maintenance/operation.ts';
-import type { ProbeSelection } from '../measure/probes/index.ts';
+import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';
 import type { Need } from '../model/facts.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';

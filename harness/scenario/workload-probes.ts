@@ -1,5 +1,5 @@
 // Probe selection for scenarios that test the workload.
-import type { ProbeSelection } from '../measure/probes/index.ts';
+import type { ProbeSelection } from '../measure/probes/probe.ts';
 
 const SELDOM = { intervalMs: 250 };
 

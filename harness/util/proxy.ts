@@ -14,7 +14,13 @@ export function proxyFor(server: URL, env: NodeJS.ProcessEnv): string | undefine
     isLocal ||
     exceptions
       .split(',')
-      .some((one) => isException(one.trim(), host, server.port || (isPlain ? '80' : '443')))
+      .some((one) =>
+        isException(
+          one.trim().toLowerCase().replace(/^\*\./, '.'),
+          host,
+          server.port || (isPlain ? '80' : '443'),
+        ),
+      )
   )
     return undefined;
   return proxy.includes('://') ? proxy : `http://${proxy}`;

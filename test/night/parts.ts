@@ -57,8 +57,14 @@ export const PARTS: readonly NightPart[] = [
   {
     name: 'remedies',
     minutes: 3,
-    argv: program('test/advice/real/main.ts'),
+    argv: program('test/night/isolated.ts', 'remedies'),
     packages: ['haproxy', 'keepalived', 'curl', 'openssl', 'iproute2'],
+  },
+  {
+    name: 'watch',
+    minutes: 5,
+    argv: program('test/night/isolated.ts', 'watch'),
+    packages: ['curl', 'openssl', 'iproute2'],
   },
   onCluster('lab', 10, 'clusters/run'),
   onCluster('attach', 18, 'clusters/attach'),

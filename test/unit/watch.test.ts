@@ -84,6 +84,7 @@ test('an outage during an upgrade is measured, explained and judged', LIMIT, asy
       'api-read-quorum',
       'api-read-cached',
       'api-watch',
+      'api-readyz',
       'apiserver-cp-1',
       'apiserver-cp-1-livez',
       'control',
@@ -174,7 +175,7 @@ test.each(Object.entries(JOBS))('measures the commands of a job on %s', LIMIT, a
   const child = spawn('bash', ['-eo', 'pipefail', '-c', scriptOf()], { cwd, env });
   const [out, [code]] = await Promise.all([text(child.stdout), once(child, 'exit') as Promise<unknown[]>]);
   expect(out).toMatch(/^a {2}b$/m);
-  expect(out).toMatch(/^[A-Z]+ prod$/m);
+  expect(out).toMatch(/^[A-Z]+ prod; the command failed with exit code 7$/m);
   expect(code).toBe(7);
   expect(existsSync(join(cwd, 'holdfast-reports/latest/report.html'))).toBe(true);
 });

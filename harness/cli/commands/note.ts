@@ -10,7 +10,7 @@ interface NoteFlags {
 
 const HELP = `
 The report shows the note among the events, and beside the next outages. Commands that holdfast watch started find the right directory by
-themselves.
+themselves. Without a run that is measuring, it does nothing, so a script with notes also runs alone.
 
 Examples:
   holdfast note "draining cp-1"
@@ -21,7 +21,10 @@ export function defineCommand(command: Command): void {
     .argument('<text>', 'what happens now')
     .option('--reports <dir>', 'output directory of the run', 'reports')
     .addHelpText('after', HELP)
-    .action((text: string, { reports, quiet }: NoteFlags) =>
-      noteUnless(quiet)(`noted in run ${addNote(text, reports)}`),
-    );
+    .action((text: string, { reports, quiet }: NoteFlags) => {
+      const run = addNote(text, reports);
+      noteUnless(quiet)(
+        run === undefined ? `not noted: no run is measuring in ${reports}` : `noted in run ${run}`,
+      );
+    });
 }

@@ -24,6 +24,7 @@ Exit code: that of the command, if it fails. Otherwise 0, or with limits: 1 if o
 
 Examples:
   holdfast watch                                     measure the cluster of the current context until Ctrl-C
+  holdfast watch --for 60h --interval 2s             measure quietly over a weekend
   holdfast watch -- ./upgrade.sh                     measure while a command runs
   holdfast watch --limit "api outage 5s" --context prod -- terraform apply
   holdfast watch --probe shop=https://shop.example.com/health --limit "shop availability 99.9%" -- ./upgrade.sh`;

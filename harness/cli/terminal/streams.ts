@@ -1,9 +1,9 @@
 // The standard outputs of the process. Loaded by every command, so it imports nothing.
 
-/** Ignores EPIPE, so that `holdfast run | head` still heals and cleans up. */
+/** So that `holdfast run | head` still heals and cleans up, and a run whose terminal was closed (EIO). */
 export function tolerateClosedPipe(stream: NodeJS.WritableStream): void {
   stream.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error;
+    if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
   });
 }
 

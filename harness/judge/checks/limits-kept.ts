@@ -1,7 +1,8 @@
 // Judges what clients saw by the limits that the user set.
+import { FULL_PACE } from '../../model/pace.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms, percent } from '../../util/text.ts';
-import { type Check, invalid, type Judgement } from '../check.ts';
+import { type Check, inconclusive, invalid, type Judgement } from '../check.ts';
 import { type Limit, parseLimit } from '../limits.ts';
 import { injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
 import { failedMs, longestOf, availabilityBounds, type Outage } from '../timelines/series.ts';
@@ -31,13 +32,16 @@ function judgeLimit(limit: Limit, record: ScenarioRecord): Judgement {
       [name, capability].includes(subject) && samples.length > 0,
   );
   const judge = kind === 'outage' ? judgeOutage : judgeAvailability;
-  const judged = measured.map((series) => judge(series, value, record)).toSorted(byVerdict)[0];
+  const judged = measured
+    .map((series) => judge(series, value, record))
+    .toSorted((one, other) => byVerdict(one, other) || Number(!one.moment) - Number(!other.moment))[0];
   return judged ?? invalid(`${limit.text}: no probe measured ${subject}.`);
 }
 
 /** Outages in quick succession count together, but not the answers between them. */
 function judgeOutage(series: Series, limitMs: number, record: ScenarioRecord): Judgement {
-  const longest = judgeLongest(series, limitMs, record);
+  const seen = judgeLongest(series, limitMs, record);
+  const longest = (seen.verdict === 'pass' && blindSpot(series, limitMs)) || seen;
   const { name, intervalMs } = series.definition;
   const [stretch] = series.stretches.toSorted((one, other) => other.failures - one.failures);
   const lowerMs = stretch ? failedMs(stretch, intervalMs) : 0;
@@ -52,6 +56,27 @@ function judgeOutage(series: Series, limitMs: number, record: ScenarioRecord): J
     explanation: `${stretch.failures} requests of ${name} failed within ${ms(stretch.lowerMs)}, which stand for ${bounds(lowerMs, undefined)}; the limit is ${ms(limitMs)}.`,
     moment: { fromMs: stretch.startMs, toMs: stretch.endMs },
   };
+}
+
+/** A slow pace can miss an outage: between two samples, or while a request waits. */
+function blindSpot({ definition, samples }: Series, limitMs: number): Judgement | undefined {
+  const { name, intervalMs, usualMs } = definition;
+  if (usualMs === undefined) return undefined;
+  // Not even the full pace counts shorter waits.
+  const seenMs = Math.max(limitMs, FULL_PACE.timeoutMs);
+  const waitedMs = samples.reduce(
+    (most, { ok, durationMs }) => Math.max(most, ok ? durationMs - usualMs : 0),
+    0,
+  );
+  if (intervalMs > Math.max(limitMs, 5 * FULL_PACE.intervalMs))
+    return inconclusive(
+      `${name} has a sample every ${ms(intervalMs)}, too few for a limit of ${ms(limitMs)}; lower --interval.`,
+    );
+  if (waitedMs > seenMs)
+    return inconclusive(
+      `A request of ${name} took ${ms(waitedMs)} longer than usual; the limit is ${ms(limitMs)}.`,
+    );
+  return undefined;
 }
 
 function judgeLongest(

@@ -27,6 +27,7 @@ import { betterOrders } from './better-order.ts';
 import { changeResult } from './change.ts';
 import { changesOf } from './changes.ts';
 import { compareFingerprints } from './cleanliness.ts';
+import { conditionsOf } from './conditions.ts';
 import { designResult } from './design.ts';
 import { findingsOf } from './findings.ts';
 import { loadResult } from './load.ts';
@@ -66,11 +67,11 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
   const promises = derive('The promises', () => promiseResults(record)) ?? [];
   const notJudged = derive('What was not judged', () => notJudgedIn(record, checks)) ?? [];
   const stretches = stretchResults(record);
+  const conditions = conditionsOf(record);
   const betterOrder = derive('The better order', () => betterOrders(record)) ?? [];
   const writes = derive('The summary of writes', () => writesOf(record));
   const findings = derive('The design findings', () => findingsOf(record)) ?? [];
-  const timestamp = (atMs: number): string =>
-    new Date(Date.parse(run.startedAt) + atMs - run.atMs).toISOString();
+
   return {
     name: started.scenario,
     iteration: started.iteration,
@@ -82,8 +83,8 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     hypothesis: started.hypothesis,
     verdict: worstVerdict(checks.map(({ verdict }) => verdict)),
     cleanliness,
-    startedAt: timestamp(started.atMs),
-    finishedAt: finished && timestamp(finished.atMs),
+    startedAt: timestamp(run, started.atMs),
+    finishedAt: finished && timestamp(run, finished.atMs),
     startedAtMs: started.atMs,
     finishedAtMs: finished?.atMs,
     recoveredAtMs: eventsOfType(record.events, 'steady').findLast(({ when, ok }) => ok && when !== 'before')
@@ -95,6 +96,7 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     probes: probeResults(record),
     outages: outageResults(record),
     ...(stretches.length > 0 && { stretches }),
+    ...(conditions.length > 0 && { conditions }),
     vip: vipResult(record),
     budget: 'missing' in failover ? undefined : failover.budget,
     decomposition,
@@ -105,6 +107,10 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     writes,
     findings: [...differences, ...findings, ...doubtsAbout(record), ...skipped, ...errors],
   };
+}
+
+function timestamp(run: ScenarioRecord['run'], atMs: number): string {
+  return new Date(Date.parse(run.startedAt) + atMs - run.atMs).toISOString();
 }
 
 /** @returns also a sentence for each check that the cluster does not support */
@@ -169,6 +175,7 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
     },
     ...outcomeOf(scenarios, interrupted, cleanupFailures),
     provision: summarizeProvision(events),
+    pace: eventsOfType(events, 'baseline').at(-1)?.pace,
     overheadMs: overheadMsOf(events, scenarios),
     ...(!run.topology.cluster.isPlanned && {
       timers: runTimers(run.topology, latestInstances(events)),

@@ -1,22 +1,31 @@
 // Computes the outages and bad stretches of result.json.
 import type { FailureKind, ScenarioRecord } from '../../record/events.ts';
+import { failureInWords } from '../../record/failures.ts';
 import { weightOf } from '../../record/folding.ts';
+import { groupedBy } from '../../util/grouped.ts';
 import type { OutageResult, ScenarioResult, StretchResult } from '../result.ts';
 import { seriesOf } from '../scenario-view.ts';
 import { longestOf } from '../timelines/series.ts';
 
 export function outageResults(record: ScenarioRecord): OutageResult[] {
-  return seriesOf(record).flatMap(({ definition, outages }) =>
-    outages.map(({ startMs, endMs, lowerMs, upperMs, failures, failureKinds }) => ({
-      probe: definition.name,
-      startMs,
-      endMs,
-      lowerMs,
-      upperMs,
-      failures,
-      cause: causeOf(failureKinds),
-    })),
-  );
+  return seriesOf(record).flatMap(({ definition, samples, outages }) => {
+    const failed = outages.length === 0 ? [] : samples.filter(({ ok }) => !ok);
+    return outages.map(({ startMs, lastFailedMs, endMs, lowerMs, upperMs, failures, failureKinds }) => {
+      const own = failed.filter(({ atMs }) => startMs <= atMs && atMs <= lastFailedMs);
+      const reasons = [...groupedBy(own, (one) => failureInWords(one, definition.timeoutMs))];
+      const [reason] = reasons.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
+      return {
+        probe: definition.name,
+        startMs,
+        endMs,
+        lowerMs,
+        upperMs,
+        failures,
+        cause: causeOf(failureKinds),
+        reason,
+      };
+    });
+  });
 }
 
 /** "timeout (31), refused (2)", the most frequent first. */

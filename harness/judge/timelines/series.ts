@@ -10,7 +10,7 @@ import type { OutageResult } from '../result.ts';
 type SampleResult = Pick<Sample, 'atMs' | 'uncertaintyMs' | 'ok' | 'failure' | 'folded'>;
 
 /** An outage as in result.json, with what checks need in addition. */
-export interface Outage extends Omit<OutageResult, 'probe' | 'cause'> {
+export interface Outage extends Omit<OutageResult, 'probe' | 'cause' | 'reason'> {
   /** Start of the last failed sample. */
   readonly lastFailedMs: number;
   /** Start of the last good sample before; undefined when there is none. */

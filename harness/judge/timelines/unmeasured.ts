@@ -57,3 +57,25 @@ export function rejectedTimes(samples: readonly Sample[], endMs: number): readon
     status === 401 ? [{ fromMs: atMs, toMs: changes[index + 1]?.atMs ?? endMs, why: 'login' as const }] : [],
   );
 }
+
+/** New credentials reach the prober within this time. */
+const RENEWAL_MS = 500;
+
+/** The times of rejections after which the same credentials were accepted, by any apiserver. @param samples in order */
+export function wronglyRejected(
+  samples: readonly Sample[],
+  renewalsMs: readonly number[],
+): readonly number[] {
+  return [-Infinity, ...renewalsMs].flatMap((fromMs, index) => {
+    const same = samples.filter(
+      ({ atMs, durationMs }) =>
+        atMs > fromMs + RENEWAL_MS && atMs + durationMs < (renewalsMs[index] ?? Infinity),
+    );
+    // An open watch presents no credentials.
+    const acceptedMs =
+      same.findLast(({ ok, firstByteMs }) => ok && firstByteMs !== undefined)?.atMs ?? -Infinity;
+    return same
+      .filter(({ status, atMs, durationMs }) => status === 401 && atMs + durationMs < acceptedMs)
+      .map(({ atMs }) => atMs);
+  });
+}

@@ -29,7 +29,7 @@ test('after an expired login, new credentials are used within a minute', async (
   const renewal = new Renewal({
     choice: { kubeconfig },
     first: { headers, certPem: undefined, keyPem: undefined, expiresMs: Infinity },
-    onRenewed: ({ headers: now }) => seen.push(now?.Authorization ?? ''),
+    onRenewed: ({ headers: now }) => seen.push(String(now?.Authorization)),
     onProblem: (text) => problems.push(text),
   });
   const forSeconds = async (seconds: number): Promise<void> => {

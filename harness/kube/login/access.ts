@@ -63,7 +63,7 @@ export class Renewal {
   #inVain = 0;
   #isRejected = false;
   #isRenewing = false;
-  #isStopped = false;
+  readonly #stopping = new AbortController();
 
   constructor(options: RenewalOptions) {
     this.#options = options;
@@ -80,7 +80,7 @@ export class Renewal {
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#stopping.abort();
     clearTimeout(this.#timer);
   }
 
@@ -90,7 +90,7 @@ export class Renewal {
 
   #schedule(waitMs: number): void {
     clearTimeout(this.#timer);
-    if (this.#isStopped || this.#isRenewing) return;
+    if (this.#stopping.signal.aborted || this.#isRenewing) return;
     const pauseMs = this.#inVain === 0 ? PAUSE_MS : backOffMs(IN_VAIN, this.#inVain);
     const earliestMs = this.#lastMs + pauseMs - performance.now();
     const limitedMs = Math.min(LONGEST_MS, Math.max(0, waitMs, earliestMs));
@@ -101,17 +101,17 @@ export class Renewal {
   async #renew(): Promise<void> {
     const { choice, onRenewed, onProblem } = this.#options;
     this.#isRenewing = true;
-    const next = await currentCredentials(choice, false).catch(asError);
+    const next = await currentCredentials(choice, false, this.#stopping.signal).catch(asError);
     this.#isRenewing = false;
     this.#lastMs = performance.now();
-    if (this.#isStopped) return;
+    if (this.#stopping.signal.aborted) return;
     if (!(next instanceof Error) && !isDeepStrictEqual(next, this.#credentials)) {
       this.#credentials = next;
       this.#inVain = 0;
       onRenewed(next);
     } else if (this.#isRejected || this.#leftMs <= 0) {
-      const why = next instanceof Error ? explainError(next) : 'log in again';
-      if (this.#inVain === 0) onProblem(`the API rejects the credentials, so nothing is measured: ${why}`);
+      const why = next instanceof Error ? explainError(next) : 'log in again if they have expired';
+      if (this.#inVain === 0) onProblem(`the API rejects the credentials: ${why}`);
       this.#inVain += 1;
     }
     this.#isRejected = false;

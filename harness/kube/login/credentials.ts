@@ -5,14 +5,14 @@ import type { KubeConfig } from '@kubernetes/client-node';
 import { asError, EnvironmentError, HoldfastError } from '../../util/errors.ts';
 import { type ExecPlugin, runPlugin } from './exec-plugin.ts';
 import type { KubeconfigChoice } from './kubeconfig-choice.ts';
-import { readKubeconfig } from './kubeconfig.ts';
+import { type Impersonation, readKubeconfig } from './kubeconfig.ts';
 import { type OidcProvider, renewIdToken, tokenExpiryMs } from './oidc.ts';
 
 export interface Credentials {
   readonly certPem?: string | undefined;
   readonly keyPem?: string | undefined;
   /** Sent with each request, such as Authorization. */
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: Readonly<Record<string, string | string[]>>;
   /** Wall clock. Infinity: never, or unknown. */
   readonly expiresMs: number;
 }
@@ -21,10 +21,14 @@ export interface Credentials {
  * @param mayAsk whether a plugin may ask the user to log in
  * @throws UsageError or EnvironmentError
  */
-export async function currentCredentials(choice: KubeconfigChoice, mayAsk: boolean): Promise<Credentials> {
+export async function currentCredentials(
+  choice: KubeconfigChoice,
+  mayAsk: boolean,
+  signal?: AbortSignal,
+): Promise<Credentials> {
   const config = readKubeconfig(choice);
   try {
-    return await credentialsOf(config, mayAsk);
+    return await credentialsOf(config, mayAsk, signal);
   } catch (thrown) {
     if (thrown instanceof HoldfastError) throw thrown;
     const text = `context ${config.currentContext}: no credentials: ${asError(thrown).message}`;
@@ -32,11 +36,17 @@ export async function currentCredentials(choice: KubeconfigChoice, mayAsk: boole
   }
 }
 
-async function credentialsOf(config: KubeConfig, mayAsk: boolean): Promise<Credentials> {
+async function credentialsOf(
+  config: KubeConfig,
+  mayAsk: boolean,
+  signal?: AbortSignal,
+): Promise<Credentials> {
   const [user, cluster] = [config.getCurrentUser(), config.getCurrentCluster()];
   if (!user || !cluster) return { headers: {}, expiresMs: Infinity };
   const { exec, authProvider } = user as { exec?: ExecPlugin; authProvider?: OidcProvider };
-  const issued = exec && (await runPlugin(exec, cluster, mayAsk));
+  // As in client-go, other credentials take precedence.
+  const hasOthers = [user.token, user.username, user.certData, user.certFile, authProvider].some(Boolean);
+  const issued = exec && !hasOthers ? await runPlugin(exec, cluster, mayAsk, signal) : undefined;
   if (authProvider?.name === 'oidc') await renewIdToken(user.name, authProvider);
   const options: RequestOptions = {};
   // client-node would run the plugin again.
@@ -52,7 +62,10 @@ async function credentialsOf(config: KubeConfig, mayAsk: boolean): Promise<Crede
     certPem,
     keyPem: issued?.clientKeyData ?? textOf(options.key),
     // Files with tokens often end with a line break.
-    headers: Object.fromEntries(headers.map(([name, value]) => [name, value.trim()])),
+    headers: {
+      ...Object.fromEntries(headers.map(([name, value]) => [name, value.trim()])),
+      ...(user as Impersonation).impersonation,
+    },
     expiresMs: Math.min(
       Date.parse(issued?.expirationTimestamp ?? '') || Infinity,
       certPem === undefined ? Infinity : Date.parse(new X509Certificate(certPem).validTo) || Infinity,

@@ -2,6 +2,7 @@
 // (https://kubernetes.io/docs/reference/config-api/client-authentication.v1/).
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import type { Cluster } from '@kubernetes/client-node';
 import { asError, EnvironmentError } from '../../util/errors.ts';
@@ -38,6 +39,7 @@ export async function runPlugin(
   { apiVersion = 'client.authentication.k8s.io/v1', command, args, env, installHint, ...plugin }: ExecPlugin,
   cluster: Cluster,
   mayAsk: boolean,
+  signal?: AbortSignal,
 ): Promise<PluginStatus> {
   const interactive = mayAsk && process.stdin.isTTY && plugin.interactiveMode !== 'Never';
   const spec = { interactive, ...(plugin.provideClusterInfo && { cluster: clusterInfo(cluster) }) };
@@ -47,6 +49,7 @@ export async function runPlugin(
       ...Object.fromEntries((env ?? []).map(({ name, value }) => [name, value])),
       KUBERNETES_EXEC_INFO: JSON.stringify({ kind: 'ExecCredential', apiVersion, spec }),
     },
+    signal,
     stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
   });
   const what = `the credential plugin ${command}`;
@@ -59,6 +62,9 @@ export async function runPlugin(
     return status;
   } catch (thrown) {
     child.kill();
+    // Its own children may keep the pipe open.
+    child.stdout.destroy();
+    child.unref();
     throw new EnvironmentError(`${what} failed: ${asError(thrown).message}`, {
       cause: thrown,
       hint: installHint ?? 'log in again; kubectl has to work with this context',
@@ -66,12 +72,21 @@ export async function runPlugin(
   }
 }
 
-function clusterInfo({ server, tlsServerName, skipTLSVerify, caData, proxyUrl }: Cluster): object {
+function clusterInfo({
+  server,
+  tlsServerName,
+  skipTLSVerify,
+  caData,
+  caFile,
+  proxyUrl,
+  forPlugin,
+}: Cluster & { readonly forPlugin?: unknown }): object {
   return {
     server,
     'tls-server-name': tlsServerName,
     'insecure-skip-tls-verify': skipTLSVerify,
-    'certificate-authority-data': caData,
+    'certificate-authority-data': caData ?? (caFile && readFileSync(caFile, 'base64')),
+    config: forPlugin,
     'proxy-url': proxyUrl,
   };
 }

@@ -94,7 +94,10 @@ describe('bad input is one error', () => {
   });
 
   test.each([
-    ['clusters: [{ name: a, cluster: {} }]', /config: clusters\[0\]\.cluster\.server is missing/],
+    [
+      '{ current-context: a, contexts: [{ name: a, context: { cluster: a } }], clusters: [{ name: a, cluster: {} }] }',
+      /cluster a, which does not exist or is incomplete/,
+    ],
     ['contexts: [{ name: a, context: { cluster: b } }]', /no current context/],
     ['{ current-context: a, contexts: [{ name: a, context: { cluster: b } }] }', /refers to cluster b/],
     ['{ clusters: ', /cannot read the kubeconfig .*config/],
@@ -128,6 +131,7 @@ test('the server has its path, name, certificates and proxy', () => {
     serverName: 'kubernetes',
     caPem: 'PEM',
     isInsecure: true,
+    namespace: 'default',
     proxy: 'socks5://127.0.0.1:2',
   });
 });

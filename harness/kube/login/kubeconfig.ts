@@ -15,6 +15,8 @@ import type { KubeconfigChoice } from './kubeconfig-choice.ts';
 export interface ApiServer {
   /** Name of the context. */
   readonly context: string;
+  /** Of the context. */
+  readonly namespace: string;
   /** May have a path, and has no slash at its end. */
   readonly url: string;
   /** Checked in the certificate instead of the host in the URL. */
@@ -29,10 +31,23 @@ export interface ApiServer {
 
 /** The part of a file that client-node does not read as kubectl does. */
 interface Content {
-  readonly users?: readonly { readonly user?: UserContent | null }[] | null;
+  readonly clusters?: readonly { readonly name?: string; readonly cluster?: ClusterContent | null }[] | null;
+  readonly users?: readonly { readonly name?: string; readonly user?: UserContent | null }[] | null;
+}
+
+interface ClusterContent {
+  extensions?: readonly { readonly name: string; readonly extension: unknown }[] | null;
+}
+
+/** Further headers, which holdfast keeps with a user. */
+export interface Impersonation {
+  readonly impersonation?: Readonly<Record<string, string[]>>;
 }
 
 interface UserContent {
+  'as-uid'?: string;
+  'as-groups'?: string[] | null;
+  'as-user-extra'?: Record<string, string[]> | null;
   token?: string;
   tokenFile?: string;
   'auth-provider'?: { name: string; config: Record<string, string>; file?: string };
@@ -105,8 +120,34 @@ export function parseKubeconfig(text: string, file: string): KubeConfig {
   const content = (documents[0]?.value ?? {}) as Content;
   for (const { user } of content.users ?? []) if (user) adapt(user, file);
   const config = new KubeConfig();
-  config.loadFromString(JSON.stringify(content));
+  // kubectl checks only the entries that it uses.
+  config.loadFromString(JSON.stringify(content), { onInvalidEntry: 'filter' });
+  for (const { name = '', user } of content.users ?? [])
+    Object.assign(config.getUser(name) ?? {}, user && impersonationOf(user));
+  for (const { name = '', cluster } of content.clusters ?? []) {
+    const forPlugin = cluster?.extensions?.find(
+      (one) => one.name === 'client.authentication.k8s.io/exec',
+    )?.extension;
+    Object.assign(config.getCluster(name) ?? {}, { forPlugin });
+  }
   return config;
+}
+
+function impersonationOf({
+  'as-uid': uid,
+  'as-groups': groups,
+  'as-user-extra': extra,
+}: UserContent): Impersonation {
+  const extras = Object.entries(extra ?? {}).map(
+    ([key, values]) => [`Impersonate-Extra-${encodeURIComponent(key)}`, values] as const,
+  );
+  return {
+    impersonation: {
+      ...(uid && { 'Impersonate-Uid': [uid] }),
+      ...(groups && { 'Impersonate-Group': groups }),
+      ...Object.fromEntries(extras),
+    },
+  };
 }
 
 /** Converts what client-node does not know: tokenFile, and plugins beside the kubeconfig. */
@@ -137,14 +178,20 @@ function requireContext(config: KubeConfig, files: string): void {
   const missing = config.getCluster(cluster)
     ? user && !config.getUser(user) && `user ${user}`
     : `cluster ${cluster}`;
-  if (missing) throw new UsageError(`${files}: context ${chosen} refers to ${missing}, which does not exist`);
+  if (missing)
+    throw new UsageError(
+      `${files}: context ${chosen} refers to ${missing}, which does not exist or is incomplete`,
+    );
 }
 
 /** @throws UsageError */
 export function apiServerOf(config: KubeConfig): ApiServer {
   const { currentContext: context } = config;
   const cluster = config.getCurrentCluster();
-  const server = cluster?.server ?? '';
+  const written = cluster?.server ?? '';
+  // With settings for TLS, kubectl adds the scheme.
+  const hasTls = cluster?.caData ?? cluster?.caFile ?? cluster?.skipTLSVerify;
+  const server = written.includes('://') || !hasTls ? written : `https://${written}`;
   const url = URL.canParse(server) ? new URL(server) : undefined;
   if (!cluster || url?.protocol !== 'https:') {
     throw new UsageError(`context ${context}: the server must be an https URL, not ${server}`);
@@ -152,6 +199,7 @@ export function apiServerOf(config: KubeConfig): ApiServer {
   const { caData, caFile, skipTLSVerify, tlsServerName, proxyUrl } = cluster;
   return {
     context,
+    namespace: config.getContextObject(context)?.namespace || 'default',
     url: server.replace(/\/+$/, ''),
     serverName: tlsServerName || undefined,
     caPem: caData ? Buffer.from(caData, 'base64').toString() : caFile && readCertificates(context, caFile),

@@ -48,6 +48,18 @@ const TIMING: ClusterWatchTiming = {
   eventAllowanceMs: 500,
 };
 
+function timingFor({ timeoutMs = 0 }: ClusterWatchConfig): ClusterWatchTiming {
+  const factor = Math.max(1, timeoutMs / TIMING.connectTimeoutMs);
+  const keys = [
+    'connectTimeoutMs',
+    'pingTimeoutMs',
+    'pageTimeoutMs',
+    'leaseTimeoutMs',
+    'eventAllowanceMs',
+  ] as const;
+  return { ...TIMING, ...Object.fromEntries(keys.map((key) => [key, factor * TIMING[key]])) };
+}
+
 type Server = ClusterWatchConfig['servers'][number];
 type ObjectList = List<WatchedObject>;
 
@@ -72,7 +84,7 @@ export class ClusterWatcher {
   #failures: string[] = [];
   #lastLeaseNs = 0n;
 
-  constructor(config: ClusterWatchConfig, tls: TlsMaterial, say: Say, timing = TIMING) {
+  constructor(config: ClusterWatchConfig, tls: TlsMaterial, say: Say, timing = timingFor(config)) {
     this.#config = config;
     this.#paths = { node: '/api/v1/nodes', pod: config.pods ?? RUNNING_PODS, lease: config.elections };
     this.#state = new ClusterState(config.hostnames);

@@ -46,7 +46,13 @@ export class OpenWatch implements SeriesProgram {
       }
       if (outcome === 'late' || watch.isSilent) {
         const detail = `the watch is not open: ${this.#lastEnd}`;
-        return { durationMs: msSince(startNs), failure: 'timeout', detail };
+        const [, status] = /HTTP status (\d+)/.exec(this.#lastEnd) ?? [];
+        return {
+          durationMs: msSince(startNs),
+          failure: watch.isSilent ? 'timeout' : 'other',
+          detail,
+          ...(status && { failure: 'status', status: Number(status) }),
+        };
       }
       await Promise.race([sleep(ATTEMPT_INTERVAL_MS), late]);
     }
@@ -67,7 +73,8 @@ export class OpenWatch implements SeriesProgram {
     const limits = { connectTimeoutMs: timeoutMs, pingIntervalMs: timeoutMs, pingTimeoutMs: timeoutMs };
     const session = new H2Session({ url: origin, tls, serverName, ...limits });
     const opened = new Promise<void>((resolve) =>
-      session.watch(`${pathname}?watch=1`, () => undefined, resolve),
+      // Without a version, newer apiservers need a feature that etcd 3.4 lacks.
+      session.watch(`${pathname}?watch=1&resourceVersion=0`, () => undefined, resolve),
     );
     const watch: Watch = { session, opened, isSilent: false, isOver: false };
     void session.ended.then((reason) => {

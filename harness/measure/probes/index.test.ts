@@ -6,7 +6,8 @@ import { describePlan } from '../../model/topology/topology.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { WORKLOAD_FIRST } from '../../scenario/workload-probes.ts';
 import { UsageError } from '../../util/errors.ts';
-import { probes, type ProbeSelection } from './index.ts';
+import { probes } from './index.ts';
+import type { ProbeSelection } from './probe.ts';
 import { canSwitch, selectProbes } from './selection.ts';
 
 const topology = describePlan({

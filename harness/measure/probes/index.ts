@@ -8,53 +8,7 @@ import { hostOf } from '../../util/host-of-url.ts';
 import { PROBE_OBJECT, recordsIn } from '../workload/ledger.ts';
 import { PODS } from '../workload/new-pod.ts';
 import { fromEachPod, fromNodes, type SeriesRequest } from './from-nodes.ts';
-
-export type Cadence = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
-
-/** The cluster to be probed. */
-export interface ProbeContext {
-  readonly topology: Description;
-  /** Service address of the workload; without it the service is not probed from pods. */
-  readonly serviceAddress?: string | undefined;
-  /** Address of the Service "kubernetes". */
-  readonly apiServiceAddress?: string | undefined;
-  /** Address of the cluster DNS, if there is one. */
-  readonly dnsAddress?: string | undefined;
-  /** Whether the cluster runs the pods of the probe `new-pod`. */
-  readonly runsNewPods?: boolean | undefined;
-  /** Path of the collection to which probes write. Default: that in the namespace of runs. */
-  readonly records?: string;
-  /** Set if holdfast may not write to the cluster: an object that exists, which the probes read instead of their own. */
-  readonly readOnly?: ReadableObject;
-}
-
-export interface ReadableObject {
-  /** Path of its collection. */
-  readonly collection: string;
-  readonly name: string;
-}
-
-export interface Probe {
-  /** `<host>` or `<node>` stands for one series per host, with its name. */
-  readonly name: string;
-  /** One sentence; printed by `holdfast list`. */
-  readonly summary: string;
-  /** Default: CLIENT_CADENCE. */
-  readonly cadence?: Cadence;
-  series(context: ProbeContext): readonly SeriesRequest[];
-}
-
-/**
- * The probe settings of a scenario. Names are those of probes, as printed by `holdfast list` ("apiserver-<host>"), or of single
- * series ("apiserver-10-10-102-91.master"). The interval and timeout apply to all probes but new-pod and api-read-patient.
- */
-export interface ProbeSelection extends Partial<Cadence> {
-  /** Default: all. */
-  readonly only?: readonly string[];
-  readonly without?: readonly string[];
-  /** Applies to single probes or series; a series takes precedence over its probe. */
-  readonly each?: Readonly<Record<string, Partial<Cadence>>>;
-}
+import { pathOf, type Probe, type ProbeContext, type ReadableObject } from './probe.ts';
 
 /** From fixtures/manifests/logapi.yaml. */
 const LOGAPI_SERVICE_PORT = 8080;
@@ -79,32 +33,32 @@ const NEW_POD_CADENCE = { intervalMs: 5_000, timeoutMs: 15_000 } as const;
 export const probes: readonly Probe[] = [
   {
     name: 'api-vip-new',
-    summary: 'GET /readyz through the VIP on a new TLS connection each time: availability for new clients.',
-    series: readyzThroughVip({ connection: 'new' }),
+    summary:
+      'GET /readyz (in a watch: an object) through the VIP on a new TLS connection each time: availability for new clients.',
+    series: clientOfVip({ connection: 'new' }),
   },
   {
     name: 'api-vip-reused',
-    summary: 'GET /readyz through the VIP on one persistent connection: availability for connected clients.',
-    series: readyzThroughVip({ connection: 'reused' }),
+    summary: 'The same on one persistent connection: availability for connected clients.',
+    series: clientOfVip({ connection: 'reused' }),
   },
   {
     name: 'api-vip-new-h2',
     cadence: SECONDARY_CADENCE,
-    summary: 'GET /readyz through the VIP over HTTP/2 on a new connection each time.',
-    series: readyzThroughVip({ connection: 'new', httpVersion: '2' }),
+    summary: 'The same over HTTP/2 on a new connection each time.',
+    series: clientOfVip({ connection: 'new', httpVersion: '2' }),
   },
   {
     name: 'api-vip-reused-h2',
     cadence: SECONDARY_CADENCE,
-    summary:
-      'GET /readyz through the VIP on one persistent HTTP/2 connection, as kubectl and controllers use it.',
-    series: readyzThroughVip({ connection: 'reused', httpVersion: '2' }),
+    summary: 'The same on one persistent HTTP/2 connection, as kubectl and controllers use it.',
+    series: clientOfVip({ connection: 'reused', httpVersion: '2' }),
   },
   {
     name: 'api-read-quorum',
     cadence: SECONDARY_CADENCE,
     summary: 'GET an object through the VIP with a consistent read, which needs etcd quorum.',
-    series: readsThroughVip(({ collection, name }) => `${collection}/${name}`, { capability: 'api-read' }),
+    series: readsThroughVip(pathOf, { capability: 'api-read' }),
   },
   {
     name: 'api-read-cached',
@@ -124,7 +78,7 @@ export const probes: readonly Probe[] = [
     series: (context) =>
       context.readOnly
         ? []
-        : readsThroughVip(({ collection, name }) => `${collection}/${name}`, {
+        : readsThroughVip(pathOf, {
             capability: 'api-latency',
             httpVersion: '2',
             slowMs: SECONDARY_CADENCE.timeoutMs,
@@ -150,6 +104,16 @@ export const probes: readonly Probe[] = [
         capability: 'api-watch',
         task: context.readOnly ? 'follow' : 'watch',
       })(context),
+  },
+  {
+    name: 'api-readyz',
+    cadence: COMPONENT_CADENCE,
+    summary:
+      'In a watch: GET /readyz through the VIP on one persistent connection, beside the requests of clients.',
+    series: (context) =>
+      context.readOnly
+        ? readsThroughVip(() => releaseOf(context.topology).readyPath, { capability: 'apiserver' })(context)
+        : [],
   },
   {
     name: 'apiserver-<host>',
@@ -252,11 +216,14 @@ function throughVip(topology: Description, path: string): Pick<SeriesRequest, 'u
   return { url: `${endpointUrl(topology)}${path}`, ...(serverName !== undefined && { serverName }) };
 }
 
-function readyzThroughVip(how: Pick<ProbeDefinition, 'connection' | 'httpVersion'>): Probe['series'] {
-  return ({ topology }) => [
+function clientOfVip(how: Pick<ProbeDefinition, 'connection' | 'httpVersion'>): Probe['series'] {
+  return ({ topology, readOnly }) => [
     {
       kind: 'https',
-      ...throughVip(topology, releaseOf(topology).readyPath),
+      ...throughVip(
+        topology,
+        readOnly && !readOnly.isForbidden ? pathOf(readOnly) : releaseOf(topology).readyPath,
+      ),
       ...how,
       // Newer apiservers answer an anonymous HTTP/2 request and then close the connection with GOAWAY.
       ...((how.httpVersion === '2' || isHealthSecret(topology)) && { authenticated: true }),

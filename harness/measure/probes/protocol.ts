@@ -85,6 +85,8 @@ export interface ClusterWatchConfig {
   readonly elections: string;
   /** Hosts by their hostname, where it differs from their name here. Leases contain hostnames. */
   readonly hostnames?: Readonly<Record<string, string>>;
+  /** Of the pace, if it is not the full one. */
+  readonly timeoutMs?: number | undefined;
   /** Path of the pods. Default: all running ones. */
   readonly pods?: string;
   /** Record the version of each apiserver that the watch connects to. */

@@ -1,13 +1,12 @@
 // Selects the probes for a scenario and their intervals.
 import type { Description } from '../../model/description.ts';
+import { FULL_PACE } from '../../model/pace.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
-import { type Cadence, type ProbeContext, probes, type ProbeSelection } from './index.ts';
+import { probes } from './index.ts';
+import type { Cadence, ProbeContext, ProbeSelection } from './probe.ts';
 import { withoutInterval } from './protocol.ts';
-
-/** Default for probes that measure what clients see. */
-const CLIENT_CADENCE: Cadence = { intervalMs: 100, timeoutMs: 1000 };
 
 /** Valid range of intervals and timeouts: the prober cannot keep shorter ones, and longer ones would measure too little. */
 const LEAST_MS = 10;
@@ -31,7 +30,7 @@ export function selectProbes(
       const general = series.task === 'new-pod' || series.slowMs !== undefined ? undefined : selection;
       const settings = [each[name], each[probe.name], general, probe.cadence];
       const first = (key: keyof Cadence): number =>
-        settings.find((one) => one?.[key] !== undefined)?.[key] ?? CLIENT_CADENCE[key];
+        settings.find((one) => one?.[key] !== undefined)?.[key] ?? FULL_PACE[key];
       const cadence = { intervalMs: first('intervalMs'), timeoutMs: first('timeoutMs') };
       return { names: [probe.name, name], definition: { name, ...series, ...cadence } };
     }),

@@ -6,9 +6,16 @@ import type { ApiAccess } from '../../kube/login/access.ts';
 import type { ApiServer } from '../../kube/login/kubeconfig.ts';
 import type { Description, HostPlan } from '../../model/description.ts';
 import { inUrl, releaseOf } from '../../model/facts.ts';
+import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
+import { failureInWords } from '../../record/failures.ts';
+import { isApiClient } from '../../record/live-state.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { hostOf } from '../../util/host-of-url.ts';
+import { type Pace, type PaceRequest } from '../../model/pace.ts';
+import type { Reading } from '../prober/series.ts';
+import { atPace, BASELINE_TIMEOUT_MS, findPace } from '../probes/baseline.ts';
+import { pathOf, type ReadableObject } from '../probes/probe.ts';
 import { programsFor } from '../prober/programs.ts';
 import { type TlsMaterial, tlsMaterial } from '../prober/transport/tls-material.ts';
 import type { ClusterWatchConfig } from '../probes/protocol.ts';
@@ -16,6 +23,7 @@ import { selectProbes } from '../probes/selection.ts';
 
 export interface WatchedCluster {
   readonly topology: Description;
+  readonly pace: Pace;
   readonly definitions: readonly ProbeDefinition[];
   /** undefined if the user may not see what happens. */
   readonly clusterWatch: ClusterWatchConfig | undefined;
@@ -27,26 +35,43 @@ export interface WatchedCluster {
 const READABLE = { collection: '/api/v1/namespaces/default/services', name: 'kubernetes' };
 const SYSTEM_PODS = '/api/v1/namespaces/kube-system/pods';
 
-/** @throws EnvironmentError if the API does not answer, or rejects the credentials */
-export async function findWatchedCluster(access: ApiAccess): Promise<WatchedCluster> {
+/** @throws EnvironmentError if the API does not answer, rejects the credentials, or lets the user measure nothing */
+export async function findWatchedCluster(
+  access: ApiAccess,
+  wanted: PaceRequest = {},
+): Promise<WatchedCluster> {
   const { server, config, client } = access;
   const tls = tlsMaterial({ ...config, probes: [], maxDurationMs: 0 });
   const version = await versionOf(access);
   // Credentials only go to the server itself, or to one that proves to belong to its cluster.
   const isDirect = server.caPem !== undefined && config.connect === undefined;
-  const topology = describeThroughApi(server, version, isDirect ? await apiserversOf(client) : undefined);
+  const [apiservers, readOnly] = await Promise.all([
+    isDirect ? apiserversOf(client) : undefined,
+    readableObject(access),
+  ]);
+  const topology = describeThroughApi(server, version, apiservers);
+  const all = selectProbes({ topology, readOnly }).map((one) => withLogin(one, server));
+  const pace = await paceOf(all, tls, wanted);
   const tried = await Promise.all(
-    selectProbes({ topology, readOnly: READABLE }).map(async (one) => {
-      const definition = withLogin(one, server);
-      return { definition, problem: await problemOf(definition, tls) };
-    }),
+    all
+      .map((one) => atPace(one, pace))
+      .map(async (definition) => ({ definition, problem: await problemOf(definition, tls) })),
   );
   const definitions = tried.filter(({ problem }) => !problem).map(({ definition }) => definition);
+  if (!definitions.some(({ capability }) => THROUGH_VIP.has(capability))) {
+    throw new EnvironmentError(
+      `context ${server.context}: nothing can be measured: ${tried[0]?.problem ?? ''}`,
+      {
+        hint: `holdfast needs the right to read pods, Services or ConfigMaps in the namespace ${server.namespace}, and an answer within its timeout`,
+      },
+    );
+  }
   const { clusterWatch, note } = await clusterWatchFor(access, topology, definitions);
   return {
     topology,
     definitions,
-    clusterWatch,
+    pace,
+    clusterWatch: clusterWatch && { ...clusterWatch, timeoutMs: pace.timeoutMs },
     notes: [
       ...tried.flatMap(({ definition: { name }, problem }) =>
         problem && !name.endsWith('-livez') ? [`not measured: ${name}: ${problem}`] : [],
@@ -75,28 +100,71 @@ async function versionOf({ client, server: { context, url } }: ApiAccess): Promi
     }
     const { message } = asError(thrown);
     const why =
-      status === undefined ? message.replace(/^connect ECONNREFUSED.*/, 'refused') : `HTTP status ${status}`;
+      status === undefined
+        ? message.replace(/^connect ECONNREFUSED.*/, 'refused')
+        : status < 400
+          ? message
+          : `HTTP status ${status}`;
     throw new EnvironmentError(`context ${context}: ${url} does not answer: ${why}`, {
       hint: 'check the server and the proxy of this context; kubectl has to work with it',
     });
   }
 }
 
-/** Why a series would never succeed, found with one sample; undefined if it may. */
+/** The first that the user may read. */
+async function readableObject({ client, server: { namespace } }: ApiAccess): Promise<ReadableObject> {
+  const own = ['services', 'configmaps', 'pods'].map(
+    (kind) =>
+      ({ collection: `/api/v1/namespaces/${namespace}/${kind}`, name: 'holdfast', isListed: true }) as const,
+  );
+  for (const object of [READABLE, ...own]) {
+    const answer = await client.request('GET', pathOf(object)).catch(() => undefined);
+    if (![403, 404].includes(answer?.status ?? 0)) return object;
+  }
+  return { ...READABLE, isForbidden: true };
+}
+
+async function paceOf(all: readonly ProbeDefinition[], tls: TlsMaterial, wanted: PaceRequest): Promise<Pace> {
+  const main = all.filter(isApiClient).map((one) => ({ ...one, timeoutMs: BASELINE_TIMEOUT_MS }));
+  const pace = await findPace(async (atOnce) => {
+    const readings = await Promise.all(
+      Array.from({ length: atOnce }).flatMap(() => main.map((one) => sampleOnce(one, tls))),
+    );
+    return readings.flatMap((one) =>
+      one?.firstByteMs === undefined ? [] : { roundTripMs: one.firstByteMs, usualMs: one.durationMs },
+    );
+  }, wanted);
+  if (pace) return pace;
+  throw new EnvironmentError(`nothing can be measured: ${main[0]?.url ?? ''} does not answer`, {
+    hint: 'kubectl has to work with this context',
+  });
+}
+
+async function sampleOnce(series: ProbeDefinition, tls: TlsMaterial): Promise<Reading | undefined> {
+  // A persistent connection would stay open.
+  const definition = { ...series, connection: 'new' as const };
+  const [program] = programsFor([
+    { definition, config: { probes: [], maxDurationMs: 0 }, tls, say: () => undefined },
+  ]);
+  const reading = await program?.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });
+  await program?.stop?.();
+  return reading;
+}
+
+/** Why a series does not work before anything has happened; undefined if one of its attempts succeeds. */
 async function problemOf(
-  { task, ...definition }: ProbeDefinition,
+  definition: ProbeDefinition,
   tls: TlsMaterial,
+  attempts = 3,
 ): Promise<string | undefined> {
-  if (definition.capability === 'control') return undefined;
-  // A new connection, because a persistent one would stay open. A watch needs HTTP/2.
-  const once = { ...definition, connection: 'new' as const, ...(task && { httpVersion: '2' as const }) };
-  const config = { probes: [], maxDurationMs: 0 };
-  const [program] = programsFor([{ definition: once, config, tls, say: () => undefined }]);
-  const sample = await program?.take({ startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 });
-  const { failure, status = 0, detail } = sample ?? {};
-  // Only some apiservers may be reachable from here. Of the API itself, other failures are what holdfast measures.
-  const isPermanent = failure === 'tls' || [401, 403, 404].includes(status) || definition.host !== undefined;
-  return failure !== undefined && isPermanent ? (detail ?? failure) : undefined;
+  const reading = definition.capability === 'control' ? undefined : await sampleOnce(definition, tls);
+  // A busy API, or one that is not ready, is worth measuring.
+  const isTelling =
+    reading?.status === 429 || (definition.capability === 'apiserver' && reading?.status === 500);
+  if (reading?.failure === undefined || isTelling) return undefined;
+  // Often this machine has no way to single apiservers.
+  if (attempts > 1 && definition.host === undefined) return problemOf(definition, tls, attempts - 1);
+  return failureInWords(reading, definition.timeoutMs);
 }
 
 interface Apiservers {

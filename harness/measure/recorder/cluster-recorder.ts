@@ -4,11 +4,12 @@ import { Cluster } from '../../cluster/cluster.ts';
 import { endConnectionsFromVip, forgetHalfOpenConnections } from '../../cluster/state/dead-connections.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { clusterMembers } from '../../model/description.ts';
+import type { Pace } from '../../model/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { letTimePass } from '../../util/wait.ts';
-import type { ProbeSelection } from '../probes/index.ts';
+import type { ProbeSelection } from '../probes/probe.ts';
 import { type Processes, startCpuMonitor } from './cpu.ts';
 import { type Measurement, startMeasurement } from './through-hosts.ts';
 import { Windows } from './windows.ts';
@@ -16,7 +17,7 @@ import { Windows } from './windows.ts';
 /** How long nothing may fail before a fault. */
 const BASELINE_MS = 3_000;
 /** If something still fails then, the scenario begins anyway, and its baseline shows it. */
-const BASELINE_MAX_MS = 12_000;
+const BASELINES_AT_MOST = 4;
 /** Longer than any scenario, unless `--for` prolongs it. */
 const LONGEST_MS = 30 * 60_000;
 
@@ -52,6 +53,8 @@ export interface ClusterRecorderOptions {
   readonly durationMs?: number | undefined;
   /** Added by the user. */
   readonly ownProbes?: readonly ProbeDefinition[];
+  /** Default: the full one. */
+  readonly pace?: Pace | undefined;
   /** Of the pods that a probe creates. */
   readonly podImage?: string | undefined;
 }
@@ -155,12 +158,12 @@ export class ClusterRecorder implements Measuring {
   }
 
   async #start(selection: ProbeSelection, isChanged: boolean): Promise<Running> {
-    const { lab, clock, durationMs = 0, ownProbes = [], podImage } = this.#options;
+    const { lab, clock, durationMs = 0, ownProbes = [], podImage, pace } = this.#options;
     this.#cluster ??= Cluster.attach(lab);
     const cluster = await this.#cluster;
     const windows = new Windows(this.#journal);
     const maxDurationMs = LONGEST_MS + durationMs;
-    const measured = { lab, cluster, clock, windows, selection, ownProbes, podImage, maxDurationMs };
+    const measured = { lab, cluster, clock, windows, selection, ownProbes, podImage, pace, maxDurationMs };
     const measurement = await startMeasurement(measured);
     const startedMs = clock.now();
     return { selection: JSON.stringify(selection), isChanged, startedMs, windows, measurement };
@@ -168,13 +171,15 @@ export class ClusterRecorder implements Measuring {
 
   /** Waits until nothing has failed for a while. @returns the beginning of that time */
   async #baseline(windows: Windows, fromMs: number): Promise<number> {
-    const { clock } = this.#options;
-    const latestMs = clock.now() + BASELINE_MAX_MS;
+    const { clock, pace } = this.#options;
+    // The slowest series need two samples.
+    const baselineMs = Math.max(BASELINE_MS, pace ? 10 * pace.intervalMs + pace.timeoutMs : 0);
+    const latestMs = clock.now() + BASELINES_AT_MOST * baselineMs;
     for (;;) {
       const sinceMs = Math.max(fromMs, windows.calmSinceMs);
-      const leftMs = BASELINE_MS - (clock.now() - sinceMs);
+      const leftMs = baselineMs - (clock.now() - sinceMs);
       if (leftMs <= 0) return sinceMs;
-      if (clock.now() >= latestMs) return clock.now() - BASELINE_MS;
+      if (clock.now() >= latestMs) return clock.now() - baselineMs;
       await letTimePass(Math.min(leftMs, latestMs - clock.now() + 1));
     }
   }

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { LabDescriptor } from '../../model/description.ts';
+import type { Pace } from '../../model/pace.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { JournalReader, sizeOf } from '../../record/journal.ts';
 import { LiveState } from '../../record/live-state.ts';
@@ -11,7 +12,7 @@ import type { ClockOrigin } from '../../util/clock.ts';
 import { EnvironmentError, HoldfastError } from '../../util/errors.ts';
 import { isRunning, startOwnProcess } from '../../util/processes/own-process.ts';
 import { withTimeout } from '../../util/wait.ts';
-import type { ProbeSelection } from '../probes/index.ts';
+import type { ProbeSelection } from '../probes/probe.ts';
 import type { Measuring, WindowRequest } from './cluster-recorder.ts';
 
 const START_TIMEOUT_MS = 30_000;
@@ -26,6 +27,7 @@ export interface RecorderOrder {
   readonly clock: ClockOrigin;
   readonly durationMs?: number | undefined;
   /** Added by the user. */
+  readonly pace?: Pace | undefined;
   readonly ownProbes: readonly ProbeDefinition[];
   /** Of the pods that a probe creates. */
   readonly podImage?: string | undefined;

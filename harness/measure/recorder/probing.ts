@@ -8,13 +8,15 @@ import type { Lab } from '../../hosts/provider.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import { electionsOf, releaseOf, serverNameOf } from '../../model/facts.ts';
+import type { Pace } from '../../model/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
 import type { HostClocks } from '../clock/host-clocks.ts';
 import type { Monitor } from '../monitors/stream.ts';
-import type { ProbeContext, ProbeSelection } from '../probes/index.ts';
+import { atPace } from '../probes/baseline.ts';
 import { startNodeProbes } from '../probes/node-probes.ts';
+import type { ProbeContext, ProbeSelection } from '../probes/probe.ts';
 import type { NewPods } from '../probes/protocol.ts';
 import { type ProbesOptions } from '../probes/sampler.ts';
 import { canSwitch, selectProbes } from '../probes/selection.ts';
@@ -36,6 +38,8 @@ export interface MeasuredCluster {
   readonly ownProbes: readonly ProbeDefinition[];
   /** Of the pods that a probe creates. Default: one that all nodes have. */
   readonly podImage?: string | undefined;
+  /** Default: the full one. */
+  readonly pace?: Pace | undefined;
   /** After this time the probes end by themselves, in case holdfast is gone. */
   readonly maxDurationMs: number;
 }
@@ -152,7 +156,11 @@ async function selectorFor(
   const isPossible = ({ from = '', capability, host = '', kubeconfig }: ProbeDefinition): boolean =>
     (kubeconfig !== undefined || !nodesWithoutPod.includes(from)) &&
     !(capability === 'etcd' && membersWithoutProbe.includes(host));
-  return (selection) => [...selectProbes(context, selection).filter(isPossible), ...measured.ownProbes];
+  const { pace, ownProbes } = measured;
+  return (selection) =>
+    [...selectProbes(context, selection).filter(isPossible), ...ownProbes].map((one) =>
+      pace ? atPace(one, pace) : one,
+    );
 }
 
 function wantsNewPods({ only = [NEW_POD], without = [] }: ProbeSelection): boolean {
@@ -213,7 +221,7 @@ async function insidePods({ lab, windows, clock, cluster }: MeasuredCluster): Pr
 }
 
 /** The observer's prober also writes the ledger and watches the cluster. */
-async function observerOptions({ lab, cluster, windows }: MeasuredCluster) {
+async function observerOptions({ lab, cluster, windows, pace }: MeasuredCluster) {
   const { caPem, certPem, keyPem } = cluster.credentials;
   return {
     onMark: (atMs: number) => windows.end(atMs),
@@ -227,6 +235,7 @@ async function observerOptions({ lab, cluster, windows }: MeasuredCluster) {
         url: `https://${address}:${cluster.topology.cluster.apiPort}`,
       })),
       serverName: serverNameOf(cluster.topology),
+      timeoutMs: pace?.timeoutMs,
       elections: electionsOf(cluster.topology),
       hostnames: await cluster.hostsByHostname(),
     },

@@ -53,6 +53,7 @@ export async function startWatchProbing(
     choice,
     first: access.credentials,
     onRenewed: (client) => {
+      journal.append({ type: 'login.renewed', atMs: clock.now() });
       access.client.identity = client;
       recorder.renew(client);
     },
@@ -93,11 +94,7 @@ export async function startWatchProbing(
     await stop();
     throw thrown;
   }
-  return {
-    lost: lost.signal,
-    failing: () => live.failingSeries.filter((name) => clients.has(name)),
-    stop,
-  };
+  return { lost: lost.signal, failing: () => live.failingSeries.filter((name) => clients.has(name)), stop };
 }
 
 /** @param programs folder for the prober */

@@ -49,7 +49,11 @@ function faultLines({ faults }: ScenarioResult): StoryLine[] {
 
 function outageLines(episode: Episode): StoryLine[] {
   const { probe, startMs, endMs, stretch } = episode;
-  const detail = stretch ? stretchText(stretch, episode) : episode.cause;
+  const detail = stretch
+    ? stretchText(stretch, episode)
+    : episode.reason?.includes('HTTP')
+      ? episode.reason
+      : episode.cause;
   const fails = { atMs: startMs, text: `${probe} fails${detail === undefined ? '' : `: ${detail}`}` };
   return endMs === undefined ? [fails] : [fails, { atMs: endMs, text: `${probe} recovers` }];
 }

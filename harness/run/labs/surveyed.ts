@@ -1,7 +1,11 @@
 // What a run finds out about its cluster before the first scenario.
 import { knownCluster } from '../../cluster/survey/known-cluster.ts';
 import type { Lab, Provider } from '../../hosts/provider.ts';
+import { atPace, baselineLines, findPace, timerOn } from '../../measure/probes/baseline.ts';
+import { selectProbes } from '../../measure/probes/selection.ts';
+import { endpointUrl, releaseOf } from '../../model/facts.ts';
 import { withDefects } from '../defects.ts';
+import { isFullPace, type Pace } from '../../model/pace.ts';
 import type { Frame } from '../experiment.ts';
 import { type CompleteRequest, previewRequestOf } from '../options/complete-request.ts';
 import { requirePossible } from '../scenario-preview.ts';
@@ -39,4 +43,19 @@ export async function requireComingBack(lab: Lab, request: CompleteRequest): Pro
   await withCluster(lab, (who) =>
     requirePossible(request.scenarios, { ...previewRequestOf(request), clusterRecord, who }),
   );
+}
+
+/** @returns the pace, unless it is the full one. Without an API, the first scenario says what is wrong. */
+export async function takeBaseline(
+  { journal, clock, note }: Frame,
+  { observer, descriptor: { topology } }: Lab,
+  request: CompleteRequest,
+): Promise<Pace | undefined> {
+  const time = timerOn(observer, `${endpointUrl(topology)}${releaseOf(topology).readyPath}`);
+  const pace = await findPace(time, request);
+  if (!pace) return undefined;
+  journal.append({ type: 'baseline', atMs: clock.now(), pace });
+  const series = [...selectProbes({ topology }), ...request.ownProbes].map((one) => atPace(one, pace));
+  baselineLines(series, pace).forEach(note);
+  return isFullPace(pace) ? undefined : pace;
 }

@@ -128,6 +128,16 @@ export const SAFETY_OPTIONS = {
 };
 
 const CLIENT_OPTIONS = {
+  intervalMs: option(
+    '--interval <duration>',
+    durationUpTo('10s', '20ms'),
+    'time between two samples; 2s is quiet enough for a weekend (default: 100ms, or what the cluster carries)',
+  ),
+  timeoutMs: option(
+    '--timeout <duration>',
+    durationUpTo('30s', '100ms'),
+    'time after which a request counts as failed (default: 1s, or more for a distant cluster)',
+  ),
   limits: option(
     '--limit <limit>',
     listOf((text) => parseLimit(text).text),
@@ -223,6 +233,11 @@ export const WATCH_OPTIONS = {
     'kubeconfig (default: as kubectl: KUBECONFIG, or ~/.kube/config)',
   ),
   ...CLIENT_OPTIONS,
+  durationMs: option(
+    '--for <duration>',
+    durationUpTo('500h'),
+    'duration of a watch without a command: 10m, 60h',
+  ),
   writes: option('--writes', SWITCH, 'measure writes too, in a namespace that is removed afterwards'),
   fromNodes: option(
     '--from-nodes',

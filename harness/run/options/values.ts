@@ -46,13 +46,20 @@ export function countUpTo(most: number): Value<number> {
 }
 
 /** In milliseconds. @param longest on the command line, such as "1h" */
-export function durationUpTo(longest: string): Value<number> {
+export function durationUpTo(longest: string, shortest?: string): Value<number> {
+  const [leastMs = 0, mostMs = Infinity] = [shortest ?? '', longest].map((text) => durationOf(text));
   const parse = (argument: string): number => {
     const durationMs = durationOf(argument) ?? 0;
-    if (durationMs > 0 && durationMs <= (durationOf(longest) ?? Infinity)) return durationMs;
-    return refuse(`a duration such as 500ms, 30s or 2m (maximum: ${longest})`);
+    if (durationMs > 0 && durationMs >= leastMs && durationMs <= mostMs) return durationMs;
+    return refuse(
+      shortest
+        ? `a duration from ${shortest} to ${longest}`
+        : `a duration such as 500ms, 30s or 2m (maximum: ${longest})`,
+    );
   };
-  return { ...NUMBER, parse, format: (ms) => [`${ms}ms`] };
+  const range = `a number from ${leastMs} to ${mostMs}`;
+  const schema = shortest ? z.number(range).min(leastMs, range).max(mostMs, range) : NUMBER.schema;
+  return { schema, parse, format: (ms) => [`${ms}ms`] };
 }
 
 /** The code that uses an entry validates it. */

@@ -1,4 +1,4 @@
-// A real apiserver, and the real programs in front of it, in the namespaces that main.ts has prepared.
+// A real apiserver, and the real programs in front of it, in the namespaces that test/night/isolated.ts has prepared.
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,13 +14,13 @@ import { programPath } from '../../night/programs.ts';
 import { type Files, HOST, VIP, written } from '../files.ts';
 import { CLIENT_PEM } from '../remedies.ts';
 
-const PROGRAMS = process.env.HOLDFAST_TEST_PROGRAMS;
+export const PROGRAMS = process.env.HOLDFAST_TEST_PROGRAMS;
 if (PROGRAMS === undefined || networkInterfaces()['eth0']?.[0]?.address !== HOST)
-  throw new Error('these tests change /etc and the network; start them with npm run test:night -- remedies');
+  throw new Error('these tests change /etc and the network; start them with npm run test:night');
 
 const SERVER_PEM = '/run/server.pem';
 const ACCOUNT = '/run/secrets/kubernetes.io/serviceaccount';
-const TOKEN = 'of-the-test';
+export const TOKEN = 'of-the-test';
 
 export interface Running {
   readonly child: ChildProcess;
@@ -28,7 +28,7 @@ export interface Running {
   readonly stop: () => Promise<void>;
 }
 
-function start([program = '', ...words]: readonly string[], env?: Record<string, string>): Running {
+export function start([program = '', ...words]: readonly string[], env?: Record<string, string>): Running {
   const child = spawn(program, words, { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   const ended = once(child, 'close');
   let log = '';

@@ -84,6 +84,6 @@ async function main(): Promise<void> {
   }, REPORT_MS);
 }
 
-// Ctrl-C also reaches this process if holdfast started it on the same terminal. holdfast decides when it ends.
-process.on('SIGINT', () => undefined);
+// Ctrl-C and a hangup also reach this process if holdfast started it on the same terminal. holdfast decides when it ends.
+for (const signal of ['SIGINT', 'SIGHUP']) process.on(signal, () => undefined);
 await main();

@@ -40,8 +40,14 @@ export function onOneConnection(target: RequestTarget): Ask {
         continue;
       }
       if (connection && target.isOutdated?.(connection)) connection.socket.destroy();
+      const mayRepeat = target.repeats && connection?.socket.writable && head.request === undefined;
       if (!connection?.socket.writable) connection = target.open();
       const outcome = await exchange(connection, target, process.hrtime.bigint(), head.request);
+      if (mayRepeat && outcome.failure === 'reset' && outcome.firstByteMs === undefined) {
+        connection = undefined;
+        queue.unshift(head, ...others);
+        continue;
+      }
       for (const { startNs, resolve } of [head, ...others]) {
         resolve({ ...outcome, durationMs: msSince(startNs) });
       }

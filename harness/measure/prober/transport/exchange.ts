@@ -17,6 +17,8 @@ export interface RequestTarget {
   readonly timeoutMs: number;
   /** A status, or text in the body; default: any 2xx status. */
   readonly expects?: number | string;
+  /** As Go does, repeat a GET whose kept connection ends before any answer. */
+  readonly repeats?: boolean;
   /** Return the response body for any status. */
   readonly keepsBody?: true;
   answererOf(socket: TLSSocket): string | undefined;

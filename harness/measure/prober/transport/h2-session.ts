@@ -23,6 +23,9 @@ export interface H2SessionOptions {
 /** Bytes that a server may send before they are confirmed. With the default of 64 KiB, a list takes many round trips. */
 const WINDOW = 2 ** 21;
 
+/** Each sample sends one, and a distant server answers many samples later. */
+const MOST_PINGS = 10_000;
+
 export class H2Session {
   /** Resolves with the reason for the end. Never rejects. */
   readonly ended: Promise<string>;
@@ -44,7 +47,7 @@ export class H2Session {
       ALPNProtocols: ['h2'],
     });
     const settings = { initialWindowSize: WINDOW };
-    this.#session = http2.connect(url, { createConnection: open, settings });
+    this.#session = http2.connect(url, { createConnection: open, settings, maxOutstandingPings: MOST_PINGS });
     const limit = this.#after(options.connectTimeoutMs, 'not connected');
     this.#session.once('connect', () => {
       this.#clear(limit);

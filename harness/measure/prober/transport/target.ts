@@ -1,6 +1,7 @@
 // Derives the connection and the request of a series from its definition.
 import net, { type Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
+import type { ClientIdentity } from '../../../kube/client.ts';
 import type { ProbeDefinition } from '../../../record/events.ts';
 import { hostOf } from '../../../util/host-of-url.ts';
 import type { SeriesSetting } from '../series.ts';
@@ -20,14 +21,17 @@ export function targetOf({ definition, tls }: Pick<SeriesSetting, 'definition' |
       return requestTo(withCredentials(definition, tls), `${pathname}${search}`);
     },
     timeoutMs: definition.timeoutMs,
+    repeats: definition.loginExpires === true,
     ...(definition.expect !== undefined && { expects: definition.expect }),
     // The certificate of an etcd member does not identify an apiserver.
     answererOf: (socket) => (definition.capability === 'etcd' ? undefined : tls.answererOf(socket)),
   };
 }
 
+type Request = Pick<ProbeDefinition, 'url' | 'connection'> & Pick<ClientIdentity, 'headers'>;
+
 /** With the headers that authenticate a request at this moment: credentials are renewed. */
-export function withCredentials(definition: ProbeDefinition, { client }: TlsMaterial): ProbeDefinition {
+export function withCredentials(definition: ProbeDefinition, { client }: TlsMaterial): Request {
   if (!definition.authenticated || !client.headers) return definition;
   return { ...definition, headers: { ...definition.headers, ...client.headers } };
 }
@@ -39,7 +43,7 @@ export function withCredentials(definition: ProbeDefinition, { client }: TlsMate
  * @param method default: POST with a body, else GET
  */
 export function requestTo(
-  { url, connection, headers = {} }: Pick<ProbeDefinition, 'url' | 'connection' | 'headers'>,
+  { url, connection, headers = {} }: Request,
   path: string,
   json?: string,
   method = json === undefined ? 'GET' : 'POST',
@@ -49,7 +53,9 @@ export function requestTo(
     `Host: ${new URL(url).host}`,
     'User-Agent: holdfast',
     `Connection: ${connection === 'new' ? 'close' : 'keep-alive'}`,
-    ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
+    ...Object.entries(headers).flatMap(([name, values]) =>
+      [values].flat().map((value) => `${name}: ${value}`),
+    ),
   ];
   if (json !== undefined) {
     lines.push('Content-Type: application/json', `Content-Length: ${Buffer.byteLength(json)}`);

@@ -47,7 +47,10 @@ export function interruptions(result: ScenarioResult): Interruption[] {
     const names = probes.filter(isIncluded).map(({ name }) => name);
     const own = outages.filter(({ probe }) => names.includes(probe));
     for (const outage of own)
-      if (!found.some((one) => isSame(one, outage))) found.push({ ...outage, what, kind: what });
+      if (
+        !found.some((one) => isSame(one, outage) && (isDeciding(one, result) || !isDeciding(outage, result)))
+      )
+        found.push({ ...outage, what: wording(what, outage), kind: what });
   }
   const services = probes.filter(({ capability }) => capability === 'own').map(({ name }) => name);
   const others = outages.filter(({ probe }) => services.includes(probe));
@@ -81,6 +84,29 @@ function inPods(outages: readonly Episode[], series: string, what: string): Inte
   });
 }
 
-function isSame(one: OutageResult, { startMs, endMs = Infinity }: OutageResult): boolean {
-  return one.startMs <= endMs + APART_MS && startMs <= (one.endMs ?? Infinity) + APART_MS;
+/** It broke a limit, or may have. */
+export function isDeciding(
+  { startMs, endMs = Infinity, lowerMs }: Episode,
+  { checks }: ScenarioResult,
+): boolean {
+  const { moment, measured } = checks.find(({ name }) => name === 'limits-kept') ?? {};
+  return (
+    moment !== undefined &&
+    (moment.fromMs === startMs ||
+      (measured?.lowerMs === lowerMs && startMs < moment.fromMs && moment.fromMs < endMs))
+  );
+}
+
+/** An API that is silent, or that rejects requests, is not known to be down. */
+function wording(what: string, { reason = '' }: Episode): string {
+  if (reason.startsWith('no answer')) return what.replace('was down', 'did not answer');
+  return /^(throttled|credentials|forbidden)/.test(reason)
+    ? what.replace('was down', 'refused requests')
+    : what;
+}
+
+/** One that lasted much longer is another interruption. */
+function isSame(one: OutageResult, { startMs, endMs = Infinity, lowerMs }: OutageResult): boolean {
+  const isLonger = lowerMs > (one.upperMs ?? Infinity) + 2 * APART_MS;
+  return !isLonger && one.startMs <= endMs + APART_MS && startMs <= (one.endMs ?? Infinity) + APART_MS;
 }

@@ -1,6 +1,7 @@
 // All sections of a report: the summary, one section per scenario, and details of the run.
 import { counts, type ScenarioResult } from '../../../judge/result.ts';
 import { byVerdict, type Verdict } from '../../../judge/verdict.ts';
+import { isFullPace, paceInWords } from '../../../model/pace.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { memoize } from '../../../util/remembered.ts';
 import { count, minute, percent, readableTime } from '../../../util/text.ts';
@@ -55,13 +56,16 @@ function computeSections(exact: RunReport): ReportSections {
   const { result, scenarios, topology } = report;
   const { run, verdict, cleanliness } = result;
   const shared = findingsOfAll(result.scenarios.filter(counts));
-  const merged = run.shards?.filter((shard) => shard.run !== undefined).length;
   const [watched] = result.scenarios.filter((one) => one.changes);
+  const { exitCode = 0 } = watched?.command ?? {};
   return {
-    verdict: watched && !isJudged(watched) ? 'watched' : verdict,
-    headline: watched ? run.topology : [headline(report), ...reservations(report)].join('; '),
+    verdict: watched && (!isJudged(watched) || (exitCode !== 0 && verdict === 'pass')) ? 'watched' : verdict,
+    headline: watched
+      ? `${run.topology}${exitCode === 0 ? '' : `; the command failed with exit code ${exitCode}`}`
+      : [headline(report), ...reservations(report)].join('; '),
     about: [
       `Cluster ${run.topology}, Kubernetes ${topology.cluster.kubernetesVersion}, ${minute(run.startedAt)} UTC.`,
+      ...(result.pace && !isFullPace(result.pace) ? [`Pace: ${paceInWords(result.pace)}.`] : []),
       ...(watched ? [] : [{ text: `${cleanliness}: ${RESTORED[cleanliness]}.`, badge: cleanliness }]),
     ],
     summary: watched
@@ -84,19 +88,7 @@ function computeSections(exact: RunReport): ReportSections {
     }),
     run: [
       { ...section('Measurement quality', measurementQuality(report)), isFolded: true },
-      appendix(
-        'Run details',
-        facts(
-          ['Run', run.id, run.shards && `merged from ${merged} of ${count(run.shards.length, 'shard')}`],
-          ['Command', ...run.command.split('\n')],
-          ['Seed', watched ? undefined : String(run.seed)],
-          ['Started', run.startedAt],
-          ['Finished', run.finishedAt ?? 'not finished'],
-          ['holdfast', run.holdfast],
-          ['Provider', run.provider],
-          ['Kubernetes release', run.profileReason],
-        ),
-      ),
+      runDetails(report, watched !== undefined),
       ...clusterSections(result),
       ...(watched
         ? []
@@ -109,6 +101,25 @@ function computeSections(exact: RunReport): ReportSections {
           ]),
     ],
   };
+}
+
+function runDetails({ result }: RunReport, isWatch: boolean): Section {
+  const { run } = result;
+  const merged = run.shards?.filter((shard) => shard.run !== undefined).length;
+  return appendix(
+    'Run details',
+    facts(
+      ['Run', run.id, run.shards && `merged from ${merged} of ${count(run.shards.length, 'shard')}`],
+      ['Command', ...run.command.split('\n')],
+      ['Seed', isWatch ? undefined : String(run.seed)],
+      ['Started', run.startedAt],
+      ['Finished', run.finishedAt ?? 'not finished'],
+      ['holdfast', run.holdfast],
+      ['Pace', result.pace && paceInWords(result.pace)],
+      ['Provider', run.provider],
+      ['Kubernetes release', run.profileReason],
+    ),
+  );
 }
 
 function withReadableResults(report: RunReport): RunReport {

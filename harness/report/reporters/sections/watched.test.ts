@@ -70,11 +70,11 @@ test('without limits, a report says what clients saw and what happened, and judg
   const lanes = report.scenarios[0]?.chart.rows.map(({ name }) => name);
   expect(lanes).toEqual(expect.arrayContaining(['notes', 'changes of cp-1']));
   const text = renderTerminal(report);
-  expect(text).toContain('WATCHED prod\n');
+  expect(text).toContain('WATCHED prod; the command failed with exit code 7\n');
   expect(text).toContain(
-    ' UTC: the API was down for 8.9–9.1 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3. Last note: draining cp-1.\n',
+    ' UTC: the API did not answer for 8.9–9.1 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3. Reason: no answer within 1.0 s. Last note: draining cp-1.\n',
   );
-  expect(text).toMatch(/ UTC: shop was down for up to 200 ms\. Last note: draining cp-1\.\n/);
+  expect(text).toMatch(/ UTC: shop was down for up to 200 ms\. Reason: .* Last note: draining cp-1\.\n/);
   expect(text).toMatch(/Command +\.\/upgrade\.sh\n +exit code 7\n/);
   expect(text).toContain('\nwatch\n');
   // Kept connections failed for the same reason.
@@ -98,15 +98,16 @@ test('each note begins a step, with the outages that began in it', () => {
 
 test('a recorded upgrade: the longest outages have their cause, and each step its cost', () => {
   const lines = renderTerminal(reportOfText(recordedText('v1.33.4-watched-upgrade'))).split('\n');
-  const outages = lines.filter((line) => / UTC: /.test(line));
+  const outages = lines.filter((line) => / UTC: .* Reason: /.test(line));
   expect(outages).toHaveLength(10);
+  expect(outages[0], 'it broke the limit').toContain('17:10:38');
   const upgraded = 'kube-apiserver on 10-10-102-91.master went from v1.33.4 to v1.34.3';
   expect(outages).toEqual(
     expect.arrayContaining([
-      expect.stringContaining(`17:10:38 UTC: the API was down for 4.7–4.9 s while ${upgraded}.`),
+      expect.stringContaining(`17:10:38 UTC: the API was down for 4.4–4.6 s while ${upgraded}.`),
       expect.stringMatching(/^17:12:15 UTC: .* while 10-10-102-91\.master became NotReady\./),
       expect.stringMatching(
-        /^17:16:19 UTC: the API was down again and again .*: 42 of 51 requests failed within 5\.0 s/,
+        /^17:16:19 UTC: the API did not answer again and again .*: 42 of 51 requests failed within 5\.0 s/,
       ),
     ]),
   );
@@ -114,7 +115,7 @@ test('a recorded upgrade: the longest outages have their cause, and each step it
   const steps = lines.filter((line) => line.startsWith('10-10-102-91.master: '));
   expect(steps.map((line) => line.split(/ {2,}/).slice(1))).toEqual([
     ['7.9 s', 'the API was down 4 times, for 1.0–1.8 s in all'],
-    ['1 min 43 s', 'the API was down 5 times, for 7.9–8.9 s in all'],
+    ['1 min 43 s', 'the API was down 5 times, for 7.6–8.6 s in all'],
     ['1 min 12 s', 'the API was down for 700–900 ms'],
     ['1.9 s', 'no outage'],
   ]);
@@ -124,7 +125,7 @@ test('limits are judged', () => {
   const limits = { checks: ['scenario-completed', 'limits-kept'], limits: ['api outage 5s'] };
   const report = reportOf(watchedRun(limits));
   expect(report.result.verdict).toBe('fail');
-  expect(renderTerminal(report)).toContain('FAIL prod\n');
+  expect(renderTerminal(report)).toContain('FAIL prod;');
 });
 
 test('requests with expired credentials are a gap, and no outage, except for services with a login of their own', () => {

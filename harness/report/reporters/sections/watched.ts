@@ -1,12 +1,13 @@
 // The first lines about a cluster that others changed while holdfast measured it: how long clients were without it.
 import type { ScenarioResult } from '../../../judge/result.ts';
+import type { Condition } from '../../../judge/outage-schema.ts';
 import { circumstancesOf, noteAt } from '../../../judge/results/changes.ts';
 import { APISERVER } from '../../../record/cluster-changes.ts';
-import { readableBounds, utcTime } from '../../../util/text.ts';
+import { count, readableBounds, readableTime, utcTime } from '../../../util/text.ts';
 import { changeText } from '../change-text.ts';
 import { apiImpact, isRagged, stretchText, writesSummary } from '../digest.ts';
 import { type Block, facts } from './blocks.ts';
-import { type Interruption, interruptions } from './interruptions.ts';
+import { type Interruption, interruptions, isDeciding } from './interruptions.ts';
 import { notedSteps } from './steps.ts';
 
 /** The table of outages has all of them. */
@@ -17,10 +18,19 @@ const DAY_MS = 24 * 3_600_000;
 
 export function watchedBlocks(result: ScenarioResult): Block[] {
   const all = interruptions(result);
-  const longest = all.toSorted((one, other) => other.lowerMs - one.lowerMs).slice(0, SHOWN_MAX);
-  const lines = all.filter((one) => longest.includes(one)).map((one) => [inWords(one, result)]);
+  const rank = (one: Interruption): number =>
+    isDeciding(one, result) ? Number.MAX_SAFE_INTEGER : one.lowerMs;
+  const longest = all.toSorted((one, other) => rank(other) - rank(one)).slice(0, SHOWN_MAX);
+  const lines = all
+    .filter((one) => longest.includes(one))
+    .sort((one, other) => Number(isDeciding(other, result)) - Number(isDeciding(one, result)))
+    .map((one) => [inWords(one, result)]);
   if (all.length === 0) lines.push(['Clients saw no outage.']);
   if (all.length > SHOWN_MAX) lines.push([`And ${all.length - SHOWN_MAX} shorter ones.`]);
+  const conditions = (result.conditions ?? [])
+    .toSorted((one, other) => other.lengthMs - one.lengthMs)
+    .slice(0, SHOWN_MAX);
+  lines.push(...conditions.map((one) => [`${timeOf(one, result)}: ${conditionText(one)}.`]));
   const limits = result.checks.find(({ name }) => name === 'limits-kept');
   const { line, exitCode } = result.command ?? {};
   return [
@@ -37,17 +47,31 @@ export function watchedBlocks(result: ScenarioResult): Block[] {
 
 /** "12:04:31 UTC: the API was down for 9.1–9.3 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3." */
 function inWords(outage: Interruption, result: ScenarioResult): string {
-  const { what, startMs, lowerMs, upperMs, isService } = outage;
+  const { what, reason, lowerMs, upperMs, isService } = outage;
   const all = result.changes ?? [];
   const relevant = isService ? all.filter(({ program }) => program !== APISERVER) : all;
   const { when, changes = [] } = circumstancesOf(outage, relevant) ?? {};
   const note = noteAt(outage, all);
   const last = note === undefined ? '' : ` Last note: ${note}.`;
   const meanwhile = when === undefined ? '' : ` ${when} ${changes.map(changeText).join(' and ')}`;
-  const { startedAt, startedAtMs, finishedAtMs = Infinity } = result;
   const stretch = isRagged(outage) ? outage.stretch : undefined;
   const length = stretch ? 'again and again' : `for ${readableBounds(lowerMs, upperMs)}`;
   const details = stretch ? `: ${stretchText(stretch, outage)}` : '';
+  return `${timeOf(outage, result)}: ${what} ${length}${meanwhile}${details}.${reason ? ` Reason: ${reason.replace(/\.$/, '')}.` : ''}${last}`;
+}
+
+function timeOf(
+  { startMs }: { readonly startMs: number },
+  { startedAt, startedAtMs, finishedAtMs = Infinity }: ScenarioResult,
+): string {
   const at = utcTime(Date.parse(startedAt) + startMs - startedAtMs);
-  return `${finishedAtMs - startedAtMs < DAY_MS ? at.slice(11) : at}: ${what} ${length}${meanwhile}${details}.${last}`;
+  return finishedAtMs - startedAtMs < DAY_MS ? at.slice(11) : at;
+}
+
+function conditionText({ kind, lengthMs, hosts, requests, reason }: Condition): string {
+  const time = readableTime(lengthMs);
+  if (kind === 'throttled' || kind === 'slow')
+    return `${count(requests, 'request')} ${requests === 1 ? `was ${kind}` : `were ${kind} within ${time}`} (${reason})`;
+  const who = hosts.length === 0 ? 'an apiserver' : `the apiserver on ${hosts.join(', ')}`;
+  return `${who} was ${kind.replace('-', ' ')}${lengthMs > 0 ? ` for at least ${time}` : ''} (${reason})`;
 }

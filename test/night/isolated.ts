@@ -1,20 +1,20 @@
-// The part `remedies` of the night. Its tests get namespaces of their own, so that no packet, file or process of theirs reaches this machine.
+// Runs a project of vitest with real programs. Its tests get namespaces of their own, so that no packet, file or process of theirs reaches this machine.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import Docker from 'dockerode';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { copyFromImage } from '../../../fixtures/release-mirror/build-mirror.ts';
-import { imageSpecs } from '../../../harness/lab/images/catalogue.ts';
-import { ensureNamed } from '../../../harness/lab/images/ensure-images.ts';
-import { planImages, plannedImage } from '../../../harness/lab/images/plan.ts';
-import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
-import { imageLogFolder, prepareImages, withEngine } from '../../../harness/run/labs/prepare-images.ts';
-import { phaseInLines, silentProgress } from '../../../harness/util/progress.ts';
-import { vitest } from '../../runner/part.ts';
-import { runProgram } from '../../support/program.ts';
-import { programPath } from '../../night/programs.ts';
+import { copyFromImage } from '../../fixtures/release-mirror/build-mirror.ts';
+import { imageSpecs } from '../../harness/lab/images/catalogue.ts';
+import { ensureNamed } from '../../harness/lab/images/ensure-images.ts';
+import { planImages, plannedImage } from '../../harness/lab/images/plan.ts';
+import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
+import { imageLogFolder, prepareImages, withEngine } from '../../harness/run/labs/prepare-images.ts';
+import { phaseInLines, silentProgress } from '../../harness/util/progress.ts';
+import { vitest } from '../runner/part.ts';
+import { runProgram } from '../support/program.ts';
+import { programPath } from './programs.ts';
 
 const ISOLATED = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
 /** Changes of /etc go to a tmpfs. Without a resolv.conf, DNS queries stay on loopback. */
@@ -41,12 +41,8 @@ await runProgram(async ({ signal }) => {
       };
       await ensureNamed(options, ['kubernetes']);
       const plan = await planImages(imageSpecs(DEFAULT_PROFILE));
-      await copyFromImage(
-        options.docker,
-        plannedImage(plan, 'kubernetes').tag,
-        'kube-apiserver',
-        join(folder, 'kube-apiserver'),
-      );
+      for (const name of ['kube-apiserver', 'kubectl'])
+        await copyFromImage(options.docker, plannedImage(plan, 'kubernetes').tag, name, join(folder, name));
       await copyFromImage(
         options.docker,
         plannedImage(plan, 'host').tag,
@@ -59,7 +55,14 @@ await runProgram(async ({ signal }) => {
       HOLDFAST_TEST_PROGRAMS: folder,
       HOLDFAST_TEST_KUBE_VIP: programPath('kube-vip'),
     };
-    const words = [...ISOLATED, 'sh', '-c', PREPARE, 'sh', ...vitest('remedies', ...process.argv.slice(2))];
+    const words = [
+      ...ISOLATED,
+      'sh',
+      '-c',
+      PREPARE,
+      'sh',
+      ...vitest(process.argv[2] ?? '', ...process.argv.slice(3)),
+    ];
     const [exitCode] = await once(
       spawn('unshare', words, { env, signal, killSignal: 'SIGKILL', stdio: 'inherit' }),
       'exit',

@@ -1,0 +1,51 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { loadTopology } from '../../config/read-topology.ts';
+import { atPace, baselineLines, findPace } from './baseline.ts';
+import { selectProbes } from './selection.ts';
+
+/** A server that works on one request at a time. */
+const server = (roundTripMs: number, workMs: number) => (atOnce: number) =>
+  Promise.resolve(
+    Array.from({ length: atOnce }, (_, index) => ({
+      roundTripMs,
+      usualMs: 3 * roundTripMs + (index + 1) * workMs,
+    })),
+  );
+
+test.each([
+  ['near and fast', server(1, 5), { intervalMs: 100, timeoutMs: 1_000 }],
+  ['far away', server(600, 5), { intervalMs: 100, timeoutMs: 4_000 }],
+  ['slow', server(1, 400), { intervalMs: 2_000, timeoutMs: 7_000 }],
+])('the pace for a cluster that is %s', async (_, time, pace) => {
+  expect(await findPace(time, {})).toMatchObject(pace);
+  expect(await findPace(time, { intervalMs: 50, timeoutMs: 9_000 })).toMatchObject({
+    intervalMs: 50,
+    timeoutMs: 9_000,
+  });
+});
+
+test('without an answer there is no pace', async () => {
+  expect(await findPace(() => Promise.resolve([]), {})).toBeUndefined();
+});
+
+const { topology } = loadTopology('reference');
+
+test.each([100, 500, 2_000])('the manual has the cost of a watch with an interval of %d ms', (intervalMs) => {
+  const pace = { intervalMs, timeoutMs: 1_000, roundTripMs: 1, usualMs: 5 };
+  const series = selectProbes({ topology, readOnly: { collection: '/services', name: 'one' } }).map((one) =>
+    atPace(one, pace),
+  );
+  const [, requests, handshakes] =
+    /([\d.]+) requests .*, ([\d.]+) of them/.exec(baselineLines(series, pace).join()) ?? [];
+  expect(readFileSync(new URL('../../../docs/watch.md', import.meta.url), 'utf8')).toMatch(
+    new RegExp(`\\| ${requests} +\\| ${handshakes} +\\|`),
+  );
+});
+
+test('writes to a distant cluster do not queue', () => {
+  const pace = { intervalMs: 100, timeoutMs: 4_000, roundTripMs: 600, usualMs: 1_800 };
+  expect(
+    selectProbes({ topology }, { only: ['api-write'] }).map((one) => atPace(one, pace).intervalMs),
+  ).toEqual([1_200]);
+});

@@ -1,0 +1,92 @@
+// Finds the pace that a cluster carries, and applies it to series.
+import type { Host } from '../../hosts/host.ts';
+import { FULL_PACE, type Pace, paceInWords, type PaceRequest } from '../../model/pace.ts';
+import type { ProbeDefinition } from '../../record/observations.ts';
+
+export type Timing = Pick<Pace, 'roundTripMs' | 'usualMs'>;
+/** Sends so many requests at once, each on a new connection. Leaves out those without an answer. */
+type Timer = (atOnce: number) => Promise<readonly Timing[]>;
+
+export const BASELINE_TIMEOUT_MS = 15_000;
+/** A cluster that answers faster carries the full pace. */
+const FAST_MS = 200;
+const BURST = 8;
+const INTERVALS_MS = [100, 200, 500, 1_000, 2_000];
+const SLOWEST_MS = 5_000;
+/** All series together cost about two new connections in each interval, and may take half of the capacity. */
+const COSTS_PER_INTERVAL = 4;
+const LONGEST_MS = 60_000;
+
+/** Requests to a distant cluster take as long together as alone; those to a slow one queue. undefined without any answer. */
+export async function findPace(time: Timer, wanted: PaceRequest): Promise<Pace | undefined> {
+  const timings = [...(await time(1)), ...(await time(1)), ...(await time(1))];
+  const [best] = timings.toSorted((one, other) => one.usualMs - other.usualMs);
+  if (!best) return undefined;
+  const burst = best.usualMs > FAST_MS ? await time(BURST) : [];
+  const slowestMs = Math.max(best.usualMs, ...burst.map(({ usualMs }) => usualMs));
+  const neededMs = (COSTS_PER_INTERVAL * (slowestMs - best.usualMs)) / (BURST - 1);
+  return {
+    roundTripMs: Math.ceil(best.roundTripMs),
+    usualMs: Math.ceil(best.usualMs),
+    intervalMs: wanted.intervalMs ?? INTERVALS_MS.find((one) => one >= neededMs) ?? SLOWEST_MS,
+    timeoutMs: wanted.timeoutMs ?? 1000 * Math.max(1, Math.ceil((2 * slowestMs) / 1000)),
+  };
+}
+
+const CURL = `for _ in $(seq "$1"); do curl -gsk -m ${BASELINE_TIMEOUT_MS / 1000} -o /dev/null -w '%{http_code} %{time_pretransfer} %{time_total}\\n' "$2" & done; wait`;
+
+/** Any status is an answer. */
+export function timerOn(observer: Host, url: string): Timer {
+  return async (atOnce) => {
+    const { stdout } = await observer.run(['sh', '-c', CURL, 'sh', String(atOnce), url]);
+    return stdout
+      .replaceAll(',', '.')
+      .split('\n')
+      .flatMap((line) => {
+        const [status = 0, sentS = 0, totalS = 0] = line.split(' ').map(Number);
+        return status > 0 ? { roundTripMs: 1000 * (totalS - sentS), usualMs: 1000 * totalS } : [];
+      });
+  };
+}
+
+export function atPace(series: ProbeDefinition, pace: Pace): ProbeDefinition {
+  const { capability, task, slowMs } = series;
+  if (capability === 'control') return series;
+  // These have a pace of their own, which only a slower one overrides.
+  if (capability === 'own' || task === 'new-pod')
+    return {
+      ...series,
+      intervalMs:
+        pace.intervalMs > FULL_PACE.intervalMs
+          ? Math.max(series.intervalMs, pace.intervalMs)
+          : series.intervalMs,
+      timeoutMs: series.timeoutMs + Math.max(0, pace.timeoutMs - FULL_PACE.timeoutMs),
+    };
+  const scaled = (key: keyof typeof FULL_PACE): number =>
+    Math.min(LONGEST_MS, (series[key] * pace[key]) / FULL_PACE[key]);
+  return {
+    ...series,
+    // Each write waits for the one before.
+    intervalMs: Math.max(scaled('intervalMs'), task === 'append' ? 2 * pace.roundTripMs : 0),
+    timeoutMs: scaled('timeoutMs'),
+    ...(slowMs !== undefined && { slowMs: pace.timeoutMs }),
+    usualMs: pace.usualMs,
+  };
+}
+
+/** What is measured, and what that costs the API. */
+export function baselineLines(definitions: readonly ProbeDefinition[], pace: Pace): readonly string[] {
+  const ofApi = definitions.filter(
+    ({ capability, task }) => capability.startsWith('api') && task !== 'follow' && task !== 'watch',
+  );
+  const perS = (some: readonly ProbeDefinition[]): number =>
+    Number(some.reduce((sum, { intervalMs }) => sum + 1000 / intervalMs, 0).toPrecision(2));
+  const subjects = new Set(
+    definitions.map(({ capability, name }) => (capability === 'own' ? name : capability)),
+  );
+  subjects.delete('control');
+  return [
+    `can measure: ${[...subjects].join(', ')}`,
+    `${paceInWords(pace)}: ${perS(ofApi)} requests a second to the API, ${perS(ofApi.filter(({ connection }) => connection === 'new'))} of them on new connections`,
+  ];
+}

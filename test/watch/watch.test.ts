@@ -1,0 +1,202 @@
+// holdfast watch against real apiservers: draining, far away, frozen, rejecting a login; and its kubeconfig beside kubectl's.
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { runResultSchema } from '../../harness/judge/result.ts';
+import { longestOf } from '../../harness/judge/timelines/series.ts';
+import { sendTo } from '../../harness/kube/calls.ts';
+import { openAccess } from '../../harness/kube/login/access.ts';
+import { type Running, TOKEN } from '../advice/real/programs.ts';
+import { startHoldfast } from '../clusters/holdfast-command.ts';
+import {
+  FOLDER,
+  kubeconfigText,
+  kubectl,
+  PEM,
+  startApiserver,
+  startEtcd,
+  startRelay,
+  stored,
+} from './cluster.ts';
+
+const [FIRST, SECOND] = [7001, 7002];
+const DIRECT = `https://127.0.0.1:${FIRST}`;
+const ADMIN = `token: ${TOKEN}`;
+const running: Running[] = [];
+
+beforeAll(async () => {
+  running.push(startEtcd(), await startApiserver(FIRST, ['member']));
+  const admin = stored(kubeconfigText(DIRECT, ADMIN));
+  for (const what of [
+    'namespace team',
+    'role pods --verb=get,list,watch --resource=pods',
+    'rolebinding pods --role=pods --user=member',
+  ])
+    kubectl(admin, `create ${what}`);
+});
+afterAll(() => Promise.all(running.map(({ stop }) => stop())));
+
+/** @param meanwhile without it, the flags have to end the watch */
+async function watch(config: string, flags: readonly string[], meanwhile?: () => Promise<unknown>) {
+  const reports = mkdtempSync(`${FOLDER}/reports-`);
+  const { child, said, ended } = startHoldfast(
+    `${FOLDER}/state`,
+    'watch',
+    '--kubeconfig',
+    stored(config),
+    '--reports',
+    reports,
+    ...flags,
+  );
+  if (meanwhile) {
+    await said('end with Ctrl-C');
+    await sleep(3_000);
+    await meanwhile().finally(() => sleep(5_000).then(() => child.kill('SIGHUP')));
+  }
+  const { exitCode, stdout, stderr } = await ended;
+  const output = `${stderr}${stdout}`;
+  console.log(output);
+  const { scenarios, pace } = runResultSchema.parse(
+    JSON.parse(readFileSync(`${reports}/latest/result.json`, 'utf8')),
+  );
+  const outages = scenarios.flatMap((one) => one.outages).filter(({ probe }) => probe !== 'api-readyz');
+  return { exitCode, text: output.replaceAll(/\s+/g, ' '), outages, pace };
+}
+
+test('an apiserver that drains for 20 s behind a balancer costs nothing', async () => {
+  const second = await startApiserver(
+    SECOND,
+    [],
+    '--shutdown-delay-duration=20s',
+    '--shutdown-watch-termination-grace-period=1s',
+  );
+  onTestFinished(second.stop);
+  // So that all kept connections lead there.
+  const relay = await startRelay([SECOND]);
+  const { exitCode, text, outages } = await watch(
+    kubeconfigText(relay.url, ADMIN),
+    ['--limit', 'api outage 1s'],
+    async () => {
+      relay.ports = [FIRST, SECOND];
+      second.child.kill('SIGTERM');
+      await sleep(2_000);
+      relay.ports = [FIRST];
+      await once(second.child, 'exit');
+    },
+  );
+  expect(outages).toEqual([]);
+  expect(text).toMatch(/no outage.*draining for at least (19|20)\.\d s \(HTTP 500: \[-\]shutdown failed\)/);
+  expect(exitCode).toBe(0);
+});
+
+test('a round trip of 600 ms is no outage', async () => {
+  const { url } = await startRelay([FIRST], 600);
+  const { exitCode, text, outages, pace } = await watch(kubeconfigText(url, ADMIN), [
+    '--for',
+    '10s',
+    '--limit',
+    'api outage 1s',
+  ]);
+  expect([outages, exitCode]).toEqual([[], 0]);
+  expect(pace?.roundTripMs).toBeGreaterThanOrEqual(595);
+  expect(text).not.toMatch(/not measured|not recorded/);
+});
+
+test.each([
+  [0, []],
+  [600, []],
+  [0, ['--interval', '2s']],
+])(
+  'nine seconds of SIGSTOP are within the bounds, at a round trip of %d ms with %j',
+  async (roundTripMs, flags) => {
+    const { url } = await startRelay([FIRST], roundTripMs);
+    const { exitCode, text, outages } = await watch(
+      kubeconfigText(url, ADMIN),
+      [...flags, '--limit', 'api outage 3s'],
+      async () => {
+        running[1]?.child.kill('SIGSTOP');
+        await sleep(9_000);
+        running[1]?.child.kill('SIGCONT');
+      },
+    );
+    const outage = longestOf(outages.filter(({ probe }) => probe === 'api-vip-new'));
+    expect(outage?.lowerMs).toBeLessThanOrEqual(9_000);
+    expect(outage?.upperMs).toBeGreaterThanOrEqual(9_000);
+    expect(text).toContain('the API did not answer for');
+    expect(exitCode).toBe(1);
+  },
+);
+
+test('a user with one namespace sees that the login was rejected for six seconds', async () => {
+  onTestFinished((await startApiserver(SECOND, [])).stop);
+  const relay = await startRelay([FIRST]);
+  const { exitCode, text } = await watch(
+    kubeconfigText(relay.url, 'token: member'),
+    ['--limit', 'api outage 3s'],
+    async () => {
+      relay.ports = [SECOND];
+      await sleep(6_000);
+      relay.ports = [FIRST];
+    },
+  );
+  expect(text).toContain('can measure: api, api-read, api-watch');
+  expect(text).toMatch(/the API refused requests for 5\.\d–6\.\d s\. Reason: credentials rejected, HTTP 401/);
+  expect(exitCode).toBe(1);
+});
+
+describe('a kubeconfig means the same as for kubectl', () => {
+  const plain = kubeconfigText(DIRECT, 'token: member');
+  const exec = (command: string): string =>
+    `exec: {apiVersion: client.authentication.k8s.io/v1, command: ${command}, interactiveMode: Never, provideClusterInfo: true}`;
+  const extension = 'extensions: [{name: client.authentication.k8s.io/exec, extension: {token: member}}]';
+  const certificate = 'client-certificate: own.pem, client-key: own.pem';
+  const plugin = `#!${process.execPath}
+    const { spec: { cluster }, ...rest } = JSON.parse(process.env.KUBERNETES_EXEC_INFO);
+    console.log(JSON.stringify({ ...rest, status: cluster['certificate-authority-data'] && cluster.config }));`;
+  const files = {
+    'an unused context without a cluster': `${plain}- {name: typo, context: {cluster: "", user: ""}}\n`,
+    'a repeated key': `current-context: gone\n${plain}`,
+    'a closing ---': `${plain}---\n`,
+    'UTF-16': Buffer.from(`\uFEFF${plain}`, 'utf16le'),
+    'a merge key': kubeconfigText(DIRECT, '<<: {token: member}'),
+    'a server without a scheme': plain.replace('https://', ''),
+    'a file with the token': kubeconfigText(DIRECT, 'tokenFile: token'),
+    impersonation: kubeconfigText(
+      DIRECT,
+      `${ADMIN}, as: other, as-uid: "7", as-groups: [a, b], as-user-extra: {example.com/scope: [c, d]}`,
+    ),
+    'a token beside a plugin': kubeconfigText(DIRECT, `token: member, ${exec('/bin/false')}`),
+    'a certificate beside a plugin': kubeconfigText(DIRECT, `${certificate}, ${exec('/bin/false')}`),
+    'a plugin that needs the cluster': kubeconfigText(
+      DIRECT,
+      exec('./plugin'),
+      `certificate-authority: own.pem, ${extension}`,
+    ),
+    'another name of the server': kubeconfigText(
+      `https://127.0.0.2:${FIRST}`,
+      certificate,
+      `certificate-authority: ${PEM}, tls-server-name: kubernetes`,
+    ),
+  };
+
+  test.each(Object.entries(files))('%s', async (_, content) => {
+    writeFileSync(`${FOLDER}/plugin`, plugin, { mode: 0o755 });
+    writeFileSync(`${FOLDER}/token`, 'member\n');
+    const kubeconfig = stored(content);
+    const { status } = JSON.parse(kubectl(kubeconfig, 'auth whoami -o json')) as { status: unknown };
+    const access = await openAccess({ kubeconfig });
+    onTestFinished(() => access.close());
+    expect(
+      await sendTo(access.client, 'POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {}),
+    ).toHaveProperty('status', status);
+  });
+
+  test('the probes have the groups too', async () => {
+    const { text } = await watch(
+      kubeconfigText(DIRECT, `${ADMIN}, as: other, as-groups: [a, "system:masters"]`),
+      ['--for', '1s'],
+    );
+    expect(text).not.toMatch(/not measured|not recorded|forbidden/);
+  });
+});
