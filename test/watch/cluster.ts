@@ -14,6 +14,7 @@ export function startEtcd(): Running {
   const request =
     'req -x509 -newkey rsa:2048 -nodes -subj /CN=owner -addext subjectAltName=DNS:kubernetes,IP:127.0.0.1 -keyout -';
   writeFileSync(PEM, execFileSync('openssl', request.split(' '), { stdio: 'pipe' }));
+  writeFileSync('/etc/hosts', '127.0.0.1 localhost\n');
   return start([`${PROGRAMS}/etcd`, '--data-dir', `${FOLDER}/etcd`]);
 }
 
