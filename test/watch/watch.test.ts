@@ -160,7 +160,6 @@ describe('a kubeconfig means the same as for kubectl', () => {
     'a closing ---': `${plain}---\n`,
     'UTF-16': Buffer.from(`\uFEFF${plain}`, 'utf16le'),
     'a merge key': kubeconfigText(DIRECT, '<<: {token: member}'),
-    'a server without a scheme': plain.replace('https://', ''),
     'a file with the token': kubeconfigText(DIRECT, 'tokenFile: token'),
     impersonation: kubeconfigText(
       DIRECT,

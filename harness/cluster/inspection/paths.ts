@@ -12,10 +12,10 @@ type Wanted = Omit<NetworkPath, 'isOpen'>;
 
 /**
  * Prints the targets that are closed: "address:port" to two connections, "address" to packets of full size while small ones arrive and
- * no router reports a limit.
+ * no router reports a limit. Without TLS, because curl reports no connection after a failed handshake.
  */
 const SCRIPT = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
-connects() { curl -gsk --noproxy '*' -m 2 -o /dev/null -w '%{time_connect}' "https://$1/version" | grep -q '[1-9]'; }
+connects() { curl -gs --noproxy '*' -m 2 -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
 carries() {
   ping -c 1 -W 1 "$1" > /dev/null 2>&1 || return 0
   mtu=$(cat "/sys/class/net/$(ip route get "$1" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')/mtu") || return 0

@@ -188,10 +188,7 @@ function requireContext(config: KubeConfig, files: string): void {
 export function apiServerOf(config: KubeConfig): ApiServer {
   const { currentContext: context } = config;
   const cluster = config.getCurrentCluster();
-  const written = cluster?.server ?? '';
-  // With settings for TLS, kubectl adds the scheme.
-  const hasTls = cluster?.caData ?? cluster?.caFile ?? cluster?.skipTLSVerify;
-  const server = written.includes('://') || !hasTls ? written : `https://${written}`;
+  const server = cluster?.server ?? '';
   const url = URL.canParse(server) ? new URL(server) : undefined;
   if (!cluster || url?.protocol !== 'https:') {
     throw new UsageError(`context ${context}: the server must be an https URL, not ${server}`);
