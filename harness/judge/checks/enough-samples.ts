@@ -84,7 +84,9 @@ function coverageOf({ definition, samples }: Series, sampler: Sampler, mayBeginL
   const { intervalMs, timeoutMs } = definition;
   // Among the changes of others, each series in a pod begins with its first success.
   const firstMs = mayBeginLate && sampler.from !== undefined ? samples[0]?.atMs : undefined;
-  const startMs = firstMs ?? sampler.startedMs;
+  // The prober warms up with one request, which takes seconds at a distance. Nothing happens before the first samples.
+  const warmMs = Math.min(samples[0]?.atMs ?? Infinity, sampler.startedMs + timeoutMs);
+  const startMs = firstMs ?? (definition.usualMs === undefined ? sampler.startedMs : warmMs);
   // While the prober stops, it waits for pending samples and starts no new ones.
   const endMs = Math.max(samples.at(-1)?.atMs ?? 0, sampler.dueUntilMs - timeoutMs);
   const gaps = samples.map(({ atMs }, index): Span => {
