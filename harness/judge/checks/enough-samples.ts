@@ -81,12 +81,15 @@ interface Coverage {
 }
 
 function coverageOf({ definition, samples }: Series, sampler: Sampler, mayBeginLate = false): Coverage {
-  const { intervalMs, timeoutMs } = definition;
+  const { intervalMs } = definition;
+  // The control series starts and ends with those of the API.
+  const paced = sampler.series.find((one) => one.definition.usualMs !== undefined)?.definition;
+  const timeoutMs = Math.max(definition.timeoutMs, paced?.timeoutMs ?? 0);
   // Among the changes of others, each series in a pod begins with its first success.
   const firstMs = mayBeginLate && sampler.from !== undefined ? samples[0]?.atMs : undefined;
   // The prober warms up with one request, which takes seconds at a distance. Nothing happens before the first samples.
   const warmMs = Math.min(samples[0]?.atMs ?? Infinity, sampler.startedMs + timeoutMs);
-  const startMs = firstMs ?? (definition.usualMs === undefined ? sampler.startedMs : warmMs);
+  const startMs = firstMs ?? (paced ? warmMs : sampler.startedMs);
   // While the prober stops, it waits for pending samples and starts no new ones.
   const endMs = Math.max(samples.at(-1)?.atMs ?? 0, sampler.dueUntilMs - timeoutMs);
   const gaps = samples.map(({ atMs }, index): Span => {
