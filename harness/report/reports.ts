@@ -56,6 +56,7 @@ const OF_THE_RUN: ReadonlySet<JournalEvent['type']> = new Set<JournalEvent['type
   'step.finished',
   'step.failed',
   'lab.ready',
+  'baseline',
   'vrrp.configured',
   'scenario.started',
   'scenario.finished',
