@@ -141,7 +141,7 @@ test('memory-pressure on a machine takes what is available, except for the rest'
     `while [ "$1" != -c ]; do shift; done
 setsid sh -c "$(printf '%s' "$2" | sed 's/\\$\\$/$/g')" > /dev/null 2>&1 &
 for tenth in $(seq 400); do
-  held=$(ps -o rss= -g $! | awk '{ sum += $1 } END { print sum }')
+  held=$(ps -o rss= -g $! | awk '{ sum += $1 } END { print sum + 0 }')
   [ "$held" -lt ${(availableMiB - leftMiB) * 1024} ] || break; sleep 0.1
 done
 kill -- -$!; echo "held $held"`,
