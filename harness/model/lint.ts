@@ -94,7 +94,9 @@ export function lintTopology(topology: Description): LintFinding[] {
 
 /** Reports an etcd cluster that tolerates no failure, or has a member that adds no tolerance. */
 export function etcdFindings(topology: Description): LintFinding[] {
-  return lintMemberCount(hostsWithRole(topology, 'etcd').length);
+  const members = hostsWithRole(topology, 'etcd').length;
+  // It is elsewhere, or another database.
+  return members === 0 ? [] : lintMemberCount(members);
 }
 
 export function lintMemberCount(members: number): LintFinding[] {

@@ -60,8 +60,12 @@ export async function inspectThroughApi(
   return { apiservers, programs, users, dnsNodes: dns, nodes: described };
 }
 
-/** Of a lab or an attached cluster. */
-export async function findDefects(cluster: Cluster, coverage: Coverage): Promise<Inspection> {
+/** Of a lab or an attached cluster. @param mostWorkers whose hosts are read */
+export async function findDefects(
+  cluster: Cluster,
+  coverage: Coverage,
+  mostWorkers = MOST_WORKERS,
+): Promise<Inspection> {
   const { topology, credentials, lab } = cluster;
   const { apiPort: port, endpointName = topology.vip.address } = topology.cluster;
   const access: ApiserverAccess = {
@@ -73,7 +77,7 @@ export async function findDefects(cluster: Cluster, coverage: Coverage): Promise
   const instances = await coverage.part('keepalived', () => cluster.vrrpInstances());
   const [throughApi, onHosts, holders] = await Promise.all([
     readNodes(cluster, coverage).then((nodes) => inspectThroughApi(access, nodes, coverage)),
-    inspectHosts(cluster, instances ?? [], coverage),
+    inspectHosts(cluster, instances ?? [], coverage, mostWorkers),
     hasVipHolder(topology) ? cluster.vipHolders() : [],
   ]);
   const isRead = ({ host }: { readonly host: string }): boolean =>
@@ -101,11 +105,12 @@ async function inspectHosts(
   { lab, topology }: Cluster,
   instances: readonly VrrpInstance[],
   coverage: Coverage,
+  mostWorkers: number,
 ): Promise<Pick<Inspected, 'hosts' | 'paths'>> {
   const workers = topology.hosts.filter(({ roles }) => roles.every((role) => role === 'node'));
   const chosen = [
     ...topology.hosts.filter((plan) => !workers.includes(plan)),
-    ...sampleOf(workers, MOST_WORKERS),
+    ...sampleOf(workers, mostWorkers),
   ];
   const peers = coverage.part('the paths between the members of etcd', () => etcdPeers(lab));
   const reading = chosen.map(({ name }) =>
@@ -129,9 +134,8 @@ async function inspectHosts(
   const hosts = (await Promise.all(reading)).flatMap((one) => one ?? []);
   const paths = (await Promise.all(trying)).flatMap((some) => some ?? []);
   const read = rowOf(topology).configuresEachBoot ? 'flags and files' : 'flags, files and the next boot';
-  coverage.checked.push(
-    `${read} of ${sampleInWords(hosts.length, topology.hosts.length, 'host')}; ${count(paths.length, 'path')} between them`,
-  );
+  const which = `${hosts.length < chosen.length ? `${hosts.length} of ` : ''}${sampleInWords(chosen.length, topology.hosts.length, 'host')}`;
+  coverage.checked.push(`${read} of ${which}; ${count(paths.length, 'path')} between them`);
   if (rowOf(topology).configuresEachBoot)
     coverage.needsAccess.push(
       `the next boot: needs the configuration that ${topology.cluster.distribution ?? ''} applies at each boot`,
@@ -146,7 +150,8 @@ export async function withDefects(lab: Lab, note: (text: string) => void): Promi
   const { topology } = lab.descriptor;
   const coverage = new Coverage();
   const found = await coverage.part('hidden defects', () =>
-    withCluster(lab, (cluster) => findDefects(cluster, coverage)),
+    // A fault may restart any worker.
+    withCluster(lab, (cluster) => findDefects(cluster, coverage, Infinity)),
   );
   for (const text of coverage.notChecked) note(`not checked: ${text}`);
   const defects = found?.defects.filter(({ severity }) => severity !== 'note');

@@ -165,10 +165,10 @@ async function openAndAttach(access: PodAccess, flags: AttachFlags, progress: Pr
 }
 
 function report(
-  { discovery, runId, defects }: Awaited<ReturnType<typeof attach>>,
+  { discovery, runId, defects, notChecked }: Awaited<ReturnType<typeof attach>>,
   { output }: AttachFlags,
 ): void {
-  const limits = limitsOf(discovery);
+  const limits = [...notChecked, ...limitsOf(discovery)];
   const value = { run: runId, topology: attachedJson(discovery.topology), limits, defects };
   print(output, value, describe(discovery, limits, defects).join('\n'));
 }

@@ -7,7 +7,8 @@ import { sectionsOf } from '../sections.ts';
 const PROGRAMS = 'kube-apiserver|kube-controller-manager|kube-scheduler|kubelet|etcd';
 /** Beside those in use: an expired one locks out those who could repair the cluster. */
 const KUBECONFIGS = '/etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf';
-/** k3s runs everything in one process, which has no flags for these files. */
+/** k3s and MicroK8s run everything in one process, which has no flags for these files. */
+const MICROK8S = '/var/snap/microk8s/current/certs';
 const K3S = '/var/lib/rancher/k3s/server/tls';
 
 /**
@@ -29,7 +30,7 @@ for pid in $(pgrep -f '^([^ ]*/)?(${PROGRAMS})( |$)'); do
   paths=$({ tr '\\0' '\\n' < "/proc/$pid/cmdline"; tr '\\0' '\\n' < "/proc/$pid/environ" | grep '^ETCD_'; } 2> /dev/null | grep -oE '(^|=)/[^,]+' | sed 's/^=//' | sort -u)
   for path in $paths; do show "/proc/$pid/root" "$path"; done
 done
-for path in ${KUBECONFIGS} ${K3S}/*.crt ${K3S}/etcd/*.crt; do show '' "$path"; done`;
+for path in ${KUBECONFIGS} ${K3S}/*.crt ${K3S}/etcd/*.crt ${MICROK8S}/*.crt; do show '' "$path"; done`;
 
 export async function certificatesOn(host: Host): Promise<readonly UsedCertificate[]> {
   const { stdout } = await host.run(['sh', '-s'], { stdin: SCRIPT, timeoutMs: 30_000 });

@@ -26,6 +26,7 @@ export async function attach(
   readonly discovery: Discovery;
   readonly runId: string;
   readonly defects: readonly Defect[] | undefined;
+  readonly notChecked: readonly string[];
 }> {
   const provider = new InventoryProvider();
   const records = (await provider.list()).filter(({ topology }) => !topology.cluster.isLab);
@@ -59,11 +60,12 @@ export async function attach(
   };
   await provider.adopt(descriptor);
   if (isThroughPods(inventory)) await keepAccess(reached.hosts);
+  const notChecked: string[] = [];
   // They are not stored: each run looks again.
   const { cluster } = await withLab({ attach: () => provider.attach(descriptor) }, (lab) =>
-    withDefects(lab, () => undefined),
+    withDefects(lab, (text) => notChecked.push(text)),
   );
-  return { discovery, runId, defects: cluster.defects };
+  return { notChecked, discovery, runId, defects: cluster.defects };
 }
 
 /** The build target of the prober (harness/util/processes/bundle.ts). */

@@ -5,7 +5,7 @@ import { atPace, baselineLines, findPace, timerOn } from '../../measure/probes/b
 import { selectProbes } from '../../measure/probes/selection.ts';
 import { endpointUrl, releaseOf } from '../../model/facts.ts';
 import { withDefects } from '../defects.ts';
-import { isFullPace, type Pace } from '../../model/pace.ts';
+import { FULL_PACE, isFullPace, type Pace } from '../../model/pace.ts';
 import type { Frame } from '../experiment.ts';
 import { type CompleteRequest, previewRequestOf } from '../options/complete-request.ts';
 import { requirePossible } from '../scenario-preview.ts';
@@ -53,7 +53,11 @@ export async function takeBaseline(
 ): Promise<Pace | undefined> {
   const time = timerOn(observer, `${endpointUrl(topology)}${releaseOf(topology).readyPath}`);
   const pace = await findPace(time, request);
-  if (!pace) return undefined;
+  if (!pace) {
+    const { intervalMs = FULL_PACE.intervalMs, timeoutMs = FULL_PACE.timeoutMs } = request;
+    const wanted = { intervalMs, timeoutMs, roundTripMs: 0, usualMs: 0 };
+    return isFullPace(wanted) ? undefined : wanted;
+  }
   journal.append({ type: 'baseline', atMs: clock.now(), pace });
   const series = [...selectProbes({ topology }), ...request.ownProbes].map((one) => atPace(one, pace));
   baselineLines(series, pace).forEach(note);
