@@ -5,7 +5,7 @@ import type { Host } from '../../harness/hosts/host.ts';
 const SCRIPT = `systemctl disable --now --quiet kubelet containerd rsyslog 2> /dev/null
 systemctl stop syslog.socket
 removed=$(apt-get --simulate purge --auto-remove containerd runc containernetworking-plugins etcd-server etcd-client keepalived rsyslog \\
-  iptables ipset conntrack ebtables ethtool iputils-ping iputils-arping tcpdump curl jq psmisc nodejs dnsmasq-base | awk '/^Purg/ { print $2 }')
+  iptables ipset conntrack ebtables ethtool iputils-ping iputils-arping tcpdump curl jq psmisc nodejs | awk '/^Purg/ { print $2 }')
 dpkg --listfiles $removed | sort -u | while read -r file; do [ -d "$file" ] || echo "$file"; done | xargs rm -f
 rm -rf /usr/bin/kube* /usr/lib/cni /opt/holdfast /etc/containerd /etc/cni /etc/kubernetes /etc/sysctl.d/10-holdfast.conf \\
   /etc/systemd/system/kubelet.service* /etc/systemd/system/containerd.service.d /etc/systemd/system/etcd.service.d \\

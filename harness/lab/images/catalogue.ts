@@ -87,18 +87,20 @@ export type PortableImage = 'portable' | 'portable-observer';
 
 /**
  * @param release the downloaded files, required for release profiles
- * @param official replace the stand-ins for pause and the cluster DNS
+ * @param official replace the stand-in for pause, and the package of CoreDNS
+ * @param hasPackages whether conda-forge can be reached
  */
 export function imageSpecs(
   profile: Profile,
   release?: ReleaseArtefacts,
   official?: OfficialImages,
+  hasPackages = true,
 ): readonly ImageSpec[] {
   const fromBase = { BASE_IMAGE: 'base' };
   const fromHostSystem = { HOST_SYSTEM_IMAGE: 'host-system', KUBERNETES_IMAGE: 'kubernetes' };
   const { newerSuite, source } = profile;
   const suite = newerSuite === undefined ? {} : { NEWER_SUITE: newerSuite };
-  const kubeDns = { entry: 'kube-dns.ts', output: 'kube-dns.mjs' };
+
   const kubernetes =
     source.kind === 'conda-forge'
       ? packagedKubernetes(profile, source)
@@ -110,9 +112,7 @@ export function imageSpecs(
     bundled('logapi', fromBase, { entry: 'server.ts', output: 'server.mjs' }),
     build('logapi-v1', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v1' }),
     build('logapi-v2', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v2' }),
-    official
-      ? build('kube-dns', 'coredns', {}, { COREDNS_IMAGE: official.coreDns })
-      : bundled('kube-dns', { ...fromBase, LOGAPI_IMAGE: 'logapi' }, kubeDns),
+    ...dnsImages(official, hasPackages),
     build('observer', 'observer', fromBase),
     build('host-system', 'host-system', fromBase, suite),
     // Without NEWER_SUITE, whatever the release.
@@ -131,6 +131,21 @@ export function imageSpecs(
     build('portable-observer', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: OBSERVER_PROGRAMS.join(' ') }),
     // Beside the Vagrantfile and what else virtual machines are made of.
     build('machine', '../../vagrant/box', { HOST_IMAGE: 'host' }),
+  ];
+}
+
+export const COREDNS_PACKAGES = {
+  'coredns-1.8.4-ha8f183a_0.tar.bz2': 'c08a38880c25d4e5ac2be81f308530d3be55a25b7ee6cbeea67552a449273c7e',
+};
+
+/** Most labs run no DNS, so they can be had without any source of CoreDNS. */
+function dnsImages(official: OfficialImages | undefined, hasPackages: boolean): readonly ImageSpec[] {
+  if (official) return [build('kube-dns', 'coredns', {}, { COREDNS_IMAGE: official.coreDns })];
+  if (!hasPackages) return [{ ...STAND_IN_FOR_PAUSE, name: 'kube-dns' }];
+  return [
+    { name: 'coredns-package', recipe: { kind: 'packages', packages: COREDNS_PACKAGES } },
+    build('coredns', 'coredns-packaged', { BASE_IMAGE: 'base', PACKAGES_IMAGE: 'coredns-package' }),
+    build('kube-dns', 'coredns', { COREDNS_IMAGE: 'coredns' }),
   ];
 }
 

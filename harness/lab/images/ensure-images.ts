@@ -1,15 +1,15 @@
 // Pulls or builds the images that providers create containers from.
 import { mkdir } from 'node:fs/promises';
 import type Docker from 'dockerode';
-import type { ProgressListener } from '../../util/progress.ts';
+import { type ProgressListener, silentProgress } from '../../util/progress.ts';
 import type { ImageRegistry } from '../../util/version.ts';
-import { type HostImage, imageSpecs, LOGAPI_IMAGES } from './catalogue.ts';
+import { COREDNS_PACKAGES, type HostImage, imageSpecs, LOGAPI_IMAGES } from './catalogue.ts';
 import { imageExists } from './engine.ts';
 import { removeBuildStages } from './manage-images.ts';
 import { officialImages } from './official-images.ts';
 import { type ImagePlan, planImages, plannedImage } from './plan.ts';
 import type { Profile } from './profiles/index.ts';
-import { type ReleaseArtefacts, releaseFolder } from './release/index.ts';
+import { ensurePackages, type ReleaseArtefacts, releaseFolder } from './release/index.ts';
 import { Workshop } from './workshop.ts';
 
 /** Image tags. */
@@ -61,11 +61,13 @@ export async function ensureNamed(
   wanted: readonly string[],
 ): Promise<readonly string[]> {
   const { docker, profile, progress, release } = options;
+  let hasDns = true;
   let official = await officialImages(options, false);
   let plan = await planImages(imageSpecs(profile, release, official));
   if ((await missingFrom(plan, docker, wanted)).length > 0) {
     official = await officialImages(options, true);
-    plan = await planImages(imageSpecs(profile, release, official));
+    hasDns = official !== undefined || profile.source.kind !== 'release' || (await hasDnsPackage(options));
+    plan = await planImages(imageSpecs(profile, release, official, hasDns));
     await mkdir(options.logDir, { recursive: true });
     const workshop = new Workshop({
       ...options,
@@ -84,11 +86,18 @@ export async function ensureNamed(
   }
   if (profile.source.kind === 'release' && !official) {
     // As a step, so that the report has it too.
-    const step = 'stand-ins for pause and CoreDNS, because registry.k8s.io does not answer';
+    const step = `a stand-in for pause and ${hasDns ? 'CoreDNS 1.8.4' : 'no cluster DNS'}, because registry.k8s.io does not answer`;
     progress.started(step);
     progress.finished(step, 0);
   }
   return wanted.map((name) => plannedImage(plan, name).tag);
+}
+
+async function hasDnsPackage({
+  signal = new AbortController().signal,
+}: Pick<EnsureImagesOptions, 'signal'>): Promise<boolean> {
+  const wanted = { packages: COREDNS_PACKAGES, folder: releaseFolder(), progress: silentProgress, signal };
+  return (await ensurePackages(wanted).catch(() => signal.throwIfAborted())) !== undefined;
 }
 
 /** Lists the missing images without building them. */
