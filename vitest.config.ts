@@ -99,7 +99,7 @@ export default defineConfig({
       }),
       project('hosts', { ...ON_HOSTS, exclude: [TIMED_ON_HOSTS] }),
       project('day', { ...WITH_PACKAGE, include: ['test/day/*.test.ts', TIMED_ON_HOSTS] }),
-      project('clusters', { ...ON_CLUSTERS, include: ['test/{clusters,ssh}/*.test.ts'] }),
+      project('clusters', { ...ON_CLUSTERS, include: ['test/{clusters,ssh,bugs}/*.test.ts'] }),
       project('release', WITH_PACKAGE),
       project('legacy', { ...ON_CLUSTERS, globalSetup: ['test/legacy/global-setup.ts'] }),
       project('diagrams', {

@@ -17,6 +17,7 @@ const ROUNDS = 2;
 const ROUND_MS = 20_000;
 const SERIES = 8;
 const CADENCE = { intervalMs: 10, timeoutMs: 1000 } as const;
+const PEAK_MIB = `for pid in $(pgrep -f 'node .*[p]rober.mjs'); do cat /proc/$pid/status; done | awk '/^VmHWM/ { sum += $2 } END { print sum / 1024 }'`;
 const PROGRAM = new URL('../test/support/probes/crowded-api-program.ts', import.meta.url);
 
 export interface Crowd {
@@ -27,6 +28,8 @@ export interface Crowd {
   readonly watches: number;
   /** The prober's largest resident memory. */
   readonly residentMiB: number;
+  /** Peak of the prober and its watch together, if the pods can be bystanders, and if they cannot. */
+  readonly peakMiB: { readonly workloads: number; readonly jobs: number };
 }
 
 export interface CrowdOptions {
@@ -44,10 +47,13 @@ export async function measureCrowd({ place, note, signal }: CrowdOptions): Promi
     const first = await server.lines[Symbol.asyncIterator]().next();
     const api = JSON.parse(String(first.value)) as CrowdedApi;
     const events = { alone: [] as JournalEvent[], watching: [] as JournalEvent[] };
+    const peakMiB = { workloads: 0, jobs: 0 };
     for (let round = 1; round <= ROUNDS; round += 1) {
       note(`a watch on ${PODS} pods, round ${round} of ${ROUNDS}`);
       await sample(place, undefined, events.alone, signal);
-      await sample(place, api, events.watching, signal);
+      peakMiB.workloads +=
+        (await sample(place, { ...api, pods: '/workloads' }, events.watching, signal)) / ROUNDS;
+      peakMiB.jobs += (await sample(place, { ...api, pods: '/jobs' }, [], signal)) / ROUNDS;
     }
     const { alone, watching } = events;
     const memory = watching.flatMap((one) => (one.type === 'noise' ? [one.residentMiB ?? 0] : []));
@@ -55,6 +61,7 @@ export async function measureCrowd({ place, note, signal }: CrowdOptions): Promi
       alone: latenessIn(alone),
       watching: latenessIn(watching),
       watches: watching.filter((one) => one.type === 'cluster.watch' && one.change === 'opened').length,
+      peakMiB,
       residentMiB: Math.max(...memory),
     };
   } finally {
@@ -62,13 +69,13 @@ export async function measureCrowd({ place, note, signal }: CrowdOptions): Promi
   }
 }
 
-/** The series ask the prober's own server, so that only the prober can be late. */
+/** The series ask the prober's own server, so that only the prober can be late. @returns its peak memory in MiB */
 async function sample(
   { host }: Place,
-  api: CrowdedApi | undefined,
+  api: (CrowdedApi & { readonly pods: string }) | undefined,
   events: JournalEvent[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<number> {
   const clock = runClock(clockOriginNow());
   const probes = await startProbes({
     host,
@@ -80,7 +87,7 @@ async function sample(
     ...(api && {
       caPem: api.cert,
       client: { certPem: api.cert, keyPem: api.key },
-      clusterWatch: { servers: [{ host: 'apiserver', url: api.url }], elections: '/leases' },
+      clusterWatch: { servers: [{ host: 'apiserver', url: api.url }], elections: '/leases', pods: api.pods },
     }),
     journal: { append: (event) => void events.push(event) },
     clock,
@@ -89,6 +96,7 @@ async function sample(
   });
   try {
     await letTimePass(ROUND_MS, signal);
+    return Number((await host.run(['sh', '-c', PEAK_MIB])).stdout);
   } finally {
     await probes.stop();
   }

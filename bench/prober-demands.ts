@@ -1,4 +1,5 @@
 // Compares the measurements with the requirements for the prober. A missing measurement counts as a failure.
+import { FULL_PACE } from '../harness/model/pace.ts';
 import type { SeenOutage } from '../test/support/probes/truth.ts';
 import { type Crowd, PODS, ratioAt } from './prober-crowd.ts';
 import type { Load } from './prober-load.ts';
@@ -118,12 +119,26 @@ export function demandsOnLoad({ lateness, cpu, memory, samples, failed, oddities
 
 export function demandsOnCrowd(crowd: Crowd): readonly Demand[] {
   const ratio = ratioAt(0.99, crowd);
+  const { workloads, jobs } = crowd.peakMiB;
+  const late = crowd.watching.filter((lateMs) => lateMs >= FULL_PACE.intervalMs).length;
   return [
     {
       name: `lateness p99 beside a watch on ${PODS} pods`,
       limit: `${CROWD_RATIO_MAX} × that without`,
       measured: `${ratio.toFixed(2)} × (${crowd.watches} watches)`,
       isMet: ratio <= CROWD_RATIO_MAX && crowd.watches > 0,
+    },
+    {
+      name: `samples that start an interval of the full pace late, beside ${PODS} pods`,
+      limit: 'none',
+      measured: `${late} of ${crowd.watching.length}`,
+      isMet: late === 0,
+    },
+    {
+      name: `memory if ${PODS} pods can be bystanders`,
+      limit: '1.2 × that without',
+      measured: `${(workloads / jobs).toFixed(2)} × (${workloads.toFixed(0)} MiB)`,
+      isMet: workloads <= 1.2 * jobs,
     },
   ];
 }

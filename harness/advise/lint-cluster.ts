@@ -1,4 +1,5 @@
 // Checks a running cluster for problems that have cost others their control plane. Changes nothing.
+import { Cluster } from '../cluster/cluster.ts';
 import { certificatesOn } from '../cluster/inspection/certificates.ts';
 import { Coverage } from '../cluster/inspection/coverage.ts';
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
@@ -12,6 +13,7 @@ import { lintInstances } from '../judge/lint/lint-keepalived.ts';
 import { lintLease } from '../judge/lint/lint-kube-vip-lease.ts';
 import { lintRoutes } from '../judge/lint/lint-kube-vip.ts';
 import { lintWebhooks } from '../judge/lint/lint-webhooks.ts';
+import { designResult } from '../judge/results/design.ts';
 import type { Api } from '../kube/client.ts';
 import { hostsWithRole } from '../model/description.ts';
 import { hasVrrp, keepalivedConf } from '../model/facts.ts';
@@ -23,6 +25,7 @@ import { withCluster } from '../run/labs/labs.ts';
 import { EnvironmentError, explainError } from '../util/errors.ts';
 import { count } from '../util/text.ts';
 import type { LintReport } from './lint-files.ts';
+import { lintWorkloads } from './lint-workloads.ts';
 
 export interface Part {
   readonly checked: string;
@@ -30,6 +33,9 @@ export interface Part {
   /** What of it could not be checked, and why. */
   readonly missed?: readonly string[];
 }
+
+/** Parts without which the rest of the answer stands. */
+const RIGHTS: Readonly<Record<string, string>> = { workloads: 'list leases and poddisruptionbudgets' };
 
 export async function inspect(
   subject: string,
@@ -39,7 +45,7 @@ export async function inspect(
   const coverage = new Coverage();
   const [found, ...results] = await Promise.all([
     coverage.part('hidden defects', () => inspection(coverage)),
-    ...Object.entries(parts).map(([name, check]) => coverage.part(name, check)),
+    ...Object.entries(parts).map(([name, check]) => coverage.part(name, check, RIGHTS[name])),
   ]);
   const done = results.filter((result) => result !== undefined);
   return {
@@ -79,6 +85,7 @@ export async function lintCluster(lab: Lab): Promise<LintReport> {
     },
     ...(hostsWithRole(topology, 'etcd').length > 0 && { etcd: () => lintMembers(lab) }),
     webhooks: () => withCluster(lab, lintApiWebhooks),
+    workloads: () => withCluster(lab, async (cluster) => lintWorkloads(cluster, await failoverMsOf(cluster))),
     ...(lease &&
       !lease.isGuess && {
         'kube-vip': () =>
@@ -103,6 +110,12 @@ export async function lintCluster(lab: Lab): Promise<LintReport> {
         }),
     }),
   });
+}
+
+/** The longest of all single losses that the cluster survives. */
+async function failoverMsOf(cluster: Cluster): Promise<number | undefined> {
+  const losses = designResult(cluster.topology, await cluster.vrrpInstances().catch(() => [])) ?? [];
+  return Math.max(0, ...losses.map(({ withinMs = 0 }) => withinMs)) || undefined;
 }
 
 async function lintMembers(lab: Lab): Promise<Part> {

@@ -25,6 +25,7 @@ import { hostOf } from '../util/host-of-url.ts';
 import { withTimeout } from '../util/wait.ts';
 import { inspect, lintApiWebhooks, lintUsed, membersInWords, type Part } from './lint-cluster.ts';
 import type { LintReport } from './lint-files.ts';
+import { lintWorkloads } from './lint-workloads.ts';
 
 /** Its name changed in v1.26 and v1.28. */
 const SIZE =
@@ -50,6 +51,7 @@ export async function lintKubeconfig(choice: KubeconfigChoice): Promise<LintRepo
         certificates: async () => lintUsed(await visibleCertificates(access)),
         etcd: () => etcdBehind(client),
         webhooks: () => lintApiWebhooks(client),
+        workloads: () => lintWorkloads(client),
       },
     );
   } finally {

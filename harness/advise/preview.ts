@@ -102,7 +102,11 @@ async function previewOn(
   const worst = design && (await worstOutage(design, scenarios));
   return {
     ...{ cluster: topology.name, provider, needsConsent: needsConsent(on.clusterRecord), roles, seed },
-    abortWhen: abortConditions(on.clusterRecord, safety),
+    abortWhen: abortConditions(
+      on.clusterRecord,
+      safety,
+      previews.some(({ losesApi }) => losesApi) ? durationMs : 0,
+    ),
     ...(load !== undefined && { load: describeLoad(load) }),
     limits,
     duration,

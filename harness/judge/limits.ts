@@ -3,7 +3,15 @@ import { durationOf } from '../util/duration.ts';
 import { UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 
-const GRAMMAR = ['api outage 5s', 'api-write outage 8s', 'service availability 99.5%'];
+const GRAMMAR = [
+  'api outage 5s',
+  'api-write outage 8s',
+  'service availability 99.5%',
+  'bystanders outage 30s',
+];
+
+/** The subject for all workloads that no fault was aimed at. */
+export const BYSTANDERS = 'bystanders';
 
 export interface Limit {
   /** As given. */
@@ -20,7 +28,8 @@ export function parseLimit(text: string): Limit {
   const [, subject = '', kind = '', amount = ''] =
     /^(\S+) (outage|availability) (\S+)$/.exec(text.trim()) ?? [];
   const value = kind === 'outage' ? durationOf(amount) : shareOf(amount);
-  if (value !== undefined) return { text, subject, kind: kind as Limit['kind'], value };
+  if (value !== undefined && (subject !== BYSTANDERS || kind === 'outage'))
+    return { text, subject, kind: kind as Limit['kind'], value };
   throw new UsageError(`invalid limit "${text}"`, {
     hint: `use ${GRAMMAR.map((one) => `"${one}"`).join(', ')}; holdfast list shows the probes`,
   });

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { CAPABILITIES } from '../record/capabilities.ts';
 import type { Evidence } from '../record/events.ts';
 import { EXIT_CODES, type ExitCode } from '../util/errors.ts';
+import { workloadResults } from './bystanders/schema.ts';
 import { failureCauses, scenarioCauses } from './causes/schema.ts';
 import { changeResult } from './change-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
@@ -184,6 +185,7 @@ const scenarioResultSchema = object({
     .describe('retried: a later attempt counts towards the verdict of the run, this one does not'),
   unavailable: z.string().optional().describe('why the scenario is not available on this cluster'),
   ...watchResult,
+  ...workloadResults,
   hypothesis: z.string(),
   verdict,
   cleanliness,

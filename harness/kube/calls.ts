@@ -131,3 +131,7 @@ export async function listAt<T>(api: Api, path: string): Promise<readonly T[]> {
     sendTo<Page<T>>(api, 'GET', withPage(path, PAGE, token)).catch(unless(410));
   return (await readPages<T>(path, async (token) => (await read(token)) ?? 'expired')).items;
 }
+
+export async function isListable(api: Api, path: string): Promise<boolean> {
+  return (await api.request('GET', withPage(path, 1, undefined)).catch(() => undefined))?.status === 200;
+}

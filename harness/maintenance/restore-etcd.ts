@@ -93,8 +93,15 @@ export async function clearEtcdSnapshot({ lab, topology }: Cluster): Promise<voi
   await Promise.all(hostsWithRole(topology, 'etcd').map(clear));
 }
 
-/** Replaces the data of all members, whose etcd must be stopped, with the snapshot. */
-export function restoreEtcd({ lab, topology }: Cluster, { revision, members }: EtcdSnapshot): Operation {
+/**
+ * Replaces the data of all members, whose etcd must be stopped, with the snapshot.
+ * @param bump 0 shows what the advice of etcd prevents
+ */
+export function restoreEtcd(
+  { lab, topology }: Cluster,
+  { revision, members }: EtcdSnapshot,
+  bump = REVISION_BUMP,
+): Operation {
   const plans = hostsWithRole(topology, 'etcd');
   let evidence: readonly Evidence[] = [];
   return {
@@ -106,11 +113,13 @@ export function restoreEtcd({ lab, topology }: Cluster, { revision, members }: E
       // Members with data of different origin cannot form a cluster, so all have it ready before the first one uses it.
       await Promise.all(
         plans.map((plan) =>
-          lab.host(plan.name).run(['sh', '-euc', unpacking(plan, members)], { timeoutMs: TIMEOUT_MS }),
+          lab.host(plan.name).run(['sh', '-euc', unpacking(plan, members, bump)], { timeoutMs: TIMEOUT_MS }),
         ),
       );
       const fromNs = process.hrtime.bigint();
-      evidence = await Promise.all(plans.map((plan) => replaceData(lab.host(plan.name), plan, revision)));
+      evidence = await Promise.all(
+        plans.map((plan) => replaceData(lab.host(plan.name), plan, revision, bump)),
+      );
       return { fromNs, toNs: process.hrtime.bigint() };
     },
     finish: () => Promise.resolve(evidence),
@@ -118,7 +127,7 @@ export function restoreEtcd({ lab, topology }: Cluster, { revision, members }: E
 }
 
 /** Shell. Changes nothing that etcd uses. */
-function unpacking(plan: HostPlan, members: readonly Member[]): string {
+function unpacking(plan: HostPlan, members: readonly Member[], bump: number): string {
   const name = memberName(plan);
   const own = members.find((member) => member.name === name)?.peerURLs ?? [];
   const all = members.flatMap((member) => member.peerURLs.map((url) => `${member.name}=${url}`));
@@ -134,12 +143,12 @@ function unpacking(plan: HostPlan, members: readonly Member[]): string {
   return `if { ${staticPodPids('etcd')}; } > /dev/null; then echo "etcd is running" >&2; exit 1; fi
 rm -rf ${restored}
 ${FOLDER}/etcdutl snapshot restore ${SNAPSHOT} --data-dir ${restored} ${shellQuote(flags)} \\
-  --bump-revision ${REVISION_BUMP} --mark-compacted 2>&1
+  ${bump > 0 ? `--bump-revision ${bump} --mark-compacted` : ''} 2>&1
 chown -R --reference=${data} ${restored}`;
 }
 
 /** The data directory itself stays, because it is often a disk of its own. */
-async function replaceData(host: Host, plan: HostPlan, wanted: number): Promise<Evidence> {
+async function replaceData(host: Host, plan: HostPlan, wanted: number, bump: number): Promise<Evidence> {
   const { revision } = await lastLineOf<Status>(
     host,
     `cd ${shellQuote([plan.etcdDataDir ?? ''])}
@@ -150,7 +159,7 @@ ${FOLDER}/etcdutl snapshot status member/snap/db --write-out json`,
   );
   return {
     witness: `data of etcd on ${host.name}`,
-    holds: revision >= wanted + REVISION_BUMP,
+    holds: revision >= wanted + bump,
     detail: `restored to revision ${wanted}, continues after ${revision}`,
   };
 }

@@ -10,6 +10,7 @@ import { releaseFolder } from '../lab/images/release/index.ts';
 import type { UpgradePlan } from '../model/description.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { JOB_SCRIPT, jobScript, jobUnit } from './host-job.ts';
+import { addWitness, removeWitness } from './witness.ts';
 
 /** On the hosts. */
 export const UPGRADE_FOLDER = '/opt/holdfast/next';
@@ -107,7 +108,12 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
   const forget = ['sh', '-c', `systemctl reset-failed ${jobUnit(UPGRADE_JOB)} 2> /dev/null || true`];
   await Promise.all(hosts.map((host) => host.run(forget)));
   await clearUpgrade(cluster);
-  const plan = topology.upgrade ?? { ...IN_LABS, to: await copyNextRelease(hosts, version) };
+  await addWitness(cluster);
+  const { upgrade } = topology;
+  const plan =
+    upgrade && 'kubeadm' in upgrade
+      ? upgrade
+      : { ...IN_LABS, to: await copyNextRelease(hosts, version, upgrade?.to) };
   const files = { [JOB_SCRIPT]: jobScript(UPGRADE_FOLDER, upgradeScript(plan)), version: plan.to };
   for (const [name, text] of Object.entries(files))
     await Promise.all(hosts.map((host) => host.upload(`${UPGRADE_FOLDER}/${name}`, text, { mode: 0o600 })));
@@ -118,7 +124,7 @@ function requireNext(version: string, to: string): void {
   const [from = 0, wanted = 0] = [version, to].map((one) => Number(one.split('.')[1]));
   if (byAge(version, to) < 0 && wanted - from <= 1) return;
   throw new EnvironmentError(`cannot upgrade the control plane from ${version} to ${to}`, {
-    hint: `set upgrade.to in the inventory to a newer release of v1.${from} or v1.${from + 1}, and attach the cluster again`,
+    hint: `set upgrade.to to a newer release of v1.${from} or v1.${from + 1}, and attach or create the cluster again`,
   });
 }
 
@@ -127,8 +133,8 @@ function byAge(one: string, other: string): number {
 }
 
 /** @returns its version */
-async function copyNextRelease(hosts: readonly Host[], version: string): Promise<string> {
-  const { version: next, files: stored, references } = await nextRelease(version);
+async function copyNextRelease(hosts: readonly Host[], version: string, wanted?: string): Promise<string> {
+  const { version: next, files: stored, references } = await nextRelease(version, wanted);
   const folder = releaseFolder();
   const profile = releaseProfile(next);
   const copy = async (host: Host): Promise<void> => {
@@ -145,8 +151,9 @@ async function copyNextRelease(hosts: readonly Host[], version: string): Promise
 }
 
 /** Removes what `prepareUpgrade` left on the hosts, except where an upgrade is still under way or has failed. Idempotent. */
-export async function clearUpgrade({ masters }: Cluster): Promise<void> {
+export async function clearUpgrade(cluster: Cluster): Promise<void> {
   const unit = jobUnit(UPGRADE_JOB);
   const script = `systemctl is-active --quiet ${unit} || systemctl is-failed --quiet ${unit} || rm -rf ${UPGRADE_FOLDER}`;
-  await Promise.all(masters.map((host) => host.run(['sh', '-c', script])));
+  await Promise.all(cluster.masters.map((host) => host.run(['sh', '-c', script])));
+  await removeWitness(cluster);
 }

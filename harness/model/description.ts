@@ -24,8 +24,8 @@ export interface Description {
   readonly dns?: DnsVariant;
   /** Hosts that faults must not affect. */
   readonly protect?: readonly string[];
-  /** Of attached clusters. Labs get the next packaged release. */
-  readonly upgrade?: UpgradePlan;
+  /** Labs need no commands, and by default get the newest release of the next minor version. */
+  readonly upgrade?: UpgradePlan | Pick<UpgradePlan, 'to'>;
 }
 
 /** balancer: runs HAProxy, and holds the VIP. */

@@ -11,6 +11,7 @@ import {
   vipHosts,
 } from './description.ts';
 import { type Distribution, DISTRIBUTIONS } from './distributions.ts';
+import { ALL_LEASES } from './heartbeats.ts';
 import { ETCD_PORT } from './ports.ts';
 import { type ReleaseFacts, releaseFacts } from './release-facts.ts';
 import { compareAddresses } from './vrrp.ts';
@@ -80,9 +81,7 @@ export function electionPath(
 
 /** Path of a short list that contains both. */
 export function electionsOf(description: Description): string {
-  return rowOf(description).schedulerLeases === undefined
-    ? releaseOf(description).elections
-    : '/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace!%3Dkube-node-lease';
+  return rowOf(description).schedulerLeases === undefined ? releaseOf(description).elections : ALL_LEASES;
 }
 
 /** The port of the VIP. A load balancer may use a different port than the apiservers behind it. */

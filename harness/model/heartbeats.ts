@@ -44,3 +44,13 @@ export function lastHeartbeatMs({ spec, status }: RenewedObject): number {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return new Date(spec?.renewTime ?? ready?.lastHeartbeatTime ?? 0).getTime();
 }
+
+/** All leases but the heartbeats of nodes. */
+export const ALL_LEASES =
+  '/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace!%3Dkube-node-lease';
+
+const OF_CONTROL_PLANE = /^(kube-controller-manager|kube-scheduler|plndr-cp-lock|(kube-)?apiserver-\w{26})$/;
+
+export function isWorkloadLease(name: string): boolean {
+  return !OF_CONTROL_PLANE.test(name);
+}

@@ -3,6 +3,7 @@ import type { VrrpInstance } from '../model/vrrp.ts';
 import { THROUGH_VIP } from './capabilities.ts';
 import type { Capability, FaultPrepared, JournalEvent, ProbeDefinition, Sample } from './events.ts';
 import { isDraining } from './failures.ts';
+import type { PodState } from './observations.ts';
 
 /** Of a definition or a result. */
 type Requests = {
@@ -55,6 +56,8 @@ export class LiveState {
   readonly #nodesNotReady = new Set<string>();
   /** At index n − 1: since when at least n nodes are not Ready. */
   readonly #notReadySinceMs: number[] = [];
+  readonly #readyPods = new Set<string>();
+  readonly #hurtPods = new Set<string>();
   #vipLostSinceMs: number | undefined;
   #clientFailedMs: number | undefined;
   #instances: readonly VrrpInstance[] = [];
@@ -89,6 +92,9 @@ export class LiveState {
         this.#notReadySinceMs.splice(this.#nodesNotReady.size);
         if (this.#notReadySinceMs.length < this.#nodesNotReady.size) this.#notReadySinceMs.push(event.atMs);
         return;
+      case 'pod':
+        this.#seePod(event);
+        return;
       case 'vrrp.configured':
         this.#instances = event.instances;
         return;
@@ -106,6 +112,19 @@ export class LiveState {
       default:
         return;
     }
+  }
+
+  #seePod({ pod, owner, ready, deleted, loopedAt }: PodState): void {
+    if (owner === undefined || loopedAt !== undefined) return;
+    const wasReady = this.#readyPods.delete(pod);
+    if (ready && !deleted) this.#readyPods.add(pod);
+    if (ready || deleted) this.#hurtPods.delete(pod);
+    else if (wasReady) this.#hurtPods.add(pod);
+  }
+
+  /** Pods of workloads that were Ready, and no longer are. */
+  get hurtPods(): readonly string[] {
+    return [...this.#hurtPods];
   }
 
   #seeSample(sample: Sample): void {

@@ -4,12 +4,14 @@ import type { Pace } from '../model/pace.ts';
 import type { Stamp } from '../util/clock.ts';
 import type { Capability } from './capabilities.ts';
 
+import type { AnswersCompared, LeaseHeld, Workload, WrongAnswer } from './workloads.ts';
+
 export type { Capability } from './capabilities.ts';
 
 export interface ProbeDefinition {
   /** Name of the series, unique in a scenario: api-vip-new, apiserver-<host>, logapi-<host> … */
   readonly name: string;
-  readonly kind: 'https' | 'http' | 'dns';
+  readonly kind: 'https' | 'http' | 'dns' | 'tcp' | 'exec';
   readonly url: string;
   readonly connection: 'new' | 'reused';
   /** Absent: HTTP/1.1. */
@@ -293,7 +295,7 @@ export interface NodeCondition extends Stamp {
 }
 
 /** A pod's state, at the start and after each change. */
-export interface PodState extends Stamp {
+export interface PodState extends Stamp, Partial<Workload> {
   readonly type: 'pod';
   /** <namespace>/<name> */
   readonly pod: string;
@@ -434,6 +436,9 @@ export type Observation =
   | NodeCondition
   | PodState
   | LeaseSeen
+  | LeaseHeld
+  | AnswersCompared
+  | WrongAnswer
   | EtcdMember
   | EtcdHashes
   | ClockMeasured

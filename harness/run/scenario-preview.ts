@@ -70,6 +70,7 @@ export interface ScenarioPreview {
   readonly otherChanges: readonly string[];
   /** Changes that cannot be undone. */
   readonly lastingChanges?: readonly string[];
+  readonly losesApi?: true;
   /** Why these are refused with the flags given. */
   readonly refused?: readonly Refusal[];
   /** What clients may see in this scenario, beside the limits of the run. */
@@ -109,6 +110,7 @@ export async function previewDefinition(
   const preview = {
     ...{ scenario: name, hypothesis, otherChanges, ...(limits && { limits }) },
     ...(lastingChanges && { lastingChanges }),
+    ...(definition.losesApi && { losesApi: definition.losesApi }),
     ...(isUndeclared && { undecided: UNDECLARED }),
   };
   const unavailable = missingRequirement(topology, definition.needs);

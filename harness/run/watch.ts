@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pasteableCommand } from '../hosts/host.ts';
-import { requireMeasured } from '../judge/limits.ts';
+import { BYSTANDERS, requireMeasured } from '../judge/limits.ts';
 import { openAccess } from '../kube/login/access.ts';
 import { WakingClock } from '../measure/clock/waking-clock.ts';
 import { atPace, baselineLines } from '../measure/probes/baseline.ts';
@@ -54,7 +54,11 @@ export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Pro
       ...cluster.definitions,
       ...[...inside.definitions, ...ownProbes].map((one) => atPace(one, cluster.pace)),
     ];
-    requireMeasured(request.limits ?? [], subjectsIn([...definitions, ...inside.inPods]));
+    const seesAllPods = cluster.clusterWatch !== undefined && cluster.clusterWatch.pods === undefined;
+    requireMeasured(request.limits ?? [], [
+      ...subjectsIn([...definitions, ...inside.inPods]),
+      ...(seesAllPods ? [BYSTANDERS] : []),
+    ]);
     const subject = { choice: request, access, cluster, inside, definitions };
     try {
       await inside.open();

@@ -35,6 +35,8 @@ export interface ScenarioDefinition<FaultName extends string = string> {
    * --allow-quorum-loss.
    */
   readonly losesQuorum?: true;
+  /** The API is away on purpose, for `--for` if that is given. The default of --abort-when allows for that, and workloads get time to recover. */
+  readonly losesApi?: true;
   /** Faults in force at the same time are always on the same host, so they count as one affected host. */
   readonly sameHost?: true;
   /** Changes to the cluster other than faults, one clause each; shown by --dry-run. */

@@ -22,7 +22,7 @@ import { declaredInjection } from './declared-faults.ts';
 import type { ScenarioDefinition, Stage } from './definition.ts';
 import { createDemand } from './demands.ts';
 import { Injections, UnavailableFaultError } from './injections.ts';
-import { awaitVipMove, outlastFailures, outlastOutage } from './observing.ts';
+import { awaitVipMove, outlastFailures, outlastOutage, patienceWithWorkloads } from './observing.ts';
 import { abortConditions } from './safety/policy.ts';
 import { awaitSteady, logapiOf, recordHosts, recordNodes } from './state.ts';
 import { Survivor } from './survivor.ts';
@@ -37,6 +37,8 @@ const HEALING_MS = 30_000;
 /** The return from a fault is measured for at least this long, also if the cluster is steady immediately. */
 const RETURN_MS = 7_000;
 
+/** kubelet repeats a failed report after 10 s, and a lease changes hands 15 s after the API is back. */
+const REPORTED_MS = 20_000;
 /** How long the end of a scenario describes the state of the cluster before the next one. */
 const STATE_LASTS_MS = 30_000;
 
@@ -147,7 +149,7 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
     isRecent ? recordNodes(options, cluster) : recordHosts(options, cluster, 'before', hostsBefore),
     unlessAborted(signal, measuring.open(window)),
   ]);
-  const conditions = abortConditions(lab.descriptor, safety);
+  const conditions = abortConditions(lab.descriptor, safety, definition.losesApi && options.durationMs);
   const guard = new AbortMonitor({ live: measuring.live, recorder, clock, signal, conditions });
   const guarded = { ...options, signal: guard.signal };
   const losesQuorum = definition.losesQuorum === true;
@@ -211,8 +213,9 @@ async function seeTheEnd(
   const untilMs = clock.now() + (isFaultless(definition) ? 0 : RETURN_MS);
   await injections.settle(signal);
   const hosts = await awaitSteady(options, cluster, 'after');
-  await letTimePass(Math.max(0, untilMs - clock.now()), signal);
-  await outlastFailures(measuring.live, signal);
+  const patienceMs = patienceWithWorkloads(options);
+  await letTimePass(Math.max(patienceMs === undefined ? 0 : REPORTED_MS, untilMs - clock.now()), signal);
+  await outlastFailures(measuring.live, signal, patienceMs);
   return hosts;
 }
 

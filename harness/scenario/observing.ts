@@ -3,11 +3,13 @@ import { expectationsOf } from '../judge/expectations/expectations.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
 import { etcdElectionMs } from '../judge/expectations/timers.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
+import { BYSTANDERS, parseLimit } from '../judge/limits.ts';
 import type { Description } from '../model/description.ts';
 import { holderLease } from '../model/facts.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
+import type { ExecuteOptions } from './context.ts';
 
 /** Beyond a limit: for the injection, and for clients with an open connection, which notice a move later. */
 const NOTICE_MS = 4_000;
@@ -49,11 +51,11 @@ export async function outlastOutage({ live, topology, signal }: Watched, now: ()
   }).catch(() => signal.throwIfAborted());
 }
 
-/** Waits until every probe succeeds. A timeout is not an error. */
-export async function outlastFailures(live: LiveState, signal: AbortSignal): Promise<void> {
-  const limit = { timeoutMs: TAIL_MAX_MS, intervalMs: 100, signal };
+/** Waits until every probe succeeds, and every pod is Ready again. A timeout is not an error. */
+export async function outlastFailures(live: LiveState, signal: AbortSignal, atLeastMs = 0): Promise<void> {
+  const limit = { timeoutMs: Math.max(TAIL_MAX_MS, atLeastMs), intervalMs: 100, signal };
   await waitFor('success of every probe', limit, () => {
-    const [failing] = live.failingSeries;
+    const [failing] = [...live.failingSeries, ...live.hurtPods];
     return Promise.resolve(failing === undefined ? { done: undefined } : { missing: `${failing} fails` });
   }).catch(() => signal.throwIfAborted());
 }
@@ -84,4 +86,18 @@ function leaseMs(topology: Description): number {
   const lease = holderLease(topology);
   const isStacked = topology.hosts.some(({ roles }) => roles.includes('master') && roles.includes('etcd'));
   return lease ? leaseTakeoverMs(lease, isStacked ? etcdElectionMs(topology) : 0) : 0;
+}
+
+/** kubelet's longest pause before a restart. */
+const BACK_OFF_MS = 300_000;
+
+/** How long to wait for hurt workloads at the end; undefined if the scenario is not about them. */
+export function patienceWithWorkloads({
+  definition,
+  limits = [],
+}: Pick<ExecuteOptions, 'definition' | 'limits'>): number | undefined {
+  const limit = [...(definition.limits ?? []), ...limits]
+    .map(parseLimit)
+    .find(({ subject }) => subject === BYSTANDERS);
+  return definition.losesApi ? Math.max(BACK_OFF_MS, limit?.value ?? 0) : limit?.value;
 }

@@ -29,6 +29,7 @@ const KEYS = {
   },
   ...{
     losesQuorum: true,
+    losesApi: true,
     sameHost: true,
     otherChanges: true,
     lastingChanges: true,

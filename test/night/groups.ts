@@ -28,6 +28,7 @@ export const GROUPS: readonly Group[] = [
   },
   { name: 'busy', scenarios: suite('busy'), minutes: 14 },
   { name: 'maintenance', scenarios: suite('maintenance'), minutes: 14 },
+  { name: 'without-api', scenarios: ['without-api'], minutes: 3 },
   { name: 'kube-vip', scenarios: ['hang-kube-vip-on-vip-holder'], minutes: 3, hasKubeVip: true },
   upgrade('upgrade-control-plane', 11),
   upgrade('upgrade-after-moving-vip', 6),

@@ -41,7 +41,7 @@ await runProgram(async ({ signal }) => {
       };
       await ensureNamed(options, ['kubernetes']);
       const plan = await planImages(imageSpecs(DEFAULT_PROFILE));
-      for (const name of ['kube-apiserver', 'kubectl'])
+      for (const name of ['kube-apiserver', 'kube-controller-manager', 'kubectl'])
         await copyFromImage(options.docker, plannedImage(plan, 'kubernetes').tag, name, join(folder, name));
       await copyFromImage(
         options.docker,

@@ -105,3 +105,16 @@ export function kubectl(kubeconfig: string, words: string): string {
     { encoding: 'utf8' },
   );
 }
+
+/** A real controller-manager, without which a deleted namespace stays. @returns what ends it */
+export function finalizeNamespaces(server: string): Running['stop'] {
+  const kubeconfig = `${FOLDER}/controller`;
+  writeFileSync(kubeconfig, kubeconfigText(server, `token: ${TOKEN}`));
+  const flags = [
+    `--kubeconfig=${kubeconfig}`,
+    '--controllers=namespace',
+    '--leader-elect=false',
+    '--secure-port=0',
+  ];
+  return start([`${PROGRAMS}/kube-controller-manager`, ...flags]).stop;
+}

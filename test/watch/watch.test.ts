@@ -1,15 +1,14 @@
 // holdfast watch against real apiservers: draining, far away, frozen, rejecting a login; and its kubeconfig beside kubectl's.
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { runResultSchema } from '../../harness/judge/result.ts';
 import { longestOf } from '../../harness/judge/timelines/series.ts';
 import { sendTo } from '../../harness/kube/calls.ts';
 import { openAccess } from '../../harness/kube/login/access.ts';
 import { type Running, TOKEN } from '../advice/real/programs.ts';
-import { startHoldfast } from '../clusters/holdfast-command.ts';
 import {
+  finalizeNamespaces,
   FOLDER,
   kubeconfigText,
   kubectl,
@@ -19,6 +18,9 @@ import {
   startRelay,
   stored,
 } from './cluster.ts';
+
+import { type Lie, startLyingProxy } from './lying-proxy.ts';
+import { watch } from './watching.ts';
 
 const [FIRST, SECOND] = [7001, 7002];
 const DIRECT = `https://127.0.0.1:${FIRST}`;
@@ -36,33 +38,6 @@ beforeAll(async () => {
     kubectl(admin, `create ${what}`);
 });
 afterAll(() => Promise.all(running.map(({ stop }) => stop())));
-
-/** @param meanwhile without it, the flags have to end the watch */
-async function watch(config: string, flags: readonly string[], meanwhile?: () => Promise<unknown>) {
-  const reports = mkdtempSync(`${FOLDER}/reports-`);
-  const { child, said, ended } = startHoldfast(
-    `${FOLDER}/state`,
-    'watch',
-    '--kubeconfig',
-    stored(config),
-    '--reports',
-    reports,
-    ...flags,
-  );
-  if (meanwhile) {
-    await said('end with Ctrl-C');
-    await sleep(3_000);
-    await meanwhile().finally(() => sleep(5_000).then(() => child.kill('SIGHUP')));
-  }
-  const { exitCode, stdout, stderr } = await ended;
-  const output = `${stderr}${stdout}`;
-  console.log(output);
-  const { scenarios, pace } = runResultSchema.parse(
-    JSON.parse(readFileSync(`${reports}/latest/result.json`, 'utf8')),
-  );
-  const outages = scenarios.flatMap((one) => one.outages).filter(({ probe }) => probe !== 'api-readyz');
-  return { exitCode, text: output.replaceAll(/\s+/g, ' '), outages, pace };
-}
 
 test('an apiserver that drains for 20 s behind a balancer costs nothing', async () => {
   const second = await startApiserver(
@@ -143,6 +118,33 @@ test('a user with one namespace sees that the login was rejected for six seconds
   expect(text).toContain('can measure: api, api-read, api-watch');
   expect(text).toMatch(/the API refused requests for 5\.\d–6\.\d s\. Reason: credentials rejected, HTTP 401/);
   expect(exitCode).toBe(1);
+});
+
+test.each<[string, RegExp, Lie]>([
+  ['is honest', /^pass: \d+ reads and \d+ watched changes/, {}],
+  ['caches reads', /^fail: A stale read/, { caches: true }],
+  [
+    'drops deletions',
+    /^fail: A missed change.*: the deletion/,
+    { event: (line) => (line.includes('"type":"DELETED"') ? [] : [0]) },
+  ],
+  [
+    'repeats updates',
+    /^fail: A repeated change.*: the update/,
+    { event: (line) => (line.includes('"type":"MODIFIED"') ? [0, 0] : [0]) },
+  ],
+  [
+    'delays updates',
+    /^fail: .*A change out of order/,
+    { event: (line) => [line.includes('"type":"MODIFIED"') ? 1_000 : 0] },
+  ],
+])('behind a proxy that %s, the answers get %s', async (_, expected, lie) => {
+  const config = kubeconfigText(await startLyingProxy(FIRST, lie), ADMIN);
+  onTestFinished(finalizeNamespaces(DIRECT));
+  const { result, exitCode } = await watch(config, ['--writes', '--for', '6s', '--limit', 'api outage 1s']);
+  const { verdict, explanation } = result?.checks.find(({ name }) => name === 'answers-right') ?? {};
+  expect(`${verdict}: ${explanation}`).toMatch(expected);
+  expect(exitCode).toBe(verdict === 'pass' ? 0 : 1);
 });
 
 describe('a kubeconfig means the same as for kubectl', () => {

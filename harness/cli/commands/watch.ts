@@ -1,6 +1,6 @@
 // holdfast watch: measures what clients of a cluster see while others change it.
 import type { Command } from 'commander';
-import { parseLimit } from '../../judge/limits.ts';
+import { BYSTANDERS, parseLimit } from '../../judge/limits.ts';
 import { exitCodeOf } from '../../judge/result.ts';
 import { WATCH_OPTIONS, type WatchRequest } from '../../run/options/options.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
@@ -71,5 +71,5 @@ function canMeasure(limit: string, { probes = [], writes, fromNodes }: WatchRequ
   const { subject } = parseLimit(limit);
   if (subject === 'api-write') return writes === true;
   if (subject === 'dns' || subject === 'service') return fromNodes === true;
-  return subject.startsWith('api') || probes.some(({ name }) => name === subject);
+  return subject.startsWith('api') || subject === BYSTANDERS || probes.some(({ name }) => name === subject);
 }

@@ -14,7 +14,10 @@ export const dnsAnswered = {
   question: 'Did the cluster DNS answer at least once within every resolver timeout?',
   limit: `at least one answer every ${ms(RESOLVER_TIMEOUT_MS)}`,
   judge(record) {
-    const asked = seriesOf(record).filter(({ definition }) => definition.capability === 'dns');
+    // From a kept port, a retry goes to the same pod. The design's limit for endpoints judges that.
+    const asked = seriesOf(record).filter(
+      ({ definition }) => definition.capability === 'dns' && definition.connection === 'new',
+    );
     const samples = asked.flatMap((series) => series.samples);
     if (samples.length === 0) return invalid('No probe queried the cluster DNS.');
     const failures = samples.filter(({ ok }) => !ok).length;

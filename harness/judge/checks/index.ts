@@ -2,6 +2,7 @@
 import { unknownName } from '../../util/suggest.ts';
 import type { Check } from '../check.ts';
 import { acknowledgedWritesKept } from './acknowledged-writes-kept.ts';
+import { answersRight } from './answers-right.ts';
 import { baselineLoad } from './baseline-load.ts';
 import { clockSteady } from './clock-steady.ts';
 import { demandsKept } from './demands-kept.ts';
@@ -32,6 +33,7 @@ const always = [
   onlyDeclaredFaults,
   outcomeAsExpected,
   acknowledgedWritesKept,
+  answersRight,
   vipHeldOnce,
   otherNodesReady,
   survivorDidItsJob,

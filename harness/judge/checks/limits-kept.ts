@@ -1,10 +1,11 @@
 // Judges what clients saw by the limits that the user set.
 import { FULL_PACE } from '../../model/pace.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { bounds, ms, percent } from '../../util/text.ts';
-import { type Check, inconclusive, invalid, type Judgement } from '../check.ts';
-import { type Limit, parseLimit } from '../limits.ts';
-import { injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
+import { bounds, count, ms, percent } from '../../util/text.ts';
+import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
+import { type Check, inconclusive, invalid, type Judgement, pass } from '../check.ts';
+import { BYSTANDERS, type Limit, parseLimit } from '../limits.ts';
+import { eventsOfType, injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
 import { failedMs, longestOf, availabilityBounds, type Outage } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';
 import { byVerdict, judgeAtMost } from '../verdict.ts';
@@ -27,6 +28,7 @@ export const limitsKept = {
 /** By the worst series of the subject. */
 function judgeLimit(limit: Limit, record: ScenarioRecord): Judgement {
   const { subject, kind, value } = limit;
+  if (subject === BYSTANDERS) return judgeBystanders(value, record);
   const measured = seriesOf(record).filter(
     ({ definition: { name, capability }, samples }) =>
       [name, capability].includes(subject) && samples.length > 0,
@@ -36,6 +38,27 @@ function judgeLimit(limit: Limit, record: ScenarioRecord): Judgement {
     .map((series) => judge(series, value, record))
     .toSorted((one, other) => byVerdict(one, other) || Number(!one.moment) - Number(!other.moment))[0];
   return judged ?? invalid(`${limit.text}: no probe measured ${subject}.`);
+}
+
+/** A limit of 0 allows none, however quickly it is back. */
+function judgeBystanders(limitMs: number, record: ScenarioRecord): Judgement {
+  const all = bystandersOf(record) ?? [];
+  const over = all.filter(({ outageMs }) => limitMs === 0 || outageMs > limitMs);
+  const worst = over[0] ?? all[0];
+  if (
+    over.length === 0 &&
+    eventsOfType(record.events, 'cluster.watch').findLast(({ detail }) => detail !== 'the watch was stopped')
+      ?.change !== 'opened'
+  )
+    return inconclusive('Pods were not watched until the end, so bystanders may be missing.');
+  if (!worst) return pass('No bystander got hurt.');
+  const { outageMs, isBack, seenAtMs } = worst;
+  return {
+    verdict: over.length > 0 ? 'fail' : isBack ? 'pass' : 'inconclusive',
+    measured: { lowerMs: outageMs, ...(isBack && { upperMs: outageMs }), unit: 'ms' },
+    explanation: `${count(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${ms(limitMs)}. ${bystanderText(worst)}.`,
+    moment: { fromMs: seenAtMs, toMs: seenAtMs },
+  };
 }
 
 /** Outages in quick succession count together, but not the answers between them. */

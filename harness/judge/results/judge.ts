@@ -3,6 +3,8 @@ import { missingRequirement } from '../../model/facts.ts';
 import type { RunFrame, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { sumsOf } from '../../util/grouped.ts';
+import { applicationsOf } from '../bystanders/applications.ts';
+import { bystandersOf } from '../bystanders/bystanders.ts';
 import { causesOf, explainedFailures } from '../causes/index.ts';
 import { enoughSamples } from '../checks/enough-samples.ts';
 import { checkNames, CHECKS } from '../checks/index.ts';
@@ -70,6 +72,7 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
   const conditions = conditionsOf(record);
   const betterOrder = derive('The better order', () => betterOrders(record)) ?? [];
   const writes = derive('The summary of writes', () => writesOf(record));
+  const workloads = derive('The bystanders', () => workloadsIn(record));
   const findings = derive('The design findings', () => findingsOf(record)) ?? [];
 
   return {
@@ -105,8 +108,14 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     ...(notJudged.length > 0 && { notJudged }),
     ...(betterOrder.length > 0 && { betterOrder }),
     writes,
+    ...workloads,
     findings: [...differences, ...findings, ...doubtsAbout(record), ...skipped, ...errors],
   };
+}
+
+function workloadsIn(record: ScenarioRecord): Pick<ScenarioResult, 'bystanders' | 'applications'> {
+  const [bystanders, applications] = [bystandersOf(record), applicationsOf(record)];
+  return { ...(bystanders && { bystanders }), ...(applications.length > 0 && { applications }) };
 }
 
 function timestamp(run: ScenarioRecord['run'], atMs: number): string {

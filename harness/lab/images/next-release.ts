@@ -1,4 +1,4 @@
-// The release to which a lab is upgraded: the newest of the next minor version.
+// The release to which a lab is upgraded: by default the newest of the next minor version.
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { silentProgress } from '../../util/progress.ts';
 import { nextPackaged, packagedSource, UPGRADES_FROM_MINOR } from './profiles/packaged.ts';
@@ -13,25 +13,26 @@ export interface NextRelease {
 }
 
 /** From the download site, or from conda-forge if that does not answer. @throws EnvironmentError if there is none */
-export async function nextRelease(current: string): Promise<NextRelease> {
+export async function nextRelease(current: string, wanted?: string): Promise<NextRelease> {
   const store = { folder: releaseFolder(), progress: silentProgress, signal: new AbortController().signal };
   const minor = Number(current.split('.')[1]) + 1;
   if (minor < UPGRADES_FROM_MINOR)
     throw new EnvironmentError(
       `cannot upgrade ${current}: labs need v1.${UPGRADES_FROM_MINOR - 1} or newer for that`,
     );
-  const version = await newestVersion(undefined, store.signal, minor).catch(asError);
-  if (version instanceof Error) {
-    const packaged = nextPackaged(current) ?? '';
+  const newest = await newestVersion(undefined, store.signal, minor).catch(asError);
+  if (newest instanceof Error) {
+    const packaged = wanted ?? nextPackaged(current) ?? '';
     const source = packagedSource(packaged);
     if (source) return { version: packaged, files: await ensurePackages({ ...source, ...store }) };
     throw new EnvironmentError(
-      `cannot upgrade ${current}: found no release of v1.${minor} (${version.message})`,
+      `cannot upgrade ${current}: found no release ${wanted ?? `of v1.${minor}`} (${newest.message})`,
       {
         hint: `create a cluster of the release before, with --kubernetes v1.${minor - 2}.<patch> --fresh`,
       },
     );
   }
+  const version = wanted ?? newest;
   const { programs, images } = await ensureRelease({ version, mirror: undefined, ...store });
   const archives = Object.entries(images).map(([name, { archive }]) => [`${name}.tar`, archive] as const);
   const references = Object.entries(images).map(([name, { reference }]) => `${name} ${reference}\n`);

@@ -1,12 +1,13 @@
 // Keeps the last known state of nodes, pods and leader elections, and finds changes.
 import { isDeepStrictEqual } from 'node:util';
-import { electionIn } from '../../model/heartbeats.ts';
+import { electionIn, isWorkloadLease } from '../../model/heartbeats.ts';
 import type { PodState } from '../../record/events.ts';
 import type { SeenEvent } from '../probes/protocol.ts';
 import { isNewPod } from '../workload/new-pod.ts';
 import { MIRROR, type WatchedObject, type WatchEvent } from './watch-lines.ts';
+import { workloadOf } from './workload-state.ts';
 
-export type Kind = 'node' | 'pod' | 'lease';
+export type Kind = 'node' | 'pod' | 'lease' | 'lease.held';
 
 type Seen = Extract<SeenEvent, { type: Kind }>;
 
@@ -16,6 +17,7 @@ const ELECTIONS: ReadonlySet<string> = new Set(['kube-controller-manager', 'kube
 interface Known {
   readonly seen: Seen;
   readonly version: number;
+  readonly uid: string | undefined;
 }
 
 export class ClusterState {
@@ -23,6 +25,7 @@ export class ClusterState {
     node: new Map(),
     pod: new Map(),
     lease: new Map(),
+    'lease.held': new Map(),
   };
   readonly #hostnames: Readonly<Record<string, string>>;
 
@@ -34,13 +37,18 @@ export class ClusterState {
   /** @returns changes; nothing for outdated objects */
   apply(kind: Kind, { type, object }: Pick<WatchEvent, 'type' | 'object'>): Seen[] {
     if (type === 'DELETED') return this.#remove(kind, nameOf(object));
-    const seen = seenOf(kind, object, this.#hostnames);
-    if (!seen) return [];
+    const found = seenOf(kind, object, this.#hostnames);
+    if (!found) return [];
     const name = nameOf(object);
     const known = this.#known[kind].get(name);
     const version = Number(object.metadata.resourceVersion ?? 0);
     if (known && version < known.version) return [];
-    this.#known[kind].set(name, { seen, version });
+    const { uid } = object.metadata;
+    // A StatefulSet gives a new pod the name of the old one.
+    if (kind === 'pod' && known && known.uid !== uid)
+      return [...this.#remove(kind, name), ...this.apply(kind, { type, object })];
+    const seen = known ? withFirstLoop(found, known.seen) : found;
+    this.#known[kind].set(name, { seen, version, uid });
     // Every renewal of a lease counts as a change.
     const isSame = kind === 'lease' ? version === known?.version : isDeepStrictEqual(seen, known?.seen);
     return isSame ? [] : [seen];
@@ -71,6 +79,19 @@ export class ClusterState {
     if (known?.seen.type === 'node') return [{ ...known.seen, ready: 'Unknown', deleted: true }];
     return known?.seen.type === 'pod' ? [{ ...known.seen, ready: false, deleted: 'gone' }] : [];
   }
+}
+
+/** Restarts during the measurement do not make a pod one that was restarting before. */
+function withFirstLoop(seen: Seen, before: Seen): Seen {
+  if (seen.type !== 'pod' || before.type !== 'pod') return seen;
+  return 'loopedAt' in seen || 'loopedAt' in before ? { ...seen, loopedAt: before.loopedAt } : seen;
+}
+
+function heldLease(object: WatchedObject): Seen | undefined {
+  const { holderIdentity, leaseDurationSeconds: durationS = 0 } = object.spec ?? {};
+  if (!isWorkloadLease(object.metadata.name ?? '') || object.metadata.namespace?.startsWith('holdfast-load'))
+    return undefined;
+  return { type: 'lease.held', lease: nameOf(object), holder: holderIdentity || undefined, durationS };
 }
 
 function nameOf({ metadata: { namespace = '', name = '' } }: WatchedObject): string {
@@ -116,8 +137,10 @@ function seenOf(
       ready: ready?.status === 'True',
       ...(deletionTimestamp !== undefined && { deleted: 'begun' as const }),
       ...(metadata.annotations?.[MIRROR] !== undefined && staticPod(object)),
+      ...(object.workload ?? workloadOf(object)),
     };
   }
+  if (kind === 'lease.held') return heldLease(object);
   if (!ELECTIONS.has(name)) return undefined;
   const { hostname, transitions, durationS } = electionIn(object);
   return {

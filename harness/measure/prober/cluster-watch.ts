@@ -1,6 +1,7 @@
 // holdfast's own watch on nodes, pods and leader-election leases. It connects directly to one apiserver, and to the next if
 // that one fails, but never through the VIP, which is under test.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ALL_LEASES } from '../../model/heartbeats.ts';
 import { type List, type Page, readPages, withPage, withQuery } from '../../model/pages.ts';
 import { type BackOff, backOffMs } from '../../util/back-off.ts';
 import { asError } from '../../util/errors.ts';
@@ -12,7 +13,7 @@ import { H2Session, type H2SessionOptions } from './transport/h2-session.ts';
 import type { TlsMaterial } from './transport/tls-material.ts';
 import { slim, type WatchedObject, type WatchEvent } from './watch-lines.ts';
 
-const KINDS = ['node', 'pod', 'lease'] as const;
+const KINDS = ['node', 'pod', 'lease', 'lease.held'] as const;
 /** Finished pods can outnumber the others, and pods that wait for a node are not ready anywhere. */
 const RUNNING_PODS = '/api/v1/pods?fieldSelector=status.phase%3DRunning';
 /** Some megabytes: a node takes up to 30 kB. */
@@ -86,7 +87,12 @@ export class ClusterWatcher {
 
   constructor(config: ClusterWatchConfig, tls: TlsMaterial, say: Say, timing = timingFor(config)) {
     this.#config = config;
-    this.#paths = { node: '/api/v1/nodes', pod: config.pods ?? RUNNING_PODS, lease: config.elections };
+    this.#paths = {
+      node: '/api/v1/nodes',
+      pod: config.pods ?? RUNNING_PODS,
+      lease: config.elections,
+      'lease.held': ALL_LEASES,
+    };
     this.#state = new ClusterState(config.hostnames);
     this.#tls = tls;
     this.#say = say;
@@ -133,8 +139,9 @@ export class ClusterWatcher {
       const lease = await this.#list(session, 'lease');
       const node = await this.#listUnknown(session, 'node');
       const pod = await this.#listUnknown(session, 'pod');
+      const held = this.#config.withLeases ? await this.#listUnknown(session, 'lease.held') : undefined;
       const version = this.#config.withVersion && (await this.#versionOf(session));
-      this.#opened(server, session, { node, pod, lease }, version);
+      this.#opened(server, session, { node, pod, lease, 'lease.held': held }, version);
     } catch (thrown) {
       session.end(asError(thrown).message);
       this.#failures.push(`${server.host}: ${await session.ended}`);
@@ -171,6 +178,7 @@ export class ClusterWatcher {
     this.#say({ type: 'cluster.watch', host: server.host, change: 'opened', detail, ...found });
     this.#lastLeaseNs = process.hrtime.bigint();
     for (const kind of KINDS) {
+      if (kind === 'lease.held' && !this.#config.withLeases) continue;
       const list = lists[kind];
       if (list) {
         for (const seen of this.#state.replace(kind, list.items)) this.#say(seen);

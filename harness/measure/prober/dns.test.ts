@@ -28,6 +28,19 @@ describe('a DNS server', () => {
   });
 
   it.each([
+    [undefined, 'good'],
+    ['NXDOMAIN', 'status'],
+    ['silent', 'timeout'],
+  ] as const)('is asked from one port by a reused series (%s)', async (behaviour, kind) => {
+    const bench = await ProbeBench.make();
+    const server = await bench.dnsServer();
+    if (behaviour) server.behaviour = behaviour;
+    await (await bench.start([dns('dns', server, { connection: 'reused' })])).stop();
+    expect(bench.kinds('dns')).toEqual(new Set([kind]));
+    expect([server.queries > 1, server.clientPorts.size]).toEqual([true, 1]);
+  });
+
+  it.each([
     ['NXDOMAIN', 'ENOTFOUND'],
     ['SERVFAIL', 'ESERVFAIL'],
   ] as const)('that answers %s has answered, but not with an address', async (behaviour, code) => {

@@ -10,6 +10,7 @@ import { LedgerWatch } from './ledger-watch.ts';
 import { ledgerProgram } from './ledger.ts';
 import { newPodProgram } from './new-pod.ts';
 import { OpenWatch } from './open-watch.ts';
+import { commandAsk, tcpAsk } from './own-asks.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
 import { onOneConnection } from './transport/connections.ts';
 import { exchange } from './transport/exchange.ts';
@@ -66,6 +67,8 @@ export function programsFor(settings: readonly SeriesSetting[]): readonly Series
 function askFor(setting: SeriesSetting): (startNs: bigint) => Promise<Reading> {
   const { kind, httpVersion, connection } = setting.definition;
   if (kind === 'dns') return dnsAsk(setting.definition);
+  if (kind === 'tcp') return tcpAsk(setting);
+  if (kind === 'exec') return commandAsk(setting.definition);
   if (httpVersion === '2') return http2Ask(setting);
   const target = targetOf(setting);
   if (connection === 'reused') return onOneConnection(target);

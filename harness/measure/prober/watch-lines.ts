@@ -2,6 +2,9 @@
 
 import type { RenewedObject } from '../../model/heartbeats.ts';
 
+import type { Workload } from '../../record/workloads.ts';
+import { type ContainerStatus, workloadOf } from './workload-state.ts';
+
 export interface WatchEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
   readonly object: WatchedObject;
@@ -12,6 +15,7 @@ export interface WatchedObject {
   readonly metadata: {
     readonly annotations?: Readonly<Record<string, string>>;
     readonly name?: string;
+    readonly uid?: string;
     readonly namespace?: string;
     readonly resourceVersion?: string;
     readonly deletionTimestamp?: string;
@@ -25,15 +29,15 @@ export interface WatchedObject {
   readonly status?: {
     readonly phase?: string;
     readonly nodeInfo?: { readonly kubeletVersion?: string; readonly bootID?: string };
-    readonly containerStatuses?: readonly {
-      readonly state?: { readonly running?: { readonly startedAt?: string } };
-    }[];
+    readonly containerStatuses?: readonly ContainerStatus[];
     readonly conditions?: readonly {
       readonly type: string;
       readonly status: 'True' | 'False' | 'Unknown';
       readonly reason?: string;
     }[];
   };
+  /** Set by `slim`, instead of the fields that it follows from. */
+  readonly workload?: Workload;
   /** Only in the Status object of an ERROR event (410: the requested version has expired). */
   readonly code?: number;
   readonly message?: string;
@@ -57,16 +61,19 @@ export class WatchLines {
 export const MIRROR = 'kubernetes.io/config.mirror';
 
 /** Keeps only the fields that are used. Most of a node or pod are its images, containers and managed fields. */
-export function slim({ metadata, spec, status }: WatchedObject): WatchedObject {
+export function slim(object: WatchedObject): WatchedObject {
+  const { metadata, spec, status } = object;
   // Elections have no status, and in old releases they are annotations.
   if (!status) return { metadata, ...(spec && { spec }) };
-  const { name, namespace, resourceVersion, deletionTimestamp, annotations } = metadata;
+  const { name, uid, namespace, resourceVersion, deletionTimestamp, annotations } = metadata;
   const conditions = status.conditions?.filter(({ type }) => type === 'Ready');
   const { kubeletVersion, bootID } = status.nodeInfo ?? {};
   const isStatic = annotations?.[MIRROR] !== undefined;
+  const workload = workloadOf(object);
   return {
+    ...(workload && { workload }),
     metadata: defined({
-      ...{ name, namespace, resourceVersion, deletionTimestamp },
+      ...{ name, uid, namespace, resourceVersion, deletionTimestamp },
       annotations: isStatic ? { [MIRROR]: '' } : undefined,
     }),
     spec: defined({

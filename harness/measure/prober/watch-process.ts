@@ -1,18 +1,20 @@
-// Runs the watch on the cluster in a process of its own: parsing the lists of a large cluster would delay samples.
+// Runs the watch on the cluster, and the comparison of answers, in a process of its own: parsing the lists of a large cluster would delay samples.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProberConfig, ProberLine } from '../probes/protocol.ts';
+import { compareAnswers } from './answers.ts';
 import { ClusterWatcher } from './cluster-watch.ts';
 import type { LineWriter } from './line-writer.ts';
+import type { Say } from './series.ts';
 import { tlsMaterial } from './transport/tls-material.ts';
 
 /** Makes the prober run only the watch. */
 export const WATCH_ONLY = '--watch-only';
 /** The prober's real-time policy is for samples only. */
-const ORDINARILY = [
+export const ORDINARILY = [
   'sh',
   '-c',
   'chrt --other 0 true 2>/dev/null && exec chrt --other 0 "$@"; exec "$@"',
@@ -85,12 +87,17 @@ export async function watchCluster(): Promise<void> {
   const config = JSON.parse(String((await input.next()).value)) as ProberConfig;
   if (!config.clusterWatch) return;
   const tls = tlsMaterial(config);
-  const watch = new ClusterWatcher(config.clusterWatch, tls, (seen, atNs) => {
+  const say: Say = (seen, atNs) => {
     const line: ProberLine = { t: String(atNs ?? process.hrtime.bigint()), ...seen };
     process.stdout.write(`${JSON.stringify(line)}\n`);
-  });
+  };
+  const watch = new ClusterWatcher(config.clusterWatch, tls, say);
+  const { answers } = config.clusterWatch;
+  const stopping = new AbortController();
+  if (answers) void compareAnswers({ ...config.clusterWatch, answers }, tls, say, stopping.signal);
   for (let line = await input.next(); !line.done; line = await input.next())
     tls.renew(JSON.parse(line.value) as ClientIdentity);
+  stopping.abort();
   await watch.stop();
   process.exit(0);
 }

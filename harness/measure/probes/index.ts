@@ -1,21 +1,18 @@
 // All probes. To add one, add an entry here.
-import { OF_RUNS } from '../../kube/namespace.ts';
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { endpointUrl, etcdUrl, inUrl, isHealthSecret, releaseOf, serverNameOf } from '../../model/facts.ts';
-import { LOGAPI_NODE_PORT } from '../../model/ports.ts';
-import type { ProbeDefinition } from '../../record/events.ts';
-import { hostOf } from '../../util/host-of-url.ts';
-import { PROBE_OBJECT, recordsIn } from '../workload/ledger.ts';
+import { inUrl, releaseOf } from '../../model/facts.ts';
 import { PODS } from '../workload/new-pod.ts';
-import { fromEachPod, fromNodes, type SeriesRequest } from './from-nodes.ts';
-import { pathOf, type Probe, type ProbeContext, type ReadableObject } from './probe.ts';
-
-/** From fixtures/manifests/logapi.yaml. */
-const LOGAPI_SERVICE_PORT = 8080;
-const GREETING = '/api/log/greeting';
-const DNS_PORT = 53;
-/** Exists in every cluster with DNS. */
-const DNS_NAME = 'kubernetes.default.svc.cluster.local';
+import { fromNodes } from './from-nodes.ts';
+import { pathOf, type Probe } from './probe.ts';
+import {
+  throughVip,
+  clientOfVip,
+  dnsFromEachPod,
+  eachApiserver,
+  eachEtcdMember,
+  greetingFromEachNode,
+  greetingFromEachPod,
+  readsThroughVip,
+} from './series-of.ts';
 
 /**
  * For all but the probes whose outages are compared with the failover limit. On a machine that runs a whole cluster, every request
@@ -150,25 +147,19 @@ export const probes: readonly Probe[] = [
     name: 'service-from-<node>',
     cadence: SECONDARY_CADENCE,
     summary: 'GET from the workload through its service address, from a pod on each worker.',
-    series: ({ topology, serviceAddress }) =>
-      fromEachPod(topology, serviceAddress, (address) => ({
-        kind: 'http',
-        url: `http://${address}:${LOGAPI_SERVICE_PORT}${GREETING}`,
-        connection: 'new',
-        capability: 'service',
-      })),
+    series: greetingFromEachPod,
   },
   {
     name: 'dns-from-<node>',
     cadence: SECONDARY_CADENCE,
     summary: 'Resolves the name of the API service with the cluster DNS, from a pod on each worker.',
-    series: ({ topology, dnsAddress }) =>
-      fromEachPod(topology, dnsAddress, (address) => ({
-        kind: 'dns',
-        url: `dns://${address}:${DNS_PORT}/${DNS_NAME}`,
-        connection: 'new',
-        capability: 'dns',
-      })),
+    series: dnsFromEachPod('new'),
+  },
+  {
+    name: 'dns-from-<node>-reused',
+    cadence: SECONDARY_CADENCE,
+    summary: 'The same from one source port, as the resolvers of nginx and Envoy do.',
+    series: dnsFromEachPod('reused'),
   },
   {
     name: 'api-from-<node>',
@@ -210,85 +201,3 @@ export const probes: readonly Probe[] = [
     series: () => [{ kind: 'http', url: 'http://127.0.0.1/', connection: 'reused', capability: 'control' }],
   },
 ];
-
-function throughVip(topology: Description, path: string): Pick<SeriesRequest, 'url' | 'serverName'> {
-  const serverName = topology.cluster.endpointName;
-  return { url: `${endpointUrl(topology)}${path}`, ...(serverName !== undefined && { serverName }) };
-}
-
-function clientOfVip(how: Pick<ProbeDefinition, 'connection' | 'httpVersion'>): Probe['series'] {
-  return ({ topology, readOnly }) => [
-    {
-      kind: 'https',
-      ...throughVip(
-        topology,
-        readOnly && !readOnly.isForbidden ? pathOf(readOnly) : releaseOf(topology).readyPath,
-      ),
-      ...how,
-      // Newer apiservers answer an anonymous HTTP/2 request and then close the connection with GOAWAY.
-      ...((how.httpVersion === '2' || isHealthSecret(topology)) && { authenticated: true }),
-      capability: 'api',
-    },
-  ];
-}
-
-function readsThroughVip(
-  path: (object: ReadableObject) => string,
-  what: Pick<ProbeDefinition, 'capability' | 'task' | 'cached' | 'httpVersion' | 'slowMs'>,
-): Probe['series'] {
-  return ({
-    topology,
-    records = recordsIn(OF_RUNS.name),
-    readOnly = { collection: records, name: PROBE_OBJECT },
-  }) => [
-    {
-      kind: 'https',
-      ...throughVip(topology, path(readOnly)),
-      connection: 'reused',
-      authenticated: true,
-      ...what,
-    },
-  ];
-}
-
-function eachApiserver(endpoint: 'readyPath' | 'livePath'): Probe['series'] {
-  return ({ topology }) => {
-    const path = releaseOf(topology)[endpoint];
-    const serverName = serverNameOf(topology);
-    return hostsWithRole(topology, 'master').map(({ name, address }) => ({
-      kind: 'https',
-      url: `https://${inUrl(address)}:${topology.cluster.apiPort}${path}`,
-      ...(serverName !== undefined && { serverName }),
-      connection: 'reused',
-      ...(isHealthSecret(topology) && { authenticated: true }),
-      capability: 'apiserver',
-      host: name,
-    }));
-  };
-}
-
-function eachEtcdMember({ topology }: ProbeContext): readonly SeriesRequest[] {
-  // Its certificate may be valid only for the name that its apiserver uses.
-  const localUrl = topology.cluster.etcd.tls && topology.cluster.etcd.localUrl;
-  const isGrpcOnly = topology.cluster.etcd.httpUrl !== undefined;
-  return hostsWithRole(topology, 'etcd').map(({ name, address }) => ({
-    kind: topology.cluster.etcd.tls ? 'https' : 'http',
-    url: `${etcdUrl(topology, address)}/${isGrpcOnly ? 'etcdserverpb.KV/Range' : 'health'}`,
-    ...(isGrpcOnly && { httpVersion: '2' }),
-    ...(localUrl && { serverName: hostOf(new URL(localUrl)) }),
-    connection: 'reused',
-    capability: 'etcd',
-    host: name,
-  }));
-}
-
-function greetingFromEachNode(connection: 'new' | 'reused'): Probe['series'] {
-  return ({ topology }) =>
-    (topology.cluster.hasWorkload ? hostsWithRole(topology, 'node') : []).map(({ name, address }) => ({
-      kind: 'http',
-      url: `http://${address}:${LOGAPI_NODE_PORT}${GREETING}`,
-      connection,
-      capability: 'service',
-      host: name,
-    }));
-}

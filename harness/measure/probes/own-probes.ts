@@ -1,12 +1,15 @@
 // Probes of the user, such as checkout=https://shop.example.com/health. Their secrets are never recorded: URLs keep their references to
 // environment variables, and headers are left out of the record.
 import { readFile } from 'node:fs/promises';
+import { BYSTANDERS } from '../../judge/limits.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { fromEnvironment } from '../../util/environment.ts';
 import { UsageError } from '../../util/errors.ts';
 import { probes } from './index.ts';
 
 const CADENCE = { intervalMs: 500, timeoutMs: 2000 } as const;
+const COMMAND_CADENCE = { intervalMs: 1000, timeoutMs: 3000 } as const;
+const KINDS = ['https', 'http', 'tcp'] as const;
 const EXAMPLE = 'for example: --probe checkout=https://shop.example.com/health';
 
 export type OwnProbe = Pick<ProbeDefinition, 'name' | 'url'> &
@@ -15,20 +18,36 @@ export type OwnProbe = Pick<ProbeDefinition, 'name' | 'url'> &
 /** @throws UsageError for an invalid name or URL */
 export function ownProbe({ name, url: given, ...settings }: OwnProbe): ProbeDefinition {
   const text = fromEnvironment(given);
+  const isCommand = /^exec:\s*\S/.test(text);
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (!/^[a-z][a-z0-9-]*$/.test(name) || (url?.protocol !== 'http:' && url?.protocol !== 'https:')) {
-    throw new UsageError(`invalid probe ${name}=${given}; expected a name and an http or https URL`, {
-      hint: EXAMPLE,
-    });
+  const kind = isCommand
+    ? 'exec'
+    : KINDS.find((one) => url?.protocol === `${one}:` && (one !== 'tcp' || url.port !== ''));
+  if (!/^[a-z][a-z0-9-]*$/.test(name) || !kind) {
+    throw new UsageError(
+      `invalid probe ${name}=${given}; expected a name and an http or https URL, tcp://<host>:<port> or exec:<command>`,
+      {
+        hint: EXAMPLE,
+      },
+    );
   }
-  if (probes.some((probe) => probe.name === name)) {
+  if (name === BYSTANDERS || probes.some((probe) => probe.name === name)) {
     throw new UsageError(`invalid probe ${name}: holdfast has a probe with this name`, { hint: EXAMPLE });
   }
-  if (url.username !== '' || url.password !== '') {
+  if (!isCommand && (url?.username || url?.password)) {
     throw new UsageError(`invalid probe ${name}: the URL contains a password, which the report would show`);
   }
-  const kind = url.protocol === 'https:' ? 'https' : 'http';
-  return { name, kind, url: given, connection: 'new', ...CADENCE, ...settings, capability: 'own' };
+  if (!kind.startsWith('http') && (settings.expect ?? settings.headers ?? settings.ca) !== undefined)
+    throw new UsageError(`invalid probe ${name}: expect, headers and ca need an http or https URL`);
+  return {
+    name,
+    kind,
+    url: given,
+    connection: 'new',
+    ...(isCommand ? COMMAND_CADENCE : CADENCE),
+    ...settings,
+    capability: 'own',
+  };
 }
 
 /** Reads the value of --probe. @throws UsageError */

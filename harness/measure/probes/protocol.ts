@@ -13,6 +13,7 @@ import type {
   Sample,
   WatchChanged,
 } from '../../record/events.ts';
+import type { AnswersCompared, LeaseHeld, WrongAnswer } from '../../record/workloads.ts';
 import type { Stamp } from '../../util/clock.ts';
 
 /** The labels of each record of the write ledger. */
@@ -72,6 +73,9 @@ export interface NewPods {
   readonly owner: { readonly name: string; readonly uid: string };
 }
 
+/** Like the series that writes the ledger: its URL is that of the collection. */
+export type AnswersConfig = Pick<ProbeDefinition, 'url' | 'serverName' | 'intervalMs' | 'timeoutMs'>;
+
 /** holdfast's own watch on nodes, pods and leases, directly on one apiserver at a time. */
 export interface ClusterWatchConfig {
   readonly servers: readonly {
@@ -89,6 +93,10 @@ export interface ClusterWatchConfig {
   readonly timeoutMs?: number | undefined;
   /** Path of the pods. Default: all running ones. */
   readonly pods?: string;
+  /** Watch the leases of workloads too. */
+  readonly withLeases?: boolean;
+  /** Compare the answers of these servers and of the endpoint with writes. */
+  readonly answers?: AnswersConfig | undefined;
   /** Record the version of each apiserver that the watch connects to. */
   readonly withVersion?: true;
 }
@@ -106,7 +114,16 @@ export type ProberLine = (
 
 /** What the prober notices beside its samples. */
 export type SeenEvent = Unstamped<
-  PendingSample | WatchChanged | ClusterWatch | NodeCondition | PodState | LeaseSeen | EtcdMember
+  | PendingSample
+  | WatchChanged
+  | ClusterWatch
+  | NodeCondition
+  | PodState
+  | LeaseSeen
+  | EtcdMember
+  | LeaseHeld
+  | AnswersCompared
+  | WrongAnswer
 >;
 
 type Unstamped<Event> = Event extends object ? Omit<Event, keyof Stamp> : never;

@@ -1,11 +1,12 @@
 // What the API alone tells of a cluster, and which series can measure it with the rights of the user.
 import type { VersionInfo } from '@kubernetes/client-node';
-import { call, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
+import { call, isListable, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import type { ApiAccess } from '../../kube/login/access.ts';
 import type { ApiServer } from '../../kube/login/kubeconfig.ts';
 import type { Description, HostPlan } from '../../model/description.ts';
 import { inUrl, releaseOf } from '../../model/facts.ts';
+import { ALL_LEASES } from '../../model/heartbeats.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { failureInWords } from '../../record/failures.ts';
@@ -229,10 +230,10 @@ async function clusterWatchFor(
 ): Promise<{ readonly clusterWatch: ClusterWatchConfig | undefined; readonly note?: string }> {
   const { elections } = releaseOf(topology);
   const paths = ['/api/v1/nodes', SYSTEM_PODS, elections];
-  const answers = await Promise.all(
-    paths.map((path) => client.request('GET', `${path}?limit=1`).catch(() => undefined)),
+  const [seesAll, withLeases = false, ...answers] = await Promise.all(
+    ['/api/v1/pods', ALL_LEASES, ...paths].map((path) => isListable(client, path)),
   );
-  const refused = paths.find((_, index) => answers[index]?.status !== 200);
+  const refused = paths.find((_, index) => !answers[index]);
   const speaksHttp2 = definitions.some(({ httpVersion }) => httpVersion === '2');
   if (refused !== undefined || !speaksHttp2) {
     const why = refused === undefined ? 'the server does not support HTTP/2' : `${refused} is not readable`;
@@ -246,5 +247,16 @@ async function clusterWatchFor(
     }));
 
   const servers = [...direct, { host: new URL(url).host, url, serverName }];
-  return { clusterWatch: { servers, elections, pods: SYSTEM_PODS, withVersion: true } };
+  return {
+    clusterWatch: {
+      servers,
+      elections,
+      ...(!seesAll && { pods: SYSTEM_PODS }),
+      withLeases,
+      withVersion: true,
+    },
+    ...(!(seesAll && withLeases) && {
+      note: 'not all bystanders are recorded: that needs the right to list and watch pods and leases in all namespaces',
+    }),
+  };
 }

@@ -81,7 +81,7 @@ export class InsideCluster {
 
   /** Of the writes, if they are measured and limits judge the watch. */
   get checks(): readonly string[] {
-    return this.#parts.writes ? ['acknowledged-writes-kept'] : [];
+    return this.#parts.writes ? ['acknowledged-writes-kept', 'answers-right'] : [];
   }
 
   /** Resolves when everything runs. @throws HoldfastError; then something may have to be removed */

@@ -5,9 +5,11 @@ import { compareEtcdMembers } from '../../cluster/state/etcd-hashes.ts';
 import { readEtcdCredentials, unreachableMembers } from '../../cluster/state/etcd-members.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
+import { isListable } from '../../kube/calls.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import { electionsOf, releaseOf, serverNameOf } from '../../model/facts.ts';
+import { ALL_LEASES } from '../../model/heartbeats.ts';
 import type { Pace } from '../../model/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
@@ -82,8 +84,17 @@ export async function startAllProbes(
     clocks,
     maxDurationMs,
   });
+  const answers = releaseOf(cluster.topology).hasOwnSteps
+    ? definitions.find(({ task }) => task === 'append')
+    : undefined;
   const groups: readonly ProbesOptions[] = [
-    { ...groupOn(lab.observer), ...observed, etcd, newPods },
+    {
+      ...groupOn(lab.observer),
+      ...observed,
+      clusterWatch: { ...observed.clusterWatch, answers },
+      etcd,
+      newPods,
+    },
     ...hostsWithRole(cluster.topology, 'node').map(({ name }) => ({
       ...groupOn(lab.host(name), name),
       command: inProbePod,
@@ -237,6 +248,7 @@ async function observerOptions({ lab, cluster, windows, pace }: MeasuredCluster)
       serverName: serverNameOf(cluster.topology),
       timeoutMs: pace?.timeoutMs,
       elections: electionsOf(cluster.topology),
+      withLeases: await isListable(cluster, ALL_LEASES),
       hostnames: await cluster.hostsByHostname(),
     },
   };

@@ -33,7 +33,7 @@ export interface WatchSubject {
 export interface WatchProbing {
   /** Aborted when the prober has ended by itself, with the reason. */
   readonly lost: AbortSignal;
-  /** Series of clients whose last sample failed. */
+  /** Series of clients whose last sample failed, and pods that are no longer Ready. */
   readonly failing: () => readonly string[];
   stop(): Promise<void>;
 }
@@ -84,7 +84,8 @@ export async function startWatchProbing(
   };
   try {
     const seen = { append: see };
-    const { clusterWatch } = cluster;
+    const answers = definitions.find(({ task }) => task === 'append');
+    const clusterWatch = cluster.clusterWatch && { ...cluster.clusterWatch, answers };
     await recorder.startProbers([
       { ...access.config, ...onThisMachine(programs, clock), definitions, clusterWatch, journal: seen },
     ]);
@@ -94,7 +95,11 @@ export async function startWatchProbing(
     await stop();
     throw thrown;
   }
-  return { lost: lost.signal, failing: () => live.failingSeries.filter((name) => clients.has(name)), stop };
+  return {
+    lost: lost.signal,
+    failing: () => [...live.failingSeries.filter((name) => clients.has(name)), ...live.hurtPods],
+    stop,
+  };
 }
 
 /** @param programs folder for the prober */

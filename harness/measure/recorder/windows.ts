@@ -106,6 +106,7 @@ function stateOf(event: JournalEvent): readonly [subject: string, isOver: boolea
     case 'node':
       return [`node ${event.node}`, event.deleted === true];
     case 'lease':
+    case 'lease.held':
       return [`lease ${event.lease}`, false];
     case 'etcd.member':
     case 'clock.measured':

@@ -208,6 +208,9 @@ export const topologySchema = z.strictObject(
     guard: z.enum(['on', 'off'], { error: 'on or off' }),
     dns: z.enum(['none', 'deployment', 'daemonset'], { error: 'one of none, deployment, daemonset' }),
     ssh: ssh.exactOptional(),
+    upgrade: z
+      .strictObject({ to: upgrade.shape.to }, { error: 'a release, such as { to: v1.34.0 }' })
+      .exactOptional(),
     hosts: z.array(host, { error: 'a list of hosts' }),
     protect: z
       .array(hostName, { error: 'a list of host names, such as [10-10-103-96.node]' })

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import { requireMeasured } from '../../judge/limits.ts';
+import { BYSTANDERS, requireMeasured } from '../../judge/limits.ts';
 import { providerKind } from '../../lab/providers/providers.ts';
 import { type Load, loadFrom } from '../../measure/load/levels.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
@@ -95,7 +95,7 @@ async function complete(
   const { topology, warnings } = attached
     ? { topology: planIn(attached.topology), warnings: [] }
     : loadTopology(request.topology, 'lab');
-  requireMeasured(limits, subjectsOf(topology, ownProbes));
+  requireMeasured(limits, [...subjectsOf(topology, ownProbes), BYSTANDERS]);
   for (const text of request.abortWhen ?? []) {
     const why = unobservableReason(parseAbortCondition(text), topology);
     if (why !== undefined) throw new UsageError(`--abort-when ${why}`);

@@ -141,12 +141,12 @@ const CLIENT_OPTIONS = {
   limits: option(
     '--limit <limit>',
     listOf((text) => parseLimit(text).text),
-    'what clients may see: "api outage 5s", "service availability 99.5%" (repeatable)',
+    'what clients may see: "api outage 5s", "service availability 99.5%", "bystanders outage 30s" (repeatable)',
   ),
   probes: option(
     '--probe <name=url>',
     listOf<OwnProbe>(parseOwnProbe, ({ name, url }) => `${name}=${url}`),
-    'request this URL as well, and show its outages in the report (repeatable)',
+    'your application, measured as well: an http or https URL, tcp://<host>:<port> or exec:<command> (repeatable)',
   ),
 };
 
@@ -181,7 +181,7 @@ export const RUN_OPTIONS = {
   durationMs: option(
     '--for <duration>',
     durationUpTo('8h'),
-    'duration of open-ended scenarios such as soak: 90s, 10m',
+    'duration of open-ended scenarios (soak, without-api): 90s, 10m',
   ),
   shard: option(
     '--shard <part/total>',

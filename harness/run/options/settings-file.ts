@@ -63,7 +63,7 @@ const access = {
 
 const probe = z.strictObject(
   {
-    url: text.describe('http or https'),
+    url: text.describe('an http or https URL, tcp://<host>:<port> or exec:<command>'),
     expect: z
       .union([z.int(), text], { error: 'a status such as 200, or a text in the answer' })
       .exactOptional()

@@ -42,12 +42,17 @@ export function loadLimit(clusterRecord: ClusterRecord, { allowLoad }: SafetyPol
 /** Stops scenarios on attached clusters, unless the user sets another condition for the API. */
 export const DEFAULT_ABORT_WHEN = 'api down 2m';
 
+const DEFAULT_ABORT_S = 120;
+
+/** @param awayMs for which the scenario takes the API away on purpose */
 export function abortConditions(
   clusterRecord: ClusterRecord,
   { abortWhen = [] }: SafetyPolicy,
+  awayMs = 0,
 ): readonly string[] {
   const saysApi = abortWhen.some((text) => /^\s*api\s/i.test(text));
-  return needsConsent(clusterRecord) && !saysApi ? [DEFAULT_ABORT_WHEN, ...abortWhen] : abortWhen;
+  const ofApi = awayMs > 0 ? `api down ${Math.ceil(awayMs / 1000) + DEFAULT_ABORT_S}s` : DEFAULT_ABORT_WHEN;
+  return needsConsent(clusterRecord) && !saysApi ? [ofApi, ...abortWhen] : abortWhen;
 }
 
 /**

@@ -24,11 +24,24 @@ async function main(): Promise<void> {
   await rm(folder, { recursive: true });
   const api = await ScriptedApi.start(certificate);
   for (let pod = 0; pod < pods; pod += 1) {
-    api.put('/api/v1/pods', {
-      metadata: { name: `pod-${pod}`, namespace: 'default' },
-      spec: { nodeName: `node-${pod % 100}`, containers: FILLER },
-      status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] },
-    });
+    const [name, labels] = [`shop-${pod % 500}-7d4b9c6f5`, { 'pod-template-hash': '7d4b9c6f5' }];
+    const metadata = {
+      name: `${name}-${pod}`,
+      namespace: 'default',
+      labels,
+      ownerReferences: [{ kind: 'ReplicaSet', name, controller: true }],
+    };
+    const containerStatuses = [{ restartCount: 1, lastState: { terminated: { exitCode: 1 } } }];
+    // Pods that are not restarted are no bystanders.
+    for (const [path, restartPolicy] of [
+      ['/workloads', 'Always'],
+      ['/jobs', 'Never'],
+    ] as const)
+      api.put(path, {
+        metadata,
+        spec: { nodeName: `node-${pod % 100}`, containers: FILLER, restartPolicy },
+        status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }], containerStatuses },
+      });
   }
   setInterval(() => api.endWatches('end'), WATCH_MS);
   const access: CrowdedApi = { ...certificate, url: api.url };

@@ -74,10 +74,16 @@ export class H2Session {
 
   /**
    * @returns the parsed JSON response; "expired" if the server no longer has the requested version (410)
-   * @throws Error for any other status except 200, a network error or a timeout
+   * @throws Error for any other status except 200 and 201, a network error or a timeout
    */
-  async get(path: string, timeoutMs: number): Promise<unknown> {
-    const stream = this.#request(path);
+  get(path: string, timeoutMs: number): Promise<unknown> {
+    return this.send('GET', path, timeoutMs);
+  }
+
+  /** Like `get`. */
+  async send(method: string, path: string, timeoutMs: number, object?: object): Promise<unknown> {
+    const stream = this.#request(path, method);
+    if (object) stream.end(JSON.stringify(object));
     const late = new Error(`not answered after ${timeoutMs} ms`);
     const limit = setTimeout(() => stream.destroy(late), timeoutMs);
     let status = 0;
@@ -85,7 +91,7 @@ export class H2Session {
     try {
       const body = await text(stream);
       if (status === 410) return 'expired';
-      if (status !== 200) throw new Error(`HTTP status ${status}`);
+      if (status !== 200 && status !== 201) throw new Error(`HTTP status ${status}`);
       return JSON.parse(body) as unknown;
     } catch (thrown) {
       const { code, message } = thrown as NodeJS.ErrnoException;
@@ -126,12 +132,17 @@ export class H2Session {
     stream.once('close', () => this.end(`${path}: ended by the server`));
   }
 
-  #request(path: string): ClientHttp2Stream {
+  #request(path: string, method = 'GET'): ClientHttp2Stream {
     const { url, tls } = this.#options;
     const base = new URL(url).pathname.replace(/\/$/, '');
     const headers = { accept: 'application/json', 'user-agent': 'holdfast', ...tls.client.headers };
     return this.#session
-      .request({ ...headers, ':path': `${base}${path}` })
+      .request({
+        ...headers,
+        ...(method.startsWith('P') && { 'content-type': 'application/json' }),
+        ':method': method,
+        ':path': `${base}${path}`,
+      })
       .once('response', ({ 'retry-after': asked }) => (this.retryAfterMs = retryAfterMs(asked)));
   }
 

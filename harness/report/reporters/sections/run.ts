@@ -34,6 +34,7 @@ import {
   type Section,
   table,
 } from './blocks.ts';
+import { bystanderFacts } from './bystanders.ts';
 import { causesSection } from './causes.ts';
 import { changeSection } from './change.ts';
 import { clusterSections } from './cluster.ts';
@@ -69,10 +70,17 @@ function computeSections(exact: RunReport): ReportSections {
       ...(watched ? [] : [{ text: `${cleanliness}: ${RESTORED[cleanliness]}.`, badge: cleanliness }]),
     ],
     summary: watched
-      ? [...watchedBlocks(watched), ...howItEnded(report), ...findings([watched], shared), PROBE_NAMES]
+      ? [
+          ...watchedBlocks(watched),
+          bystanderFacts([watched]),
+          ...howItEnded(report),
+          ...findings([watched], shared),
+          PROBE_NAMES,
+        ]
       : [
           changeSection(result),
           ...whatItSurvives(report),
+          bystanderFacts(result.scenarios.filter(counts)),
           ...howItEnded(report),
           causesSection(result, scenarios),
           notJudgedFacts(result.scenarios.filter(counts)),

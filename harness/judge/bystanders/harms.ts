@@ -1,0 +1,158 @@
+// Everything that happened to the pods and leases of workloads, whatever the cause.
+import type { JournalEvent, PodState } from '../../record/events.ts';
+import type { LeaseHeld } from '../../record/workloads.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { eventsOfType } from '../scenario-view.ts';
+import type { HARMS } from './schema.ts';
+
+export interface Harm {
+  readonly workload: string;
+  readonly what: (typeof HARMS)[number];
+  readonly why: string | undefined;
+  /** As it was first seen. */
+  readonly pod?: PodState | undefined;
+  readonly node: string | undefined;
+  readonly atMs: number;
+  readonly backMs: number | undefined;
+}
+
+/** The states of one pod. */
+type Life = readonly [PodState, ...PodState[]];
+
+/** A pod that starts further from the end of another one does not replace it. */
+const REPLACEMENT_MS = 300_000;
+export const NEW_REVISION = 'its controller rolled out a new revision';
+export const DELETED = 'a pod was deleted';
+const DISRUPTIONS: Readonly<Record<string, string>> = {
+  DeletionByTaintManager: 'evicted, because its node was not Ready or tainted',
+  EvictionByEvictionAPI: 'evicted through the API',
+  PreemptionByScheduler: 'preempted by another pod',
+  TerminationByKubelet: 'ended by kubelet',
+  DeletionByPodGC: 'its node is gone',
+};
+
+export function harmsIn(events: readonly JournalEvent[]): readonly Harm[] {
+  const lives = livesIn(eventsOfType(events, 'pod').filter(({ owner }) => owner !== undefined));
+  const leases = groupedBy(eventsOfType(events, 'lease.held'), ({ lease }) => lease);
+  return [
+    ...lives.flatMap(interruptions),
+    ...[...groupedBy(lives, ([first]) => workloadName(first)).values()].flatMap(replacements),
+    ...[...leases.values()].flatMap((holders) => lostLeases(holders, lives)),
+  ];
+}
+
+function livesIn(states: readonly PodState[]): readonly Life[] {
+  const lives: Life[] = [];
+  const present = new Map<string, [PodState, ...PodState[]]>();
+  for (const state of states) {
+    const life = present.get(state.pod) ?? [state];
+    if (life[0] === state) lives.push(life);
+    else life.push(state);
+    if (state.deleted === 'gone') present.delete(state.pod);
+    else present.set(state.pod, life);
+  }
+  return lives;
+}
+
+/** "Deployment shop/checkout" */
+function workloadName({ pod, owner = '' }: PodState): string {
+  return owner.replace('/', ` ${pod.slice(0, pod.indexOf('/'))}/`);
+}
+
+function about([pod]: Life): Pick<Harm, 'workload' | 'pod' | 'node'> {
+  return { workload: workloadName(pod), pod, node: pod.node };
+}
+
+/** Of a pod that was Ready. While the API is away, it can restart and be Ready again unseen. */
+function interruptions(life: Life): Harm[] {
+  return life.flatMap((state, index) => {
+    const before = life[index - 1];
+    const hasRestarted = (one: PodState): boolean => (one.restarts ?? 0) > (before?.restarts ?? 0);
+    if (!before?.ready || state.deleted || (state.ready && !hasRestarted(state))) return [];
+    const back = life.slice(index).find(({ ready, deleted }) => ready || deleted);
+    const last = back ?? life.at(-1) ?? state;
+    const isRestart = hasRestarted(last) || state.ended !== before.ended;
+    const what = isRestart ? 'restarted' : 'left its Service';
+    return {
+      ...about(life),
+      what,
+      why: isRestart ? last.ended : 'a pod was not Ready',
+      atMs: state.atMs,
+      backMs: back?.atMs,
+    } as const;
+  });
+}
+
+/** Of one workload. A pod that ends without a successor or a disruption was scaled down. */
+function replacements(lives: readonly Life[]): Harm[] {
+  const taken = new Set<Life>();
+  const ends = lives.flatMap((life) => {
+    const end = life.find(({ deleted }) => deleted);
+    return end && end !== life[0] ? { life, end } : [];
+  });
+  return ends
+    .sort((one, other) => one.end.atMs - other.end.atMs)
+    .flatMap(({ life, end: { atMs, revision } }) => {
+      const next = lives.slice(lives.indexOf(life) + 1).find((other) => {
+        const afterMs = other[0].atMs - atMs;
+        return (
+          !taken.has(other) &&
+          Math.abs(afterMs) < REPLACEMENT_MS &&
+          (afterMs >= 0 || other[0].revision !== revision)
+        );
+      });
+      const disruption = life.at(-1)?.disruption;
+      if (!next && disruption === undefined) return [];
+      if (next) taken.add(next);
+      const why =
+        disruption === undefined
+          ? next?.[0].revision === revision
+            ? DELETED
+            : NEW_REVISION
+          : (DISRUPTIONS[disruption] ?? disruption);
+      const readyMs = next?.find(({ ready }) => ready)?.atMs;
+      return {
+        ...about(life),
+        what: 'replaced',
+        why,
+        atMs,
+        backMs: readyMs && Math.max(atMs, readyMs),
+      } as const;
+    });
+}
+
+/** A holder that releases its lease has not lost it, and some leases are locks that change hands all the time. */
+function lostLeases(holders: readonly LeaseHeld[], lives: readonly Life[]): Harm[] {
+  return holders.flatMap(({ lease, holder, atMs }, index) => {
+    const { holder: former, durationS = 0 } = holders[index - 1] ?? {};
+    if (former === undefined || holder === undefined || former === holder) return [];
+    const hostname = former.replace(/_[^_]*$/, '');
+    const life = holderOf(
+      lease,
+      hostname,
+      lives.filter(([first]) => first.atMs < atMs),
+    );
+    // Its replacement is reported already.
+    if (life?.some(({ deleted, atMs: seenMs }) => deleted && seenMs <= atMs)) return [];
+    const who = life ? about(life) : { workload: `Lease ${lease}`, node: hostname };
+    return {
+      ...who,
+      what: 'lost its lease',
+      why: `the lease ${lease} lasts ${durationS} s`,
+      atMs,
+      backMs: atMs,
+    } as const;
+  });
+}
+
+/** In the network of its host, a pod has the hostname of its node, so only the names connect it with a lease. */
+function holderOf(lease: string, hostname: string, lives: readonly Life[]): Life | undefined {
+  const [namespace = '', name = ''] = lease.split('/');
+  return (
+    lives.findLast(([{ pod }]) => pod === `${namespace}/${hostname}`) ??
+    lives.findLast(([{ pod }]) => pod.endsWith(`/${hostname}`)) ??
+    lives.findLast(
+      ([{ node, owner = '' }]) => node === hostname && name.includes(owner.slice(owner.indexOf('/') + 1)),
+    )
+  );
+}

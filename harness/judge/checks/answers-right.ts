@@ -1,0 +1,39 @@
+// Judges the content of answers: consistent reads and watches, compared with acknowledged writes (measure/prober/answer-rules.ts).
+import { groupedBy, sumsOf } from '../../util/grouped.ts';
+import { count, sentences } from '../../util/text.ts';
+import { type Check, fail, pass } from '../check.ts';
+import { eventsOfType } from '../scenario-view.ts';
+
+export const answersRight = {
+  name: 'answers-right',
+  question: 'Were consistent reads up to date, and did watches deliver each change once and in order?',
+  limit: 'no stale read; no change missed, repeated or out of order',
+  judge({ events }) {
+    const wrong = eventsOfType(events, 'answer.wrong');
+    const measured = { value: wrong.length, unit: 'wrong answers' };
+    const [first] = wrong;
+    if (first) {
+      const kinds = [...groupedBy(wrong, ({ rule }) => rule)].map(([rule, same]) => {
+        const places = [...new Set(same.map(({ from }) => from))].join(', ');
+        return `A ${rule} from ${places}${same.length > 1 ? ` (${same.length} times)` : ''}: ${same[0]?.detail ?? ''}`;
+      });
+      return {
+        ...fail(sentences(kinds), measured),
+        moment: { fromMs: first.atMs, toMs: wrong.at(-1)?.atMs },
+      };
+    }
+    const compared = eventsOfType(events, 'answers');
+    const [reads = {}, changes = {}] = (['reads', 'changes'] as const).map((key) =>
+      sumsOf(compared.map((one) => one[key])),
+    );
+    const total = (counts: typeof reads): number => Object.values(counts).reduce((sum, one) => sum + one, 0);
+    const asked = Object.keys(reads).filter((place) => reads[place] && changes[place]);
+    if (asked.length === 0) return undefined;
+    const others = Object.keys(reads).filter((place) => !asked.includes(place));
+    return pass(
+      `${count(total(reads), 'read')} and ${count(total(changes), 'watched change')} from ${asked.join(', ')} were right.` +
+        (others.length > 0 ? ` Too few answers from ${others.join(', ')}.` : ''),
+      measured,
+    );
+  },
+} as const satisfies Check;

@@ -1,0 +1,58 @@
+// Finds workloads that a failover would restart, and those that would block a drain.
+import type { LintFinding } from '../../model/finding.ts';
+import { count, readableTime } from '../../util/text.ts';
+
+export interface HeldLease {
+  /** <namespace>/<name> */
+  readonly name: string;
+  readonly durationS: number;
+}
+
+export interface DisruptionBudget {
+  readonly name: string;
+  readonly expectedPods: number;
+  readonly desiredHealthy: number;
+  readonly currentHealthy: number;
+}
+
+/** The API does not show the renew deadline. client-go's default is 10 s of 15 s. */
+const RENEWAL_SHARE = 2 / 3;
+/** Without the hosts, nothing predicts the failover. keepalived's and kube-vip's defaults take about so long. */
+const USUAL_FAILOVER_MS = 5_000;
+
+export function lintHeldLeases(
+  leases: readonly HeldLease[],
+  failoverMs: number | undefined,
+): readonly LintFinding[] {
+  const awayMs = failoverMs ?? USUAL_FAILOVER_MS;
+  const failover = `${failoverMs === undefined ? 'a usual failover takes' : 'a failover may take'} ${readableTime(awayMs)}`;
+  return leases
+    .filter(({ durationS }) => RENEWAL_SHARE * durationS * 1000 < awayMs)
+    .map(({ name, durationS }) => ({
+      id: 'lease-shorter-than-failover',
+      severity: durationS * 1000 < awayMs ? 'weakness' : 'note',
+      where: `Lease ${name}`,
+      what: `a lease lasts ${durationS} s, and ${failover}`,
+      consequence: `its holder gives up after about ${Math.round(RENEWAL_SHARE * durationS)} s without the API, and most holders then exit`,
+      remedy: `raise the holder's renew deadline to ${Math.ceil(awayMs / 500)} s and its lease to ${Math.ceil((3 * awayMs) / 1000)} s, if its standby may wait that long`,
+      seenIn: ['https://github.com/kubernetes-sigs/cluster-api/issues/2653'],
+    }));
+}
+
+export function lintDisruptionBudgets(budgets: readonly DisruptionBudget[]): readonly LintFinding[] {
+  return budgets
+    .filter(({ currentHealthy, desiredHealthy }) => currentHealthy > 0 && currentHealthy <= desiredHealthy)
+    .map(({ name, expectedPods, desiredHealthy, currentHealthy }) => {
+      const isAlways = desiredHealthy >= expectedPods;
+      return {
+        id: 'budget-blocks-drain',
+        severity: isAlways ? 'weakness' : 'note',
+        where: `PodDisruptionBudget ${name}`,
+        what: `a disruption budget needs ${desiredHealthy} of ${count(expectedPods, 'pod')}${isAlways ? '' : `, and has only ${currentHealthy} Ready`}`,
+        consequence: 'a drain of their nodes does not end, so an upgrade stops there',
+        remedy: isAlways
+          ? 'set maxUnavailable: 1 and run at least two replicas, unless an operator moves these pods before a drain'
+          : 'repair the other pods before the next drain',
+      };
+    });
+}

@@ -1,0 +1,55 @@
+// Probes of the user that are no HTTP requests: a TCP port, or a command.
+import { spawn } from 'node:child_process';
+import { setPriority } from 'node:os';
+import type { Reading, SeriesSetting } from './series.ts';
+import { describeFailure, leftMs, msSince } from './transport/exchange.ts';
+import { opener } from './transport/target.ts';
+import { ORDINARILY } from './watch-process.ts';
+
+type Ask = (startNs: bigint) => Promise<Reading>;
+type Settle = (failure?: Pick<Reading, 'failure' | 'detail'>) => void;
+
+/** @param begin returns what ends the attempt */
+function limited(timeoutMs: number, begin: (settle: Settle) => () => void): Ask {
+  return (startNs) =>
+    new Promise((resolve) => {
+      const settle: Settle = (failure) => {
+        clearTimeout(timer);
+        resolve({ durationMs: msSince(startNs), ...failure });
+        end();
+      };
+      const timer = setTimeout(settle, leftMs(startNs, timeoutMs), { failure: 'timeout' });
+      const end = begin(settle);
+    });
+}
+
+/** Succeeds when the port accepts a connection. */
+export function tcpAsk({ definition, tls }: Pick<SeriesSetting, 'definition' | 'tls'>): Ask {
+  const open = opener(definition, tls);
+  return limited(definition.timeoutMs, (settle) => {
+    const socket = open();
+    socket.once('connect', () => settle()).once('error', (error) => settle(describeFailure(error, socket)));
+    return () => socket.destroy();
+  });
+}
+
+/** Succeeds with exit code 0. The output is not recorded, because it may contain secrets. */
+export function commandAsk({ url, timeoutMs }: SeriesSetting['definition']): Ask {
+  const [program = '', ...words] = [...ORDINARILY, 'sh', '-c', url.slice('exec:'.length)];
+  return limited(timeoutMs, (settle) => {
+    const child = spawn(program, words, { stdio: 'ignore', detached: true });
+    child.once('error', ({ message }) => settle({ failure: 'other', detail: message }));
+    child.once('exit', (code, signal) =>
+      settle(code === 0 ? {} : { failure: 'other', detail: signal ?? `exit code ${code}` }),
+    );
+    const withProcess = (work: (pid: number) => void): void => {
+      try {
+        if (child.pid !== undefined) work(child.pid);
+      } catch {
+        // It has ended.
+      }
+    };
+    withProcess((pid) => setPriority(pid, 0));
+    return () => withProcess((pid) => process.kill(-pid, 'SIGKILL'));
+  });
+}

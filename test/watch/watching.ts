@@ -1,0 +1,33 @@
+// Runs holdfast watch with a kubeconfig.
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { runResultSchema } from '../../harness/judge/result.ts';
+import { startHoldfast } from '../clusters/holdfast-command.ts';
+import { FOLDER, stored } from './cluster.ts';
+
+/** @param meanwhile without it, the flags have to end the watch */
+export async function watch(config: string, flags: readonly string[], meanwhile?: () => Promise<unknown>) {
+  const reports = mkdtempSync(`${FOLDER}/reports-`);
+  const { child, said, ended } = startHoldfast(
+    `${FOLDER}/state`,
+    'watch',
+    '--kubeconfig',
+    stored(config),
+    '--reports',
+    reports,
+    ...flags,
+  );
+  if (meanwhile) {
+    await said('end with Ctrl-C');
+    await sleep(3_000);
+    await meanwhile().finally(() => sleep(5_000).then(() => child.kill('SIGHUP')));
+  }
+  const { exitCode, stdout, stderr } = await ended;
+  const output = `${stderr}${stdout}`;
+  console.log(output);
+  const { scenarios, pace } = runResultSchema.parse(
+    JSON.parse(readFileSync(`${reports}/latest/result.json`, 'utf8')),
+  );
+  const outages = scenarios.flatMap((one) => one.outages).filter(({ probe }) => probe !== 'api-readyz');
+  return { exitCode, text: output.replaceAll(/\s+/g, ' '), outages, pace, result: scenarios[0] };
+}
