@@ -6,6 +6,8 @@ import { VAGRANT_PACKAGES, whyNoBox } from '../vagrant/packages.ts';
 import { GROUPS, QUICK_TEN_TIMES } from './groups.ts';
 import { programPath, whyNotWith } from './programs.ts';
 
+import { BUGS } from '../bugs/bugs.ts';
+
 export interface NightPart extends Part {
   /** About how long it takes on two cores; shards are cut by it. */
   readonly minutes: number;
@@ -75,6 +77,11 @@ export const PARTS: readonly NightPart[] = [
   onCluster('macos', 4, 'clusters/macos'),
   { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
   { name: 'defects', minutes: 45, argv: program('test/defects/main.ts') },
+  ...BUGS.map(({ name, minutes }) => ({
+    name: `bugs/${name}`,
+    minutes,
+    argv: vitest('clusters', 'test/bugs/bugs.test.ts', '-t', `^${name} `),
+  })),
   ...SCENARIOS,
   ...UNDO,
   ...DISTRIBUTIONS,

@@ -1,0 +1,20 @@
+// kubernetes#100277: after its restart, kubelet reports pods with a readiness probe as not Ready.
+import { scenario } from '../../harness/index.ts';
+import { deployments } from './kubectl.ts';
+
+/** It has no other workload. */
+const HOST = '10-10-102-93.master';
+
+export function kubeletRestart(probes: object) {
+  const containers = [{ name: 'shop', image: 'holdfast/logapi:v1', imagePullPolicy: 'Never', ...probes }];
+  return scenario({
+    hypothesis: 'A restart of kubelet leaves healthy pods in their Service.',
+    faults: { restart: { fault: 'kill-process', target: 'master3', params: { process: 'kubelet' } } },
+    limits: ['bystanders outage 0s'],
+    setting: deployments({ shop: { nodeName: HOST, containers } }),
+    async body({ inject, observe }) {
+      await inject('restart');
+      await observe(5_000);
+    },
+  });
+}

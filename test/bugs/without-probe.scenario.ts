@@ -1,0 +1,3 @@
+import { kubeletRestart } from './kubelet-restart.ts';
+
+export default kubeletRestart({});
