@@ -13,6 +13,7 @@ import { inUrl } from '../model/facts.ts';
 import { backOffMs, retryAfterMs } from '../util/back-off.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 import { hostOf } from '../util/host-of-url.ts';
+import { stretched } from '../util/patience.ts';
 import { letTimePass } from '../util/wait.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -139,7 +140,8 @@ export class KubeClient implements Api {
     body?: object,
     accept = 'application/json',
   ): Promise<[ApiAnswer, retryAfter: string | undefined]> {
-    const { url, timeoutMs = TIMEOUT_MS } = this.#connection;
+    const { url } = this.#connection;
+    const timeoutMs = stretched(this.#connection.timeoutMs ?? TIMEOUT_MS);
     const signal = AbortSignal.timeout(timeoutMs);
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const headers = {

@@ -22,6 +22,8 @@ export interface Description {
   readonly guard?: 'on' | 'off';
   /** How the masters run the cluster DNS. Default: none. */
   readonly dns?: DnsVariant;
+  /** Of emulated machines: the factor by which the timers of the cluster are stretched. */
+  readonly slowness?: number;
   /** Hosts that faults must not affect. */
   readonly protect?: readonly string[];
   /** Labs need no commands, and by default get the newest release of the next minor version. */

@@ -9,6 +9,8 @@ export interface Pace {
   readonly roundTripMs: number;
   /** The same with a new connection. */
   readonly usualMs: number;
+  /** Of emulated machines. */
+  readonly slowness?: number | undefined;
 }
 
 export type PaceRequest = { readonly [Key in 'intervalMs' | 'timeoutMs']?: number | undefined };
@@ -20,6 +22,9 @@ export function isFullPace({ intervalMs, timeoutMs }: PaceRequest): boolean {
   return intervalMs === FULL_PACE.intervalMs && timeoutMs === FULL_PACE.timeoutMs;
 }
 
-export function paceInWords({ intervalMs, timeoutMs, roundTripMs }: Pace): string {
-  return `round trip ${readableTime(roundTripMs)}, a sample every ${readableTime(intervalMs)}, timeout ${readableTime(timeoutMs)}`;
+export function paceInWords({ intervalMs, timeoutMs, roundTripMs, slowness }: Pace): string {
+  const emulated = slowness
+    ? `; all times are those of emulation, with the timers of the cluster ${slowness} times as long`
+    : '';
+  return `round trip ${readableTime(roundTripMs)}, a sample every ${readableTime(intervalMs)}, timeout ${readableTime(timeoutMs)}${emulated}`;
 }

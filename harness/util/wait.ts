@@ -1,6 +1,7 @@
 // Waiting and timeouts.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asError, WaitTimeoutError } from './errors.ts';
+import { stretched } from './patience.ts';
 
 export interface WaitOptions {
   readonly timeoutMs: number;
@@ -33,7 +34,7 @@ export async function waitFor<T>(
         const cause = asError(thrown);
         last = { text: cause.message, cause };
       }
-      await sleep(intervalMs, undefined, { signal });
+      await sleep(stretched(intervalMs), undefined, { signal });
     }
   };
   // The race also ends attempts that ignore the signal.
@@ -43,7 +44,10 @@ export async function waitFor<T>(
   if (result) return result.value;
   parent?.throwIfAborted();
   const { text, ...cause } = last;
-  throw new WaitTimeoutError(`timed out after ${timeoutMs} ms waiting for ${what}: ${text}`, cause);
+  throw new WaitTimeoutError(
+    `timed out after ${stretched(timeoutMs)} ms waiting for ${what}: ${text}`,
+    cause,
+  );
 }
 
 /**
@@ -59,7 +63,7 @@ export async function withLimit<T>(
   const abortWithParent = (): void => own.abort(parent?.reason);
   if (parent?.aborted) abortWithParent();
   parent?.addEventListener('abort', abortWithParent);
-  const timer = setTimeout(() => own.abort(new LimitReached(timeoutMs)), timeoutMs);
+  const timer = setTimeout(() => own.abort(new LimitReached(stretched(timeoutMs))), stretched(timeoutMs));
   try {
     return await work(own.signal);
   } finally {
@@ -101,9 +105,9 @@ export async function letTimePass(durationMs: number, signal?: AbortSignal): Pro
 /** Rejects with a WaitTimeoutError after the timeout. Does not stop the work. */
 export async function withTimeout<T>(what: string, timeoutMs: number, work: Promise<T>): Promise<T> {
   const done = new AbortController();
-  const limit = sleep(timeoutMs, undefined, { signal: done.signal, ref: false }).then(
+  const limit = sleep(stretched(timeoutMs), undefined, { signal: done.signal, ref: false }).then(
     () => {
-      throw new WaitTimeoutError(`${what} timed out after ${timeoutMs} ms`);
+      throw new WaitTimeoutError(`${what} timed out after ${stretched(timeoutMs)} ms`);
     },
     () => undefined as never,
   );

@@ -17,7 +17,9 @@ test('every file of tests on clusters is in one part', () => {
   const files = execFileSync('git', ['ls-files', 'test/clusters/*.test.ts', 'test/ssh/*.test.ts'], {
     cwd: ROOT,
   });
-  const named = PARTS.flatMap(({ argv }) => argv.filter((word) => word.endsWith('.test.ts')));
+  const named = PARTS.flatMap(({ argv }) =>
+    argv.filter((word) => /(clusters|ssh)\/.*\.test\.ts$/.test(word)),
+  );
   expect(named.toSorted()).toEqual(String(files).trim().split('\n').toSorted());
 });
 

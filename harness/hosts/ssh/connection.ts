@@ -2,6 +2,7 @@
 import type { Duplex } from 'node:stream';
 import { Client, type ClientChannel } from 'ssh2';
 import { asError } from '../../util/errors.ts';
+import { stretched } from '../../util/patience.ts';
 import { authMethods } from './credentials.ts';
 import { connectError, hostKeyError, type HostKeyError } from './errors.ts';
 import { keyType, type KnownKey, knownKeysOf, rememberKey, standingAt } from './known-hosts.ts';
@@ -58,8 +59,8 @@ export async function connect(
       username: target.user,
       ...(transport && { sock: transport }),
       authHandler,
-      readyTimeout: READY_TIMEOUT_MS,
-      keepaliveInterval: KEEPALIVE_INTERVAL_MS,
+      readyTimeout: stretched(READY_TIMEOUT_MS),
+      keepaliveInterval: stretched(KEEPALIVE_INTERVAL_MS),
       keepaliveCountMax: KEEPALIVES_MAX,
       algorithms: { serverHostKey: keyAlgorithms(known) },
       hostVerifier: (key: Buffer) => {

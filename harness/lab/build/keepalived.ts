@@ -75,7 +75,7 @@ function garpMasterRefresh({ garpMasterRefreshS = 0 }: KeepalivedPlan): string {
  * HTTP 500 counts as healthy, and without -m a hanging apiserver blocks the check.
  */
 function healthCheckCommand(topology: Plan, { apiServer }: Profile): string {
-  return `/usr/bin/curl -fsk -m 2 -o /dev/null https://127.0.0.1:${endpointPort(topology)}${apiServer.healthPath}`;
+  return `/usr/bin/curl -fsk -m ${2 * (topology.slowness ?? 1)} -o /dev/null https://127.0.0.1:${endpointPort(topology)}${apiServer.healthPath}`;
 }
 
 /** From the design document: keepalived logs to syslog facility local0, which rsyslog writes to its own file. */

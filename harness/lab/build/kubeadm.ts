@@ -25,12 +25,16 @@ export const PATCHES = '/run/kubeadm-patches';
  * Path → content. By default, kubelet asks only every 10 s whether a control-plane process has started, so its pod becomes Ready up
  * to 20 s after it works. Clients do not notice, but everyone who waits for a steady cluster does. The limit stays the same.
  */
-export function podPatches({ kubeadm }: Profile): ReadonlyMap<string, string> {
-  const startupProbe = { initialDelaySeconds: 0, periodSeconds: 1, failureThreshold: 240 };
+export function podPatches({ kubeadm }: Profile, slowness = 1): ReadonlyMap<string, string> {
+  const startupProbe = { initialDelaySeconds: 0, periodSeconds: slowness, failureThreshold: 240 };
+  const slower = (name: string): object => ({
+    livenessProbe: { periodSeconds: 10 * slowness },
+    ...(name === 'kube-apiserver' && { readinessProbe: { periodSeconds: slowness } }),
+  });
   return new Map(
     CONTROL_PLANE.filter(() => kubeadm.patchesPods).map((name) => [
       `${PATCHES}/${name}+strategic.yaml`,
-      stringify({ spec: { containers: [{ name, startupProbe }] } }),
+      stringify({ spec: { containers: [{ name, startupProbe, ...(slowness > 1 && slower(name)) }] } }),
     ]),
   );
 }
@@ -125,6 +129,30 @@ function clusterConfiguration(topology: Plan, profile: Profile): object {
     etcd: { external: { endpoints: etcdServers(topology) } },
     networking: { serviceSubnet: topology.serviceNetwork },
     ...profile.kubeadm.ecdsaKeys,
+    ...(topology.slowness && stretchedControllers(topology.slowness, profile)),
+  };
+}
+
+function stretchedControllers(slowness: number, { kubeadm }: Profile): object {
+  const withSeconds = (defaults: Readonly<Record<string, number>>): object => {
+    const flags = Object.entries(defaults).map(
+      ([name, seconds]) => [name, `${slowness * seconds}s`] as const,
+    );
+    return {
+      extraArgs:
+        kubeadm.extraArgs === 'mapping'
+          ? Object.fromEntries(flags)
+          : flags.map(([name, value]) => ({ name, value })),
+    };
+  };
+  const lease = {
+    'leader-elect-lease-duration': 15,
+    'leader-elect-renew-deadline': 10,
+    'leader-elect-retry-period': 2,
+  };
+  return {
+    scheduler: withSeconds(lease),
+    controllerManager: withSeconds({ ...lease, 'node-monitor-grace-period': 50 }),
   };
 }
 

@@ -11,6 +11,8 @@ import { type CompleteRequest, previewRequestOf } from '../options/complete-requ
 import { requirePossible } from '../scenario-preview.ts';
 import { withCluster } from './labs.ts';
 
+const EMULATED = { intervalMs: 250, timeoutMs: 1000 };
+
 /** The same lab, with what is true of its cluster now. A lab that this run has built has no defects. */
 export async function surveyed(
   { note, journal, clock, folder, phase }: Frame,
@@ -52,12 +54,16 @@ export async function takeBaseline(
   request: CompleteRequest,
 ): Promise<Pace | undefined> {
   const time = timerOn(observer, `${endpointUrl(topology)}${releaseOf(topology).readyPath}`);
-  const pace = await findPace(time, request);
-  if (!pace) {
-    const { intervalMs = FULL_PACE.intervalMs, timeoutMs = FULL_PACE.timeoutMs } = request;
-    const wanted = { intervalMs, timeoutMs, roundTripMs: 0, usualMs: 0 };
-    return isFullPace(wanted) ? undefined : wanted;
-  }
+  const { slowness } = topology;
+  // An emulated machine answers its baseline far better than it does while programs start.
+  const wanted = {
+    intervalMs: request.intervalMs ?? (slowness && slowness * EMULATED.intervalMs),
+    timeoutMs: request.timeoutMs ?? (slowness && slowness * EMULATED.timeoutMs),
+  };
+  const { intervalMs = FULL_PACE.intervalMs, timeoutMs = FULL_PACE.timeoutMs } = wanted;
+  const found = await findPace(time, wanted);
+  if (!found && isFullPace({ intervalMs, timeoutMs })) return undefined;
+  const pace = { intervalMs, timeoutMs, roundTripMs: 0, usualMs: 0, ...found, slowness };
   journal.append({ type: 'baseline', atMs: clock.now(), pace });
   const series = [...selectProbes({ topology }), ...request.ownProbes].map((one) => atPace(one, pace));
   baselineLines(series, pace).forEach(note);

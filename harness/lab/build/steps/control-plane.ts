@@ -4,6 +4,7 @@ import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { clusterMembers, type HostPlan, hostsWithRole } from '../../../model/description.ts';
 import { preferredHolder } from '../../../model/facts.ts';
+import { stretched } from '../../../util/patience.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type ClusterContext, initMaster, kubectl, onEach, otherMasters, type Place } from '../context.ts';
 import { unlessCrashing } from '../crash-monitor.ts';
@@ -61,11 +62,11 @@ export async function label(context: Place, role: 'master' | 'node'): Promise<vo
 
 export async function awaitHostsReady(context: ClusterContext): Promise<void> {
   const nodes = clusterMembers(context.topology).map((plan) => `node/${plan.name}`);
-  await kubectl(context, ['wait', '--for=condition=Ready', '--timeout=100s', ...nodes]);
+  await kubectl(context, ['wait', '--for=condition=Ready', `--timeout=${stretched(100_000)}ms`, ...nodes]);
 }
 
 export async function awaitKubeProxy(context: ClusterContext): Promise<void> {
-  const rollout = ['rollout', 'status', '--timeout=180s', 'daemonset/kube-proxy'];
+  const rollout = ['rollout', 'status', `--timeout=${stretched(180_000)}ms`, 'daemonset/kube-proxy'];
   await kubectl(context, ['--namespace', 'kube-system', ...rollout], { timeoutMs: 190_000 });
 }
 
@@ -131,11 +132,11 @@ export async function join(context: ClusterContext, hosts: readonly HostPlan[]):
 }
 
 async function uploadConfiguration(
-  { profile }: ClusterContext,
+  { profile, topology }: ClusterContext,
   host: Host,
   configuration: string,
 ): Promise<void> {
-  const files = [[KUBEADM_CONF, configuration], ...podPatches(profile)] as const;
+  const files = [[KUBEADM_CONF, configuration], ...podPatches(profile, topology.slowness)] as const;
   await Promise.all(files.map(([path, content]) => host.upload(path, content, { mode: 0o600 })));
 }
 

@@ -4,6 +4,7 @@ import type { Host } from '../../../hosts/host.ts';
 import type { Lab } from '../../../hosts/provider.ts';
 import type { LabDescriptor, SshSettings } from '../../../model/description.ts';
 import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import { stretchTimeouts } from '../../../util/patience.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { networkName } from '../containers/labels.ts';
 import { CommandPower } from '../inventory/command-power.ts';
@@ -29,6 +30,7 @@ export const SSH_CONFIG = 'ssh_config';
 /** @param folder of the lab, on this machine */
 export function machineLab(descriptor: LabDescriptor, hypervisor: Hypervisor, folder: string): MachineLab {
   const { topology, runId } = descriptor;
+  stretchTimeouts(topology.slowness ?? 1);
   const isLocal = topology.observer.local === true;
   const machineOf = ({ name }: Host): string => `${networkName(runId)}-${name}`;
   // The records are not on the machines, because restoring a snapshot would revert them.

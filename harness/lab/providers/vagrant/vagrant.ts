@@ -11,6 +11,7 @@ import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
 import type { LabDescriptor } from '../../../model/description.ts';
 import { type Plan, planIn } from '../../../model/topology/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
+import { stretchTimeouts } from '../../../util/patience.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
 import { instancesToTry, shiftTopology } from '../containers/instances.ts';
@@ -19,6 +20,7 @@ import { addMissing } from '../inventory/missing.ts';
 import { LabNotes } from '../lab-notes.ts';
 import { chooseHypervisor, libvirtDriver, type Surroundings, thisMachine } from './available.ts';
 import { vagrant } from './command.ts';
+import { slownessOf, stretchedPlan } from './emulation.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { machineLab, type MachineLab, SSH_CONFIG } from './machine-lab.ts';
 import { BOOT_TIMEOUT_MS } from './machine-power.ts';
@@ -97,16 +99,29 @@ export class VagrantProvider implements Provider {
     // Recorded first, so that the machines can be removed even if this process is killed.
     await this.#notes.write(descriptor);
     try {
-      await this.#writePlan(descriptor, choice.hypervisor);
+      const driver = await this.#writePlan(descriptor, choice.hypervisor);
       await runSteps([this.#up(runId, choice.hypervisor, options.progress)], undefined, options);
-      const lab = machineLab(descriptor, choice.hypervisor, this.#folder(runId));
-      await runSteps(lab.machines.map(bootStep(planIn(descriptor.topology))), undefined, options);
+      const booted = machineLab(descriptor, choice.hypervisor, this.#folder(runId));
+      await runSteps(booted.machines.map(bootStep(planIn(descriptor.topology))), undefined, options);
+      const lab = driver === 'qemu' && options.needs ? await this.#stretched(booted) : booted;
       // holdfast's own box has everything.
       if (this.#box === undefined) await addMissing(lab, options);
       return lab;
     } catch (thrown) {
       throw await removeAfterFailure(asError(thrown), () => this.destroy(runId));
     }
+  }
+
+  /** For a cluster on emulated machines. */
+  async #stretched(lab: MachineLab): Promise<MachineLab> {
+    const slowness = Math.max(...(await Promise.all(lab.hosts.map(slownessOf))));
+    const descriptor = {
+      ...lab.descriptor,
+      topology: stretchedPlan(planIn(lab.descriptor.topology), slowness),
+    };
+    await this.#notes.write(descriptor);
+    lab.close?.();
+    return this.attach(descriptor);
   }
 
   async attach(descriptor: LabDescriptor): Promise<MachineLab> {
@@ -149,17 +164,19 @@ export class VagrantProvider implements Provider {
     };
   }
 
-  async #writePlan(descriptor: LabDescriptor, { name }: Hypervisor): Promise<void> {
+  async #writePlan(descriptor: LabDescriptor, { name }: Hypervisor): Promise<string> {
     const folder = this.#folder(descriptor.runId);
     const settings = vagrantSettings({ ...process.env, ...(this.#box && { [BOX_VARIABLE]: this.#box }) });
+    const driver = settings.driver ?? (name === 'libvirt' ? await libvirtDriver() : 'kvm');
     const plan = machinePlan(descriptor, settings, {
       hypervisor: name,
-      driver: settings.driver ?? (name === 'libvirt' ? await libvirtDriver() : 'kvm'),
+      driver,
       managementAddress: freeManagementNetwork((await routedNetworks()).map(({ cidr }) => cidr)),
     });
     await mkdir(folder, { recursive: true });
     await copyFile(VAGRANTFILE, join(folder, 'Vagrantfile'));
     await writeFile(join(folder, 'plan.json'), `${JSON.stringify(plan, undefined, 2)}\n`);
+    return driver;
   }
 
   async #plan(runId: string): Promise<MachinePlan> {
@@ -182,6 +199,7 @@ export class VagrantProvider implements Provider {
     const plan = await this.#plan(runId).catch(() => undefined);
     const swept = plan ? await this.#removeMachines(runId, plan) : [];
     await this.#notes.remove(runId);
+    stretchTimeouts(1);
     return [...swept, `the lab of run ${runId}`];
   }
 

@@ -1,0 +1,32 @@
+// Measures how slow emulated machines are, and stretches the timers of their cluster.
+import type { Host } from '../../../hosts/host.ts';
+import { runLocal } from '../../../hosts/local.ts';
+import { DEFAULT_ETCD_TIMES } from '../../../model/facts.ts';
+import { type Plan, describePlan } from '../../../model/topology/topology.ts';
+
+/** Prints the nanoseconds for the starts of some programs. */
+const WORK = [
+  'sh',
+  '-c',
+  'from=$(date +%s%N); for _ in $(seq 50); do /bin/true; done; echo $(($(date +%s%N) - from))',
+];
+/** Beyond that, the leases alone would take longer than a host may need to start. */
+const MOST = 8;
+
+export async function slownessOf(machine: Host): Promise<number> {
+  const [there, here] = [await machine.run(WORK), await runLocal(WORK)];
+  return Math.min(MOST, Math.ceil(Number(there.stdout) / Number(here.stdout)));
+}
+
+/** Times that the topology sets for etcd stay. Those of Kubernetes follow from `slowness` (lab/build/kubeadm.ts). */
+export function stretchedPlan(plan: Plan, slowness: number): Plan {
+  const {
+    keepalived,
+    etcd = {
+      electionTimeoutMs: slowness * DEFAULT_ETCD_TIMES.electionTimeoutMs,
+      heartbeatIntervalMs: slowness * DEFAULT_ETCD_TIMES.heartbeatIntervalMs,
+    },
+  } = plan;
+  const check = { ...keepalived.check, intervalS: slowness * keepalived.check.intervalS };
+  return describePlan({ ...plan, slowness, etcd, keepalived: { ...keepalived, check } });
+}
