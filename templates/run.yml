@@ -12,8 +12,7 @@ spec:
     arguments: { type: string, default: '', description: Further arguments of holdfast run }
     package:
       type: string
-      default: holdfast
-      description: npm package or address to install holdfast from
+      description: Address to install holdfast from, such as git+https://github.com/OWNER/holdfast
     image:
       type: string
       default: node:22-bookworm

@@ -1,4 +1,4 @@
-# Runs every scenario each night. Copy to .github/workflows/nightly.yml, and replace OWNER with the owner of the holdfast repository.
+# Runs the suite nightly each night. Copy to .github/workflows/nightly.yml, and replace OWNER with the owner of the holdfast repository.
 name: holdfast nightly
 on:
   schedule: [{ cron: '17 2 * * *' }]
@@ -10,4 +10,4 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: OWNER/holdfast@main
-        with: { scenarios: nightly, kubernetes: v1.36.2 }
+        with: { scenarios: nightly, kubernetes: v1.34.3 }

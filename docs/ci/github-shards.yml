@@ -1,4 +1,4 @@
-# Runs every scenario on four machines at the same time, and makes one report. Copy to .github/workflows, and replace OWNER.
+# Runs the suite nightly on four machines at the same time, and makes one report. Copy to .github/workflows, and replace OWNER.
 name: holdfast on four machines
 on: workflow_dispatch
 
@@ -12,7 +12,7 @@ jobs:
       - uses: OWNER/holdfast@main
         with:
           scenarios: nightly
-          kubernetes: v1.36.2
+          kubernetes: v1.34.3
           arguments: --shard ${{ matrix.shard }}/4
           artifact: holdfast-shard-${{ matrix.shard }}
           gate: false

@@ -1,4 +1,4 @@
-# Runs every scenario on four pods at the same time. Push the container image to your registry first (docs/container.md).
+# Runs the suite nightly on four pods at the same time. Push the container image to your registry first (docs/container.md).
 apiVersion: batch/v1
 kind: Job
 metadata: { name: holdfast }
@@ -15,13 +15,13 @@ spec:
         - name: holdfast
           image: REGISTRY/holdfast
           securityContext: { privileged: true }
-          resources: { requests: { cpu: 2, memory: 12Gi } }
+          resources: { requests: { cpu: 2, memory: 6Gi } }
           command: [tini, -s, --, sh, -c]
           args:
             - >-
               exec entrypoint run nightly
               --shard "$((JOB_COMPLETION_INDEX+1))/4" --reports "/reports/$JOB_COMPLETION_INDEX"
-          env: [{ name: HOLDFAST_KUBERNETES, value: v1.36.2 }]
+          env: [{ name: HOLDFAST_KUBERNETES, value: v1.34.3 }]
           volumeMounts:
             - { name: reports, mountPath: /reports }
             - { name: docker, mountPath: /var/lib/docker }

@@ -1,5 +1,5 @@
 // Checks a running cluster for problems that have cost others their control plane. Changes nothing.
-import { Cluster } from '../cluster/cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { certificatesOn } from '../cluster/inspection/certificates.ts';
 import { Coverage } from '../cluster/inspection/coverage.ts';
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';

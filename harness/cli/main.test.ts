@@ -81,7 +81,12 @@ describe('holdfast', () => {
     const { code, err } = await holdfastWith({ HOLDFAST_REPEAT: 'often' }, 'run', '--dry-run');
     expect(code).toBe(3);
     expect(err).toContain("value 'often' from env 'HOLDFAST_REPEAT' is invalid");
-    const { out } = await holdfastWith({ HOLDFAST_SEED: '1', HOLDFAST_YES_BREAK: 'prod' }, 'run', '--help');
+    const { out } = await holdfastWith(
+      { HOLDFAST_SEED: '1', HOLDFAST_YES_BREAK: 'prod' },
+      'run',
+      '--help',
+      '--verbose',
+    );
     expect(out).toContain('HOLDFAST_SEED');
     expect(out).not.toContain('HOLDFAST_YES_BREAK');
   });

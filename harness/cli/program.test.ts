@@ -41,8 +41,15 @@ async function parse(...words: readonly string[]): Promise<{ code: number; out: 
 }
 
 describe('the help', () => {
-  it('lists every command, examples and the exit codes', async () => {
-    const { code, out } = await parse('--help');
+  it('begins with the three questions, and hides what is rare but still suggests it', async () => {
+    const [top, ofRun] = [await parse('--help'), await parse('run', '--help')];
+    expect(top.out).toMatch(/bold:\n {2}lint .*\n {2}watch .*\n {2}run /);
+    expect(top.out + ofRun.out).not.toMatch(/bundle|--suite/);
+    expect((await parse('run', '--shart')).err).toContain('--shard');
+  });
+
+  it('lists every command with --verbose, and the exit codes', async () => {
+    const { code, out } = await parse('--help', '--verbose');
     expect(code).toBe(0);
     for (const command of COMMANDS) expect(out).toMatch(new RegExp(`^ {2}${command} `, 'm'));
     expect(out).toContain('Exit codes:\n  0    pass\n  1    fail\n');

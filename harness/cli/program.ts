@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { ABOUT } from '../util/version.ts';
 import { addCommonFlags, CommandWithVariables } from './flags/common-flags.ts';
+import { groupHelp } from './flags/help-groups.ts';
 import { passOnToPods } from './in-pod.ts';
 import { withPages } from './terminal/manual.ts';
 
@@ -13,11 +14,11 @@ interface CommandEntry {
 
 const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   run: {
-    summary: 'run scenarios on a cluster and report the results',
+    summary: 'Prove it: break a cluster, judge it, and restore it',
     load: () => import('./commands/run.ts'),
   },
   watch: {
-    summary: 'measure what clients see while you upgrade or change any cluster; needs only a kubeconfig',
+    summary: 'What did that change cost? Measure what clients see',
     load: () => import('./commands/watch.ts'),
   },
   note: {
@@ -25,41 +26,39 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/note.ts'),
   },
   up: {
-    summary: 'create a cluster and keep it running',
+    summary: 'build a lab: a real cluster in containers',
     load: () => import('./commands/up.ts'),
   },
   attach: {
-    summary: 'register an existing cluster, to run scenarios on it',
+    summary: 'register a cluster of yours, to reach its hosts',
     load: () => import('./commands/attach.ts'),
   },
   down: {
-    summary: 'remove all labs, or only one',
+    summary: 'remove labs, or forget a cluster of yours',
     load: () => import('./commands/down.ts'),
   },
   status: {
-    summary: 'show labs and the state of their hosts, VIP, nodes and etcd',
+    summary: 'show the state of hosts, VIP, nodes and etcd',
     load: () => import('./commands/status.ts'),
   },
   list: {
-    summary:
-      'list scenarios, suites, faults, targets, probes, checks, reporters, topologies, profiles and providers',
+    summary: 'list scenarios, faults and other names',
     load: () => import('./commands/list.ts'),
   },
   lint: {
-    summary:
-      'check a running cluster, a topology, or files of keepalived, HAProxy, kube-vip and k0s, without breaking anything',
+    summary: 'Would my cluster survive? Find defects, change nothing',
     load: () => import('./commands/lint.ts'),
   },
   init: {
-    summary: 'create holdfast.yaml and two example scenarios, in TypeScript and in YAML',
+    summary: 'create holdfast.yaml and two example scenarios',
     load: () => import('./commands/init.ts'),
   },
   predict: {
-    summary: 'show which failures a cluster survives by its design, and how long each outage can take',
+    summary: 'calculate how long each outage can take',
     load: () => import('./commands/predict.ts'),
   },
   inject: {
-    summary: 'inject one fault into a running lab, and heal it automatically',
+    summary: 'inject one fault, and heal it automatically',
     load: () => import('./commands/inject.ts'),
   },
   heal: {
@@ -67,7 +66,7 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/heal.ts'),
   },
   exec: {
-    summary: 'run a command on a lab host',
+    summary: 'run a command on a host',
     load: () => import('./commands/exec.ts'),
   },
   doctor: {
@@ -110,16 +109,9 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
 
 const EXAMPLES = `
 Examples:
-  holdfast doctor                            check this machine's requirements
-  holdfast run                               run the default suite and report the results
-  holdfast run power-off-vip-holder          run one scenario
-  holdfast watch -- ./upgrade.sh             measure what an upgrade of your cluster costs its clients
-  holdfast up                                create a cluster and keep it running
-  holdfast attach prod.yaml                  register an existing cluster
-  holdfast exec master1 -- kubectl get nodes
-  holdfast inject kill-process vip-holder --param process=kubelet --for 30s
-  holdfast heal                              heal faults left behind by crashed runs
-  holdfast down                              remove all labs
+  holdfast lint --context prod      needs only a kubeconfig
+  holdfast watch -- ./upgrade.sh    needs only a kubeconfig
+  holdfast run                      on a new lab, which is removed afterwards
 
 Exit codes:
   0    pass
@@ -143,7 +135,7 @@ export async function makeProgram(argv: readonly string[]): Promise<Command> {
       writeOut: (text) => void process.stdout.write(withPages(text)),
       outputError: (text, write) => write(text.replace(/^error: /, '')),
     })
-    .configureHelp({ subcommandTerm: (command) => command.name() })
+
     .showHelpAfterError('Run with --help for usage');
   const [, , first = '', second = '', third = ''] = argv;
   const selected = { help: second, complete: third }[first] ?? first;
@@ -160,5 +152,8 @@ export async function makeProgram(argv: readonly string[]): Promise<Command> {
     .action(() => void process.stdout.write(`${ABOUT.version}\n`));
   if (first === 'complete') (await import('./completion.ts')).addCompletion(program, COMPLETE);
   else program.command('complete').description(COMPLETE);
+  const isHelp = ['', 'help'].includes(first) || argv.includes('--help') || argv.includes('-h');
+  // Otherwise the same lists give the suggestions for misspelt names.
+  groupHelp(program, !isHelp || argv.includes('--verbose'));
   return program;
 }

@@ -37,12 +37,7 @@ export function otherFile(file: string, text: string, values: readonly unknown[]
     return ofDistribution('Talos');
   if (keys.includes('contexts'))
     return { what: 'a kubeconfig', hint: `check its cluster: holdfast lint --kubeconfig ${file}` };
-  const [hosts] = documents.map((one) => one['hosts']);
-  if (Array.isArray(hosts) && hosts.length > 0 && !/\broles?\b/.test(text) && !keys.includes('vip'))
-    return {
-      what: 'an inventory, without the roles of its hosts',
-      hint: `holdfast attach ${file}, then holdfast lint --cluster <name>`,
-    };
+
   if (kinds.length > 0) {
     const render = kinds.includes('Kustomization') ? 'kubectl kustomize' : 'helm template';
     const isRecipe = kinds.some((kind) => /^(Helm|Kustomization|Application)/.test(kind));

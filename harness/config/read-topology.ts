@@ -18,6 +18,7 @@ import { isStaticProgram } from '../util/processes/static-program.ts';
 import { nearestName } from '../util/suggest.ts';
 import { apiBalancerIn } from './haproxy/balancer.ts';
 import { LocatedYaml } from './located-yaml.ts';
+import { designIn } from './one-file.ts';
 import { readUserFile } from './user-file.ts';
 import { isMapping } from './yaml-documents.ts';
 
@@ -65,13 +66,11 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
     ...(parse(readFileSync(REFERENCE, 'utf8')) as { readonly vip: string }),
     name: nameOf(fileName),
   };
+  const design = designIn(file.value, fileName, defaults.name);
   const hasKubeVip = isMapping(file.value) && isMapping(file.value['vip']);
   const data = hasKubeVip
-    ? file.parse(
-        kubeVipTopologySchema,
-        overlay({ ...defaults, vip: defaultKubeVip(defaults.vip) }, file.value),
-      )
-    : file.parse(topologySchema, overlay(defaults, file.value));
+    ? file.parse(kubeVipTopologySchema, overlay({ ...defaults, vip: defaultKubeVip(defaults.vip) }, design))
+    : file.parse(topologySchema, overlay(defaults, design));
   const topology = describePlan(completed(data, dirname(resolve(fileName))));
   const problems = [
     ...problemsOf(topology, purpose),

@@ -1,4 +1,5 @@
 // Limits that users set for what their clients see: "api outage 5s", "logapi availability 99.5%".
+import { BYSTANDERS } from '../record/capabilities.ts';
 import { durationOf } from '../util/duration.ts';
 import { UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
@@ -9,9 +10,6 @@ const GRAMMAR = [
   'service availability 99.5%',
   'bystanders outage 30s',
 ];
-
-/** The subject for all workloads that no fault was aimed at. */
-export const BYSTANDERS = 'bystanders';
 
 export interface Limit {
   /** As given. */
@@ -46,4 +44,15 @@ export function requireMeasured(limits: readonly string[], known: readonly strin
     const { subject } = parseLimit(limit);
     if (!known.includes(subject)) throw unknownName(`subject of the limit "${limit}":`, subject, known);
   }
+}
+
+/** The lowest limit for the outages of a series. */
+export function outageLimitMs(
+  limits: readonly string[],
+  series: { readonly name: string; readonly capability?: string | undefined },
+): number | undefined {
+  const own = limits
+    .map(parseLimit)
+    .filter(({ subject, kind }) => kind === 'outage' && [series.name, series.capability].includes(subject));
+  return own.length === 0 ? undefined : Math.min(...own.map(({ value }) => value));
 }

@@ -50,6 +50,7 @@ export const paceSchema = z
     intervalMs: durationMs.describe('between two samples of the main series'),
     timeoutMs: durationMs,
     roundTripMs: durationMs.describe('of a request on an open connection, before anything happened'),
+    slowness: z.number().optional().describe('of emulated machines: the factor of the timers of the cluster'),
     usualMs: durationMs.describe('the same with a new connection'),
   })
   .readonly();

@@ -8,6 +8,7 @@ import { workloadResults } from './bystanders/schema.ts';
 import { failureCauses, scenarioCauses } from './causes/schema.ts';
 import { changeResult } from './change-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
+import { noiseSummarySchema } from './measurement/schema.ts';
 import { betterOrders } from './order-schema.ts';
 import { conditionSchema, outageResultSchema, paceSchema, stretchSchema } from './outage-schema.ts';
 import { promiseKeys } from './promises/schema.ts';
@@ -226,20 +227,6 @@ const scenarioResultSchema = object({
   writes: writesSchema.optional().describe('write outcomes, compared with the stored records'),
   causes: scenarioCauses.optional(),
   findings: list(z.string()),
-});
-
-const noiseSummarySchema = object({
-  latenessMsP99: durationMs.optional().describe('in the worst window'),
-  latenessMsMax: durationMs.optional(),
-  eventLoopStallMsMax: durationMs.optional(),
-  lostSamples: count,
-  stealShareMax: z.number().nonnegative().optional().describe('share of all CPU time'),
-  cpuShares: z.record(z.string(), z.number().nonnegative()).readonly().describe('by process, of one core'),
-  otherWorkCoresMax: z
-    .number()
-    .nonnegative()
-    .optional()
-    .describe('CPU cores used by neither the lab nor holdfast, in the worst window'),
 });
 
 const shardSchema = object({

@@ -25,3 +25,6 @@ export const THROUGH_VIP: ReadonlySet<Capability | undefined> = new Set([
   'api-write',
   'api-watch',
 ]);
+
+/** The subject of a limit for all workloads that no fault was aimed at. */
+export const BYSTANDERS = 'bystanders';

@@ -40,7 +40,7 @@ describe('progress lines', () => {
     expect(lines.map((line) => line.replace('+  0.00 s ', ''))).toEqual([
       'next step, which cannot be undone: upgrade on cp-1',
       'step: upgrade on cp-1',
-      'completed: upgrade on cp-1',
+      'done: upgrade on cp-1',
     ]);
   });
 

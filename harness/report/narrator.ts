@@ -6,6 +6,7 @@ import { failureInWords, isDraining } from '../record/failures.ts';
 import { LiveState } from '../record/live-state.ts';
 import type { Sample } from '../record/observations.ts';
 import { changeText, commandText } from './reporters/change-text.ts';
+import { isMaintenance } from './reporters/loss.ts';
 
 const REMARK_MS = 10_000;
 
@@ -22,6 +23,13 @@ export class Narrator {
   /** Status → when it was last seen. */
   readonly #remarkedMs = new Map<number | undefined, number>();
 
+  readonly #isBrief: boolean;
+
+  /** @param isBrief only what holdfast does to the cluster, and an early end */
+  constructor(isBrief = false) {
+    this.#isBrief = isBrief;
+  }
+
   /** A progress line, or undefined for events that are not worth one. */
   tell(event: JournalEvent): string | undefined {
     if (event.type === 'scenario.started') {
@@ -32,6 +40,8 @@ export class Narrator {
       }
     }
     const text = this.#describe(event);
+    if (this.#isBrief && event.type !== 'fault.injected' && event.type !== 'scenario.finished')
+      return undefined;
     // The time from which the fault may have been active, as in the reports.
     const atMs = event.type === 'fault.injected' ? event.fromMs : event.atMs;
     return text && `+${((atMs - this.#startedAtMs) / 1000).toFixed(2).padStart(6)} s ${text}`;
@@ -54,7 +64,7 @@ export class Narrator {
     const changes = this.#changes?.see(event) ?? [];
     if (changes.length > 0) return changes.map(changeText).join('; ');
     const what = fault ? `${fault.kind} on ${fault.target}` : 'id' in event && event.id;
-    const isStep = fault?.changes !== undefined;
+    const isStep = fault !== undefined && (fault.changes !== undefined || isMaintenance(fault.kind));
     switch (event.type) {
       case 'fault.prepared':
         return event.changes && `next step, which cannot be undone: ${event.kind} on ${event.target}`;
@@ -65,7 +75,7 @@ export class Narrator {
       case 'fault.evidence':
         return `the ${isStep ? 'step' : 'fault'} ${event.evidence.every(({ holds }) => holds) ? 'took' : 'did NOT take'} effect`;
       case 'fault.healed':
-        return `${isStep ? 'completed' : 'healed'}: ${what}`;
+        return `${isStep ? 'done' : 'healed'}: ${what}`;
       case 'vip.address':
         if (event.source !== 'event') return undefined;
         return `VIP ${event.present ? 'added to' : 'removed from'} ${event.host}`;

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pasteableCommand } from '../hosts/host.ts';
-import { BYSTANDERS, requireMeasured } from '../judge/limits.ts';
+import { parseLimit, requireMeasured } from '../judge/limits.ts';
 import { openAccess } from '../kube/login/access.ts';
 import { WakingClock } from '../measure/clock/waking-clock.ts';
 import { atPace, baselineLines } from '../measure/probes/baseline.ts';
@@ -11,9 +11,10 @@ import { subjectsIn } from '../measure/probes/selection.ts';
 import { findWatchedCluster } from '../measure/recorder/api-series.ts';
 import { InsideCluster } from '../measure/recorder/inside-cluster.ts';
 import { startWatchProbing, type WatchSubject } from '../measure/recorder/through-api.ts';
-import type { Pace } from '../model/pace.ts';
+import { BYSTANDERS } from '../record/capabilities.ts';
 import type { JournalWriter } from '../record/events.ts';
 import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
+import { HARM_SHOWS_MS } from '../scenario/observing.ts';
 import type { RunClock } from '../util/clock.ts';
 import { UsageError } from '../util/errors.ts';
 import { formatDuration } from '../util/text.ts';
@@ -156,7 +157,7 @@ async function measure(context: Context, journal: JournalWriter, clock: WakingCl
       const { toStderr = false, reports = REPORTS } = request;
       const { signal } = caller;
       const exitCode = await runCommand(during, { reports, toStderr, signal, journal, clock });
-      await recovered(probing.failing, caller, subject.cluster.pace);
+      await recovered(probing.failing, context);
       return { exitCode, ...lost() };
     } finally {
       await probing.stop();
@@ -173,9 +174,11 @@ async function untilAborted(signal: AbortSignal): Promise<void> {
 /** An upgrade may end before the API is back. */
 async function recovered(
   failing: () => readonly string[],
-  { signal, note }: Required<Caller>,
-  { intervalMs, timeoutMs }: Pace,
+  { caller: { signal, note }, subject, request: { limits = [] } }: Context,
 ): Promise<void> {
+  const { intervalMs, timeoutMs } = subject.cluster.pace;
+  if (limits.some((text) => parseLimit(text).subject === BYSTANDERS))
+    await sleep(HARM_SHOWS_MS, undefined, { signal }).catch(() => undefined);
   const pause = (): Promise<unknown> =>
     sleep(Math.max(AFTERWARDS_MS, 2 * intervalMs + timeoutMs), undefined, { signal }).catch(() => undefined);
   await pause();

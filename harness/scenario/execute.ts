@@ -22,7 +22,13 @@ import { declaredInjection } from './declared-faults.ts';
 import type { ScenarioDefinition, Stage } from './definition.ts';
 import { createDemand } from './demands.ts';
 import { Injections, UnavailableFaultError } from './injections.ts';
-import { awaitVipMove, outlastFailures, outlastOutage, patienceWithWorkloads } from './observing.ts';
+import {
+  awaitVipMove,
+  HARM_SHOWS_MS,
+  outlastFailures,
+  outlastOutage,
+  patienceWithWorkloads,
+} from './observing.ts';
 import { abortConditions } from './safety/policy.ts';
 import { awaitSteady, logapiOf, recordHosts, recordNodes } from './state.ts';
 import { Survivor } from './survivor.ts';
@@ -37,8 +43,6 @@ const HEALING_MS = 30_000;
 /** The return from a fault is measured for at least this long, also if the cluster is steady immediately. */
 const RETURN_MS = 7_000;
 
-/** kubelet repeats a failed report after 10 s, and a lease changes hands 15 s after the API is back. */
-const REPORTED_MS = 20_000;
 /** How long the end of a scenario describes the state of the cluster before the next one. */
 const STATE_LASTS_MS = 30_000;
 
@@ -214,7 +218,7 @@ async function seeTheEnd(
   await injections.settle(signal);
   const hosts = await awaitSteady(options, cluster, 'after');
   const patienceMs = patienceWithWorkloads(options);
-  await letTimePass(Math.max(patienceMs === undefined ? 0 : REPORTED_MS, untilMs - clock.now()), signal);
+  await letTimePass(Math.max(patienceMs === undefined ? 0 : HARM_SHOWS_MS, untilMs - clock.now()), signal);
   await outlastFailures(measuring.live, signal, patienceMs);
   return hosts;
 }

@@ -3,9 +3,10 @@ import { expectationsOf } from '../judge/expectations/expectations.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
 import { etcdElectionMs } from '../judge/expectations/timers.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
-import { BYSTANDERS, parseLimit } from '../judge/limits.ts';
+import { parseLimit } from '../judge/limits.ts';
 import type { Description } from '../model/description.ts';
 import { holderLease } from '../model/facts.ts';
+import { BYSTANDERS } from '../record/capabilities.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
@@ -101,3 +102,6 @@ export function patienceWithWorkloads({
     .find(({ subject }) => subject === BYSTANDERS);
   return definition.losesApi ? Math.max(BACK_OFF_MS, limit?.value ?? 0) : limit?.value;
 }
+
+/** kubelet repeats a failed report after 10 s, and a lease changes hands 15 s after the API is back. */
+export const HARM_SHOWS_MS = 20_000;

@@ -30,6 +30,12 @@ test('the scenarios of holdfast and the example of holdfast init have no problem
   await Promise.all(paths.map((path) => checkTypeScriptScenario(join(ROOT, path))));
 });
 
+test('a scenario may have its faults from another one', async () => {
+  await expect(
+    checkTypeScriptScenario(join(ROOT, 'test/bugs/plain-restore.scenario.ts')),
+  ).resolves.toBeUndefined();
+});
+
 test('every misspelt name is reported with its place and the one that was meant', async () => {
   const source = `import { scenario } from 'holdfast';
 

@@ -112,8 +112,8 @@ function problemsIn(program: Program): readonly Problem[] {
   const valueOf = (name: string): AnyNode | undefined => entries.find((one) => one.name === name)?.value;
   const faults = objectOf(program, valueOf('faults'));
   const keys = unknownKeys('key', entries, KEYS);
-  // A scenario of holdfast 0.1 declares none.
-  const isFormer = valueOf('faults') === undefined && keys.length === 0;
+  // A scenario of holdfast 0.1 declares none. One that spreads another scenario may have them from there.
+  const isFormer = valueOf('faults') === undefined && keys.length === 0 && namesIn(definition) !== undefined;
   return [
     ...unknown,
     ...keys,

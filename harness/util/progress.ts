@@ -5,6 +5,8 @@ import { formatDuration } from './text.ts';
 /** At most one line of output per task in this time, so that builds do not flood the log. */
 const OUTPUT_INTERVAL_MS = 10_000;
 
+const NOTICED_MS = 1_000;
+
 export interface ProgressListener {
   started(task: string): void;
   /** The latest line of output of a running task. */
@@ -41,16 +43,18 @@ export async function trackTask<T>(
   }
 }
 
-/** Reports each task as lines of text. */
-export function phaseInLines(note: (text: string) => void): Phase {
+/** Reports each task as lines of text. @param isBrief only failed tasks, and phases that take time */
+export function phaseInLines(note: (text: string) => void, isBrief = false): Phase {
   return async (title, work) => {
     const startedAtMs = performance.now();
     const shownAtMs = new Map<string, number>();
     const show = (name: string, text: string): void => {
       shownAtMs.set(name, performance.now());
-      note(`${name}: ${text}`);
+      if (!isBrief) note(`${name}: ${text}`);
     };
-    note(`${title} …`);
+    const announce = (): void => note(`${title} …`);
+    const timer = isBrief ? setTimeout(announce, NOTICED_MS) : undefined;
+    if (!isBrief) announce();
     try {
       const value = await work({
         started: (name) => show(name, 'started'),
@@ -60,13 +64,15 @@ export function phaseInLines(note: (text: string) => void): Phase {
         },
         finished: (name, durationMs, detail) =>
           show(name, `done in ${formatDuration(durationMs)}${detail ? ` (${detail})` : ''}`),
-        failed: (name, durationMs, error) => show(name, failureText(durationMs, error)),
+        failed: (name, durationMs, error) => note(`${name}: ${failureText(durationMs, error)}`),
       });
-      note(`${title}: done in ${elapsed(startedAtMs)}`);
+      if (!isBrief) note(`${title}: done in ${elapsed(startedAtMs)}`);
       return value;
     } catch (thrown) {
       note(`${title}: failed after ${elapsed(startedAtMs)}`);
       throw thrown;
+    } finally {
+      clearTimeout(timer);
     }
   };
 }

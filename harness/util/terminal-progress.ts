@@ -11,6 +11,8 @@ interface ProgressOptions {
   readonly quiet?: boolean;
   /** Plain lines even on a terminal; default: if there is an output format. */
   readonly plain?: boolean;
+  /** Without the tasks of a phase, and with few events of a scenario. */
+  readonly isBrief?: boolean;
   /** Default process.stderr. */
   readonly stream?: NodeJS.WriteStream;
 }
@@ -23,6 +25,7 @@ const NARROWEST_COLUMNS = 40;
 const REDRAW_MS = 250;
 
 export class Progress {
+  readonly isBrief: boolean;
   readonly #stream: NodeJS.WriteStream;
   readonly #isQuiet: boolean;
   readonly #startedAtMs = performance.now();
@@ -30,7 +33,14 @@ export class Progress {
   readonly #redraw: ReturnType<typeof createLogUpdate> | undefined;
   readonly #live = new Set<Render>();
 
-  constructor({ output, quiet = false, plain = output !== undefined, stream }: ProgressOptions = {}) {
+  constructor({
+    output,
+    quiet = false,
+    plain = output !== undefined,
+    isBrief = false,
+    stream,
+  }: ProgressOptions = {}) {
+    this.isBrief = isBrief;
     this.#stream = stream ?? process.stderr;
     this.#isQuiet = quiet;
     const isWide = this.#stream.isTTY && this.#stream.columns >= NARROWEST_COLUMNS;
@@ -77,7 +87,9 @@ export class Progress {
 
   /** Displays the tasks that the work reports, and settles with the result of the work. */
   phase<T>(title: string, work: (listener: ProgressListener) => Promise<T>): Promise<T> {
-    return this.#redraw ? this.#livePhase(title, work) : phaseInLines((text) => this.note(text))(title, work);
+    return this.#redraw
+      ? this.#livePhase(title, work)
+      : phaseInLines((text) => this.note(text), this.isBrief)(title, work);
   }
 
   /** A successful phase leaves one line, a failed one all its tasks. */

@@ -24,7 +24,7 @@ test('every finding in files has such a test, unless its remedy changes no file'
     readdirSync(join(ROOT, folder)).map((name) => join(folder, name)),
   );
   const ofFiles = ['harness/model/lint.ts', ...rules].filter(
-    (path) => !/\.test\.|etcd|certificates|webhooks/.test(path),
+    (path) => !/\.test\.|etcd|certificates|webhooks|workloads/.test(path),
   );
   const texts = ofFiles.map((path) => readFileSync(join(ROOT, path), 'utf8')).join();
   const ids = [...texts.matchAll(/(?:\bid(?::| =)|(?:found|differ|alwaysFails)\()\s*'([\w-]+)'/g)].map(

@@ -217,10 +217,19 @@ describe('report.html from disk', () => {
       const { page } = await open(night, { width });
       const { causes = [] } = night.result;
       const texts = [
-        ['9 of 25 scenarios failed', 'Fails', 'Why it failed, and what helps'],
-        ...causes.map(({ title, remedy, scenarios }) => [title, remedy, scenarios[0] ?? '']),
+        [
+          '9 of 25 scenarios failed',
+          'Fails',
+          'no API for 19.9–20.1 s',
+          'promised: 35.0 s',
+          'Why it failed, and what helps',
+        ],
+        // Beside the picture, a phone has room for the main cause.
+        ...causes
+          .slice(0, width === 400 ? 1 : 2)
+          .map(({ title, remedy, scenarios }) => [title, remedy, scenarios[0] ?? '']),
       ].flat();
-      expect(texts).toHaveLength(9);
+      expect(texts).toHaveLength(width === 400 ? 8 : 11);
       for (const text of texts) {
         const box = await page.getByText(text).first().boundingBox();
         expect((box?.y ?? Infinity) + (box?.height ?? 0), text).toBeLessThanOrEqual(800);

@@ -9,7 +9,7 @@ import { BUGS } from './bugs.ts';
 async function run(name: string, words: readonly string[]) {
   const release = words.includes('--kubernetes') ? [] : ['--kubernetes', 'v1.34.3'];
   const reports = keptFolder(`bug-${name}`);
-  const { exitCode, stdout } = await startHoldfast(
+  const { exitCode, stdout, stderr } = await startHoldfast(
     stateDirectory(),
     'run',
     ...words,
@@ -20,6 +20,7 @@ async function run(name: string, words: readonly string[]) {
     '--reports',
     reports,
   ).ended;
+  expect(stdout, stderr).not.toBe('');
   const { scenarios, cleanliness } = runResultSchema.parse(JSON.parse(stdout));
   const problems = scenarios.flatMap(({ checks }) => checks.filter(({ verdict }) => verdict !== 'pass'));
   const texts = problems.map((check) => `${check.name}: ${check.explanation}`);

@@ -25,7 +25,7 @@ export const BUGS: readonly Bug[] = [
     name: 'dns',
     minutes: 12,
     broken: [own('dead-dns'), '--kubernetes', 'v1.30.3'],
-    shows: /^outcome-as-expected: .*dns-from-\S+-reused/,
+    shows: /^limits-kept: .*dns-from-\S+-reused/,
     control: [own('dead-dns')],
   },
   {
@@ -39,7 +39,7 @@ export const BUGS: readonly Bug[] = [
     name: 'restore',
     minutes: 7,
     broken: [own('plain-restore')],
-    shows: /^answers-right: .*missed change/,
+    shows: /^outcome-as-expected: api-watch had not recovered/,
     control: ['etcd-snapshot-restore'],
   },
   {

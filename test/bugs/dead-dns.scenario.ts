@@ -13,6 +13,8 @@ export default scenario({
     prepare: (cluster) => useDns(cluster, 'daemonset'),
     clear: (cluster) => useDns(cluster, 'none'),
   },
+  // The grace period of the node, after a change of the controller-manager's leader.
+  limits: ['dns outage 80s'],
   bodyTimeoutMs: 300_000,
   async body({ cluster, hosts, inject, observe }) {
     const [[worker = ''], [holder]] = [await hosts('nodes'), await hosts('vip-holder')];

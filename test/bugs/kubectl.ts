@@ -1,5 +1,6 @@
 // kubectl on the first control-plane node of a lab.
 import type { Cluster } from '../../harness/cluster/cluster.ts';
+import type { ScenarioDefinition } from '../../harness/scenario/definition.ts';
 
 export async function kubectl({ masters: [host] }: Cluster, words: string, stdin = ''): Promise<string> {
   const argv = ['sh', '-c', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`];
@@ -7,7 +8,9 @@ export async function kubectl({ masters: [host] }: Cluster, words: string, stdin
 }
 
 /** A setting with these Deployments, which have one pod each. */
-export function deployments(pods: Readonly<Record<string, object>>) {
+export function deployments(
+  pods: Readonly<Record<string, object>>,
+): NonNullable<ScenarioDefinition['setting']> {
   const items = Object.entries(pods).map(([name, spec]) => {
     const labels = { app: name };
     const template = { metadata: { labels }, spec: { terminationGracePeriodSeconds: 1, ...spec } };

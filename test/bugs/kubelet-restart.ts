@@ -1,11 +1,12 @@
 // kubernetes#100277: after its restart, kubelet reports pods with a readiness probe as not Ready.
 import { scenario } from '../../harness/index.ts';
+import type { ScenarioDefinition } from '../../harness/scenario/definition.ts';
 import { deployments } from './kubectl.ts';
 
 /** It has no other workload. */
 const HOST = '10-10-102-93.master';
 
-export function kubeletRestart(probes: object) {
+export function kubeletRestart(probes: object): ScenarioDefinition {
   const containers = [{ name: 'shop', image: 'holdfast/logapi:v1', imagePullPolicy: 'Never', ...probes }];
   return scenario({
     hypothesis: 'A restart of kubelet leaves healthy pods in their Service.',

@@ -34,7 +34,8 @@ describe('bare hosts over SSH', () => {
   let before: BareFingerprint;
 
   const start = (...words: readonly string[]): Started => startHoldfast(join(folder, 'state'), ...words);
-  const up = (topology: string): Started => start('up', '--provider', 'inventory', '--topology', topology);
+  const up = (topology: string): Started =>
+    start('up', '--verbose', '--provider', 'inventory', '--topology', topology);
   const fingerprint = (): Promise<BareFingerprint> => takeBareFingerprint(bare.lab.hosts);
   const shell = (host: string, script: string): Promise<unknown> =>
     bare.lab.host(host).run(['sh', '-euc', script]);

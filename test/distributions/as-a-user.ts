@@ -84,10 +84,9 @@ export class User {
   }
 
   /** A run without names, and then the rest of the suite any-endpoint. @returns the results of that suite */
-  async runAll(): Promise<readonly ScenarioResult[]> {
+  async runAll(): Promise<void> {
     const first = await this.run();
-    const rest = await this.run(...SUITE.filter((name) => !first.some((one) => one.name === name)));
-    return [...first, ...rest].filter(({ name }) => SUITE.includes(name));
+    await this.run(...SUITE.filter((name) => !first.some((one) => one.name === name)));
   }
 
   /** Kills holdfast while it keeps an apiserver down. */

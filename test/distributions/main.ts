@@ -1,10 +1,7 @@
 // The parts distributions/… of the night; by itself: npx tsx test/distributions/main.ts [--only name[,name]] [--kube-vip file] [--k0s file]
-// [--write]. Builds a cluster of each distribution, or its stand-in, and uses holdfast on it. --write puts its row into
-// docs/compatibility.md. Exit code 1 if a command fails, a scenario fails without a cause, or a cluster is not left as it was.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+// Builds a cluster of each distribution, or its stand-in, and uses holdfast on it.
+// Exit code 1 if a command fails, a scenario fails without a cause, or a cluster is not left as it was.
 import { parseArgs } from 'node:util';
-import { format, resolveConfig } from 'prettier';
 import { runLabProgram } from '../../fixtures/lab-program.ts';
 import { EXIT_CODES, HoldfastError } from '../../harness/util/errors.ts';
 import { oneOf } from '../../harness/util/suggest.ts';
@@ -12,25 +9,16 @@ import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { talosAccess } from '../clusters/pod-access.ts';
 import { User } from './as-a-user.ts';
 import { type Subject, SUBJECTS } from './clusters.ts';
-import { type Tried, withRow } from './table.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { problemsIn, WITH_ANY_CAUSE } from '../support/verdicts.ts';
-
-const PAGE = fileURLToPath(new URL('../../docs/compatibility.md', import.meta.url));
 
 const { values } = parseArgs({
   options: {
     only: { type: 'string' },
     'kube-vip': { type: 'string' },
     k0s: { type: 'string' },
-    write: { type: 'boolean' },
   },
 });
-
-async function writeRow(tried: Tried): Promise<void> {
-  const page = withRow(readFileSync(PAGE, 'utf8'), tried);
-  writeFileSync(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
-}
 
 function tryOn(subject: Subject): Promise<number> {
   const { name, variant, program } = subject;
@@ -55,8 +43,7 @@ function tryOn(subject: Subject): Promise<number> {
       try {
         await user.attach([cluster.inventory, ...(access?.flags ?? [])]);
         await user.requireNoDefects();
-        const scenarios = await user.runAll();
-        if (values.write) await writeRow({ subject, hasKubeVip: kubeVip !== undefined, scenarios });
+        await user.runAll();
         await user.healAfterKill();
         await user.detach();
       } finally {

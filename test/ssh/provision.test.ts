@@ -1,4 +1,4 @@
-// The suite quick over SSH, on a cluster that was set up over SSH on bare hosts: the whole of docs/attach.md, "Bare hosts over
+// The suite quick over SSH, on a cluster that was set up over SSH on bare hosts: the whole of docs/vagrant.md, "Bare hosts over
 // SSH".
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -116,6 +116,7 @@ test('what cannot be read is named, and the result is not a pass', LIMIT, async 
     'etcd',
     'hidden defects',
     'webhooks',
+    'workloads',
   ]);
   expect(code).toBe(2);
 });
@@ -164,6 +165,7 @@ describe('on the hosts of a cluster', () => {
       'hidden defects',
       'keepalived',
       'webhooks',
+      'workloads',
     ]);
     const found = findings.map(({ id, where }) => `${id} ${where}`);
     expect(found).toContain(`etcd-alarm ${OTHER}`);

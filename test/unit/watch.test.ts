@@ -115,6 +115,27 @@ test('credentials of a plugin are renewed, and Ctrl-C ends the watch', LIMIT, as
   expect(code).toBe(0);
 });
 
+test('under nohup, a watch outlives its terminal', LIMIT, async () => {
+  const certificate = await makeCertificate(folder, 'api');
+  const api = await startWatchedApi(certificate);
+  onTestFinished(() => api.close());
+  const words = [
+    process.execPath,
+    HOLDFAST,
+    'watch',
+    '--kubeconfig',
+    await writeKubeconfig(folder, api.url, certificate),
+  ];
+  // bash replaces itself with its only command.
+  const child = spawn('bash', ['-c', 'nohup "$@"', 'bash', ...words], { cwd: folder, stdio: 'ignore' });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await measured(api, 10);
+  child.kill('SIGHUP');
+  await measured(api, 20);
+  child.kill('SIGTERM');
+  expect(await once(child, 'exit')).toEqual([0, null]);
+});
+
 test('the exit code of a failed command is passed on', LIMIT, async () => {
   const certificate = await makeCertificate(folder, 'api');
   const api = await startWatchedApi(certificate);

@@ -1,12 +1,22 @@
 // Runs holdfast watch with a kubeconfig.
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { runResultSchema } from '../../harness/judge/result.ts';
+import { type RunResultFile, runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
 import { startHoldfast } from '../clusters/holdfast-command.ts';
 import { FOLDER, stored } from './cluster.ts';
 
+interface Watched extends Pick<RunResultFile, 'pace'>, Pick<ScenarioResult, 'outages'> {
+  readonly exitCode: number | null;
+  readonly text: string;
+  readonly result: ScenarioResult | undefined;
+}
+
 /** @param meanwhile without it, the flags have to end the watch */
-export async function watch(config: string, flags: readonly string[], meanwhile?: () => Promise<unknown>) {
+export async function watch(
+  config: string,
+  flags: readonly string[],
+  meanwhile?: () => Promise<unknown>,
+): Promise<Watched> {
   const reports = mkdtempSync(`${FOLDER}/reports-`);
   const { child, said, ended } = startHoldfast(
     `${FOLDER}/state`,

@@ -43,7 +43,7 @@ interface AttachFlags extends ProgressFlags {
 }
 
 const HELP = `
-The inventory lists the hosts and their SSH settings: a YAML file (see docs/attach.md) or an ssh_config file. holdfast discovers
+The file lists the hosts and their SSH settings: a topology (see docs/attach.md) or an ssh_config. holdfast discovers
 host roles, VIP, keepalived, etcd and versions, and does not change anything on the hosts.
 
 With --context or --kubeconfig, no SSH login is needed: a privileged pod on each node starts an SSH server that only accepts a key of
@@ -63,8 +63,8 @@ Examples:
 
 export function defineCommand(command: Command): void {
   command
-    .argument('[inventory]', 'YAML inventory or ssh_config file, or a cluster in holdfast.yaml')
-    .option('--name <name>', 'cluster name (default: from the inventory or its file name)')
+    .argument('[file]', 'topology or ssh_config, or a cluster in holdfast.yaml')
+    .option('--name <name>', 'cluster name (default: from the file)')
     .option(
       '--context <name>',
       'use pods instead of SSH logins, on the cluster of this context of the kubeconfig',

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { chosenKinds, readCatalogue, renderCatalogue } from './list.ts';
+import { chosenKinds, readCatalogue, renderCatalogue, renderOverview } from './list.ts';
 
 describe('the catalogue', () => {
   it('has a unique name and a summary for every entry', async () => {
@@ -39,17 +39,22 @@ describe('the catalogue', () => {
     expect(() => chosenKinds(catalogue, ['fault'])).toThrow('unknown kind "fault"; available: scenarios');
   });
 
-  it('is shown by kind, with the names in one column', () => {
-    const entry = (name: string, summary: string): { name: string; summary: string } => ({ name, summary });
-    expect(
-      renderCatalogue({ faults: [entry('a', 'One.'), entry('long', 'Two.')], probes: [entry('b', 'P.')] }),
-    ).toBe('faults\n  a     One.\n  long  Two.\n\nprobes\n  b  P.\n');
-    expect(renderCatalogue({ scenarios: [{ ...entry('a', 'One.'), faults: ['freeze on all'] }] })).toBe(
-      'scenarios\n  a  One. [freeze on all]\n',
-    );
+  it('is shown by kind, with faults and parameters', () => {
     const parameters = { shape: { summary: '', default: 'b', values: ['a', 'b'] }, to: { summary: '' } };
-    expect(renderCatalogue({ faults: [{ ...entry('a', 'One.'), parameters }] })).toBe(
-      'faults\n  a  One. (shape=b|a, to=)\n',
+    const catalogue = {
+      scenarios: [{ name: 'a', summary: 'One.', faults: ['freeze on all'] }],
+      faults: [{ name: 'b', summary: 'Two.', parameters }],
+    };
+    expect(renderCatalogue(catalogue, 80)).toBe(
+      'scenarios\n  a\n      One. [freeze on all]\n\nfaults\n  b\n      Two. (shape=b|a, to=)\n',
     );
+  });
+
+  it('fits a terminal of 80 by 24, and loses no word', async () => {
+    const all = await readCatalogue();
+    const [overview, whole] = [renderOverview(all, 80), renderCatalogue(all, 80)];
+    expect(overview.split('\n').length).toBeLessThan(24);
+    expect(overview + whole).not.toMatch(/.{81}/);
+    expect(whole.replaceAll(/\s/g, '')).toBe(renderCatalogue(all, 9_999).replaceAll(/\s/g, ''));
   });
 });

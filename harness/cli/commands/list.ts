@@ -26,6 +26,8 @@ interface Entry {
   readonly faults?: readonly string[];
 }
 
+const COLUMNS = 80;
+
 const HELP = `
 Examples:
   holdfast list
@@ -35,12 +37,16 @@ Examples:
 
 export function defineCommand(command: Command): void {
   command
-    .argument('[kind...]', 'scenarios, suites, faults, targets, … (default: everything)')
+    .argument('[kind...]', 'scenarios, suites, faults, targets, … (default: an overview)')
     .addOption(jsonFlag('print JSON: one list of {name, summary} for each kind'))
     .addHelpText('after', HELP)
     .action(async (kinds: readonly string[], { output }: { output?: OutputFormat }) => {
       const catalogue = chosenKinds(await readCatalogue(), kinds);
-      print(output, catalogue, renderCatalogue(catalogue));
+      print(
+        output,
+        catalogue,
+        (kinds.length > 0 ? renderCatalogue : renderOverview)(catalogue, process.stdout.columns || COLUMNS),
+      );
     });
 }
 
@@ -106,16 +112,37 @@ function topologySummary(name: string): string {
   return [`VIP ${topology.vip.address}; ${hosts}`, ...warnings].join('; ');
 }
 
-export function renderCatalogue(catalogue: Readonly<Record<string, readonly Entry[]>>): string {
+type Catalogue = Readonly<Record<string, readonly Entry[]>>;
+
+/** One line for each kind. */
+export function renderOverview(catalogue: Catalogue, columns: number): string {
+  const rows = Object.entries(catalogue).map(([kind, entries]) => [
+    `${kind} (${entries.length})`,
+    entries.map(({ name }) => name).join(', '),
+  ]);
+  const lines = aligned(rows).map((line) =>
+    line.length <= columns ? line : `${wrapped(line, columns - 2)[0] ?? ''} …`,
+  );
+  return `${lines.join('\n')}\n\n→ all of one kind, explained: holdfast list scenarios\n`;
+}
+
+export function renderCatalogue(catalogue: Catalogue, columns: number): string {
+  const indent = '      ';
   return Object.entries(catalogue)
     .map(([kind, entries]) => {
-      const rows = entries.map(({ name, summary, parameters = {}, faults = [] }) => {
-        const text = [summary, ...faults.map((fault) => `[${fault}]`)].join(' ');
-        return [`  ${name}`, `${text}${describeParameters(parameters)}`];
+      const lines = entries.flatMap(({ name, summary, parameters = {}, faults = [] }) => {
+        const text =
+          [summary, ...faults.map((fault) => `[${fault}]`)].join(' ') + describeParameters(parameters);
+        return [`  ${name}`, ...wrapped(text, columns - indent.length).map((line) => indent + line)];
       });
-      return `${kind}\n${aligned(rows).join('\n')}\n`;
+      return `${kind}\n${lines.join('\n')}\n`;
     })
     .join('\n');
+}
+
+/** Breaks after spaces, and between the values of a parameter. */
+function wrapped(text: string, columns: number): readonly string[] {
+  return text.match(new RegExp(`\\S.{0,${Math.max(20, columns) - 1}}(?=\\s|$|(?<=\\|))|\\S+`, 'g')) ?? [];
 }
 
 /** Returns " (percent=20, direction=both|out|in)", with the default value first. */

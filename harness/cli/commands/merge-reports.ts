@@ -35,7 +35,7 @@ export function defineCommand(command: Command): void {
     .action(async (folders: readonly string[], flags: MergeFlags) => {
       const { notify } = loadSettings(flags.settings);
       const { folder, report, failure } = await merge({ folders, reports: flags.reports });
-      showOutcome(folder, report, flags.output);
+      showOutcome(folder, report, flags);
       const progress = new Progress(flags);
       for (const text of await sendNotifications(notify, report)) progress.note(text);
       if (failure) throw failure;

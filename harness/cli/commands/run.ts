@@ -27,34 +27,19 @@ interface RunFlags extends ProgressFlags {
   readonly suite?: string;
   readonly settings?: string;
   readonly dryRun?: true;
-  readonly verbose?: true;
 }
 
 const HELP = `
-Reuses an idle cluster created by \`holdfast up\` and keeps it running. Otherwise creates a cluster and removes it afterwards.
-
+Without --cluster, it uses the lab of \`holdfast up\`, or builds one and removes it.
 Exit code: 0 pass, 1 fail, 2 inconclusive or invalid, or cleanup failed.
 
 Examples:
-  holdfast run                                       run the default suite
-  holdfast run power-off-vip-holder --repeat 10      run one scenario ten times on the same cluster
-  holdfast run soak --for 10m --seed 7               repeat a soak run with the same random choices
-  holdfast run ./chaos/*.scenario.ts                 run your own scenarios (see holdfast init)
-  holdfast run any-endpoint --limit "api outage 5s"  fail if clients see a longer outage
-  holdfast run --probe shop=https://shop.example.com/health --limit "shop availability 99%"
-  holdfast run power-off-vip-holder --change keepalived.advertInterval=500ms --repeat 3      measure what a change gains
-  holdfast run busy --load busy                      break a control plane that is working
-  holdfast run quick --load 200/s --objects 50k      the same with a large database
-  holdfast run quick --dry-run                       preview what would happen
-  holdfast run quick --kubernetes v1.34.1            run a suite on another Kubernetes release than the newest
-  holdfast run quick --json > result.json            save the results as JSON
-  holdfast run nightly --workers auto                use a large machine well
-  holdfast run nightly --shard 3/8                   run the third of eight parts
-  holdfast run nightly --shard "$((JOB_COMPLETION_INDEX+1))/8"      in an Indexed Job of Kubernetes
-  holdfast run quick --profile v1.4.5 --bundle k8s   run a suite on the original cluster of the design document
-  holdfast run all --cluster prod --dry-run          list what can run on an attached cluster
-  holdfast run --cluster prod --yes-break prod --abort-when "api down 60s"
-  holdfast run --keep && holdfast exec master1 -- kubectl get pods -A`;
+  holdfast run
+  holdfast run any-endpoint --limit "api outage 5s"
+  holdfast run without-api --for 5m --probe db=tcp://db.example.com:5432
+  holdfast run ./chaos/*.scenario.yaml
+  holdfast run all --cluster prod --dry-run
+  holdfast run --cluster prod --yes-break prod`;
 
 export function defineCommand(command: Command): void {
   addFlags(command, CHANGE_OPTIONS)
@@ -66,7 +51,7 @@ export function defineCommand(command: Command): void {
       'probes, limits and clusters of your project (default: holdfast.yaml, if it exists)',
     )
     .option('--dry-run', 'show what the run would do, without changing anything')
-    .option('--verbose', 'with --dry-run: show also the commands for each host')
+    .option('--verbose', 'every event and check; with --dry-run, the commands for each host')
     .addOption(jsonFlag('print result.json to stdout'))
     .addHelpText('after', HELP)
     .action(runCommand);
@@ -79,7 +64,7 @@ async function runCommand(names: readonly string[], flags: RunFlags): Promise<vo
   const scenarios = chosenNames(names, flags.suite);
   const request = { ...options, scenarios };
   if (cluster !== undefined) await attachNew(cluster, settings);
-  const progress = new Progress(flags);
+  const progress = new Progress({ ...flags, isBrief: !flags.verbose });
   if (changes && cluster !== undefined) {
     const plan = await planChange({ cluster, changes, scenarios }, (text) => progress.note(text));
     print(flags.output, plan, renderChangePlan(plan));
@@ -100,7 +85,7 @@ async function runCommand(names: readonly string[], flags: RunFlags): Promise<vo
     const watching = shownBy(progress, signal);
     return changes ? tryChange({ ...request, changes }, watching) : run(request, watching);
   });
-  showOutcome(outcome.folder, outcome.report, flags.output);
+  showOutcome(outcome.folder, outcome.report, flags);
   // Shards are reported together, by merge-reports.
   const notify = shard ? [] : settings.notify;
   for (const text of await sendNotifications(notify, outcome.report)) progress.note(text);

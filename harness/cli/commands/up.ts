@@ -25,12 +25,13 @@ export function defineCommand(command: Command): void {
       '--dry-run',
       `${SEED_PROFILE.name} only: print the installation plan for each host, without changing anything`,
     )
+    .option('--verbose', 'every step')
     .addOption(jsonFlag('print the lab and the duration of each step as JSON'))
     .addHelpText('after', HELP)
     .action(async (flags: SeedPlanFlags & ProgressFlags) => {
       if (flags.dryRun) return showSeedPlan(flags);
       const request = requestFrom(CREATE_OPTIONS, flags);
-      const progress = new Progress(flags);
+      const progress = new Progress({ ...flags, isBrief: !flags.verbose });
       const created = await interruptible(progress, (signal) => create(request, shownBy(progress, signal)));
       print(flags.output, summaryOf(created), textOf(created));
     });

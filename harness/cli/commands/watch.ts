@@ -1,7 +1,8 @@
 // holdfast watch: measures what clients of a cluster see while others change it.
 import type { Command } from 'commander';
-import { BYSTANDERS, parseLimit } from '../../judge/limits.ts';
+import { parseLimit } from '../../judge/limits.ts';
 import { exitCodeOf } from '../../judge/result.ts';
+import { BYSTANDERS } from '../../record/capabilities.ts';
 import { WATCH_OPTIONS, type WatchRequest } from '../../run/options/options.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
 import { watch } from '../../run/watch.ts';
@@ -33,6 +34,7 @@ export function defineCommand(command: Command): void {
   addFlags(command, WATCH_OPTIONS)
     .argument('[command...]', 'command to run meanwhile, after --')
     .option('--settings <file>', 'probes and limits of your project (default: holdfast.yaml, if it exists)')
+    .option('--verbose', 'every event and check at the end')
     .addOption(jsonFlag('print result.json to stdout, and the output of the command to stderr'))
     .addHelpText('after', HELP)
     .action(watchCluster);
@@ -56,7 +58,7 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
     (signal) => watch(request, shownBy(progress, signal)),
     'ending the measurement',
   );
-  showOutcome(outcome.folder, outcome.report, output);
+  showOutcome(outcome.folder, outcome.report, flags);
   for (const text of await sendNotifications(settings.notify, outcome.report)) progress.note(text);
   if (outcome.failure) throw outcome.failure;
   const { exitCode = 0, result } = outcome;

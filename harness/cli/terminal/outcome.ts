@@ -3,12 +3,15 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunReport } from '../../report/report.ts';
 import { renderTerminal } from '../../report/reporters/terminal.ts';
-import { type OutputFormat, print } from './outputs.ts';
+import { print, type ProgressFlags } from './outputs.ts';
 
 /** @param folder of the run */
-export function showOutcome(folder: string, report: RunReport, output: OutputFormat | undefined): void {
+export function showOutcome(folder: string, report: RunReport, { output, verbose }: ProgressFlags): void {
   const page = join(folder, 'report.html');
-  const text = renderTerminal(report, { colors: process.stdout.isTTY && process.stdout.hasColors() });
+  const text = renderTerminal(report, {
+    colors: process.stdout.isTTY && process.stdout.hasColors(),
+    isBrief: !verbose,
+  });
   print(output, report.result, `${text}report: ${existsSync(page) ? page : folder}`);
   appendToSummary(join(folder, 'report.md'));
 }

@@ -13,6 +13,7 @@ export type OutputFormat = keyof typeof FORMATS;
 export interface ProgressFlags {
   readonly output?: OutputFormat;
   readonly quiet?: boolean;
+  readonly verbose?: true;
 }
 
 /** Prints the value to stdout, or the text if no format was given. */

@@ -11,7 +11,7 @@ export function shownBy(progress: Progress, signal?: AbortSignal): Caller {
     ...(signal && { signal }),
     phase: (title, work) => progress.phase(title, work),
     scenario: (journal, clock, work) => {
-      const narrator = new Narrator();
+      const narrator = new Narrator(progress.isBrief);
       const lanes = new LiveLanes(narrator.live);
       const render = (columns: number): string[] => lanes.render(clock.now(), columns);
       const see = lanes.see.bind(lanes);

@@ -3,6 +3,7 @@ import { isIPv4 } from 'node:net';
 import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { LocatedYaml } from '../../config/located-yaml.ts';
+import { accessIn } from '../../config/one-file.ts';
 import { completedSsh } from '../../config/read-topology.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { hostsOfConfig } from '../../hosts/ssh/openssh.ts';
@@ -88,7 +89,7 @@ export function parseInventory(text: string, fileName: string): Inventory {
     what: 'inventory',
     hint: 'see docs/attach.md for an example; an ssh_config works too',
   });
-  const data = file.parse(inventorySchema);
+  const data = file.parse(inventorySchema, accessIn(file.value, fileName));
   const problems = inventoryProblems(data);
   if (problems.length > 0) throw file.unusable(problems);
   return inventoryFrom(data, basename(fileName).replace(/\.(ya?ml|json)$/, ''), dirname(resolve(fileName)));

@@ -108,6 +108,6 @@ export function unreachableNodes(thrown: unknown): EnvironmentError {
     cause: asError(thrown).cause,
     hint:
       `let holdfast run on a worker (--from-node <name>), or name a jump host that reaches TCP port ${ACCESS_PORT} in an inventory ` +
-      '(docs/attach.md, "Without SSH"). The nodes remove the access within five minutes',
+      '(docs/pods.md). The nodes remove the access within five minutes',
   });
 }

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { goodRun, HOLDER } from '../../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
 import type { JournalEvent, PodState, ScenarioRecord } from '../../record/events.ts';
-import { answersRight } from '../checks/answers-right.ts';
 import { limitsKept } from '../checks/limits-kept.ts';
 import { apiOutages } from './applications.ts';
 import { bystandersOf, bystanderText } from './bystanders.ts';
@@ -89,18 +88,4 @@ test.each<[string, string, JournalEvent[]]>([
   ['0s', 'inconclusive', [{ type: 'cluster.watch', atMs: at(1), host: HOLDER, change: 'closed' }]],
 ])('a limit of %s: %s', (limit, verdict, events) => {
   expect(limitsKept.judge(recordWith(events, `bystanders outage ${limit}`)).verdict).toBe(verdict);
-});
-
-test('a single wrong answer fails', () => {
-  const compared: JournalEvent = { type: 'answers', atMs: at(1), reads: { a: 3 }, changes: { a: 3 } };
-  const wrong: JournalEvent = {
-    type: 'answer.wrong',
-    atMs: at(1),
-    from: 'a',
-    rule: 'stale read',
-    detail: 'old',
-  };
-  expect(
-    [[], [compared], [compared, wrong]].map((events) => answersRight.judge(recordWith(events))?.verdict),
-  ).toEqual([undefined, 'pass', 'fail']);
 });

@@ -1,10 +1,11 @@
 // Judges what clients saw by the limits that the user set.
 import { FULL_PACE } from '../../model/pace.ts';
+import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, count, ms, percent } from '../../util/text.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
 import { type Check, inconclusive, invalid, type Judgement, pass } from '../check.ts';
-import { BYSTANDERS, type Limit, parseLimit } from '../limits.ts';
+import { type Limit, parseLimit } from '../limits.ts';
 import { eventsOfType, injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
 import { failedMs, longestOf, availabilityBounds, type Outage } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';

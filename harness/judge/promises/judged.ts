@@ -3,6 +3,7 @@ import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
 import { ms } from '../../util/text.ts';
+import { outageLimitMs } from '../limits.ts';
 import { starvedTimes } from '../measurement/machine.ts';
 import { faultCourses, seriesOf } from '../scenario-view.ts';
 import { judgePromise, type Kept, type Part, partsOf } from './keeping.ts';
@@ -75,4 +76,25 @@ export function promiseResults(record: ScenarioRecord): readonly PromiseResult[]
       outage: figure,
     };
   });
+}
+
+export interface Allowed {
+  readonly ms: number;
+  readonly by: 'design' | 'user';
+}
+
+/** The longest outage during faults. @param promises of one series */
+export function allowedBy(
+  promises: readonly JudgedPromise[],
+  { started }: ScenarioRecord,
+): Allowed | undefined {
+  const own = promises.filter(({ part }) => part.phase.kind === 'fault');
+  const designedMs = Math.max(
+    ...own.map(({ promised }) =>
+      promised.kind === 'limits' ? (promised.deadline?.withinMs ?? promised.longestMs) : Infinity,
+    ),
+  );
+  const setMs = own[0] && outageLimitMs(started.limits ?? [], own[0].part.definition);
+  if (setMs !== undefined && setMs < designedMs) return { ms: setMs, by: 'user' };
+  return Number.isFinite(designedMs) ? { ms: designedMs, by: 'design' } : undefined;
 }

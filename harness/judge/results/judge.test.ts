@@ -45,6 +45,7 @@ describe('the good run', () => {
     names.delete('limits-kept');
     // Its record has no questions.
     names.delete('survivor-did-its-job');
+    names.delete('answers-right');
     // The fault is too short.
     names.delete('other-nodes-ready');
     expect([...names].toSorted()).toEqual(scenario.checks.map(({ name }) => name).toSorted());

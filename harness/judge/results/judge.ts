@@ -72,7 +72,7 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
   const conditions = conditionsOf(record);
   const betterOrder = derive('The better order', () => betterOrders(record)) ?? [];
   const writes = derive('The summary of writes', () => writesOf(record));
-  const workloads = derive('The bystanders', () => workloadsIn(record));
+
   const findings = derive('The design findings', () => findingsOf(record)) ?? [];
 
   return {
@@ -108,7 +108,7 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     ...(notJudged.length > 0 && { notJudged }),
     ...(betterOrder.length > 0 && { betterOrder }),
     writes,
-    ...workloads,
+    ...derive('The bystanders', () => workloadsIn(record)),
     findings: [...differences, ...findings, ...doubtsAbout(record), ...skipped, ...errors],
   };
 }

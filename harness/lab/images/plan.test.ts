@@ -48,7 +48,7 @@ test('rejects circular dependencies', () => {
   expect(() => planFrom(circle, files(''))).toThrow('a ← b ← a');
 });
 
-test('official images replace the stand-ins for pause and CoreDNS', () => {
+test('official images replace the stand-in for pause and the package of CoreDNS', () => {
   const stored = 'sha256-0';
   const image = { archive: stored, reference: 'kube:v1.36.2' };
   const release = {
@@ -67,7 +67,7 @@ test('official images replace the stand-ins for pause and CoreDNS', () => {
       .map(({ recipe }) => (recipe.kind === 'build' ? [recipe.context, recipe.args] : recipe.kind));
   expect(contextsWith()).toEqual([
     ['pause', {}],
-    ['kube-dns', {}],
+    ['coredns', {}],
   ]);
   expect(contextsWith({ pause: 'registry/pause:3', coreDns: 'registry/coredns:1' })).toEqual([
     ['pause-official', { PAUSE_IMAGE: 'registry/pause:3' }],

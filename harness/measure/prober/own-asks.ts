@@ -35,7 +35,7 @@ export function tcpAsk({ definition, tls }: Pick<SeriesSetting, 'definition' | '
 
 /** Succeeds with exit code 0. The output is not recorded, because it may contain secrets. */
 export function commandAsk({ url, timeoutMs }: SeriesSetting['definition']): Ask {
-  const [program = '', ...words] = [...ORDINARILY, 'sh', '-c', url.slice('exec:'.length)];
+  const [program, ...words] = [...ORDINARILY, 'sh', '-c', url.slice('exec:'.length)];
   return limited(timeoutMs, (settle) => {
     const child = spawn(program, words, { stdio: 'ignore', detached: true });
     child.once('error', ({ message }) => settle({ failure: 'other', detail: message }));

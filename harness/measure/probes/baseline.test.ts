@@ -16,6 +16,7 @@ const server = (roundTripMs: number, workMs: number) => (atOnce: number) =>
 test.each([
   ['near and fast', server(1, 5), { intervalMs: 100, timeoutMs: 1_000 }],
   ['far away', server(600, 5), { intervalMs: 100, timeoutMs: 4_000 }],
+  ['behind a proxy that starts a program for each connection', server(1, 120), { intervalMs: 500 }],
   ['slow', server(1, 400), { intervalMs: 2_000, timeoutMs: 7_000 }],
 ])('the pace for a cluster that is %s', async (_, time, pace) => {
   expect(await findPace(time, {})).toMatchObject(pace);

@@ -9,7 +9,7 @@ type Timer = (atOnce: number) => Promise<readonly Timing[]>;
 
 export const BASELINE_TIMEOUT_MS = 15_000;
 /** A cluster that answers faster carries the full pace. */
-const FAST_MS = 200;
+const FAST_MS = 50;
 const BURST = 8;
 const INTERVALS_MS = [100, 200, 500, 1_000, 2_000];
 const SLOWEST_MS = 5_000;

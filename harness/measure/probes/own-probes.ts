@@ -1,7 +1,7 @@
 // Probes of the user, such as checkout=https://shop.example.com/health. Their secrets are never recorded: URLs keep their references to
 // environment variables, and headers are left out of the record.
 import { readFile } from 'node:fs/promises';
-import { BYSTANDERS } from '../../judge/limits.ts';
+import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { fromEnvironment } from '../../util/environment.ts';
 import { UsageError } from '../../util/errors.ts';

@@ -102,3 +102,8 @@ function checkCadence(name: string, cadence: Partial<Cadence>): void {
     throw new UsageError(`invalid ${key} for ${name}: ${value}; expected ${leastMs} to ${MOST_MS}`);
   }
 }
+
+/** The series that writes the ledger. */
+export function writesIn(definitions: readonly ProbeDefinition[]): ProbeDefinition | undefined {
+  return definitions.find(({ task }) => task === 'append');
+}

@@ -4,7 +4,7 @@ import { Cluster } from '../../cluster/cluster.ts';
 import { endConnectionsFromVip, forgetHalfOpenConnections } from '../../cluster/state/dead-connections.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { clusterMembers } from '../../model/description.ts';
-import type { Pace } from '../../model/pace.ts';
+import { FULL_PACE, type Pace } from '../../model/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import type { RunClock } from '../../util/clock.ts';
@@ -14,8 +14,10 @@ import { type Processes, startCpuMonitor } from './cpu.ts';
 import { type Measurement, startMeasurement } from './through-hosts.ts';
 import { Windows } from './windows.ts';
 
-/** How long nothing may fail before a fault. */
+/** How long nothing may fail before a fault, at full pace. */
 const BASELINE_MS = 3_000;
+/** Of the slowest series: one more than the check baseline-load requires. */
+const BASELINE_SAMPLES = 6;
 /** If something still fails then, the scenario begins anyway, and its baseline shows it. */
 const BASELINES_AT_MOST = 4;
 /** Longer than any scenario, unless `--for` prolongs it. */
@@ -171,9 +173,13 @@ export class ClusterRecorder implements Measuring {
 
   /** Waits until nothing has failed for a while. @returns the beginning of that time */
   async #baseline(windows: Windows, fromMs: number): Promise<number> {
-    const { clock, pace } = this.#options;
-    // The slowest series need two samples.
-    const baselineMs = Math.max(BASELINE_MS, pace ? 10 * pace.intervalMs + pace.timeoutMs : 0);
+    const { clock, pace, ownProbes = [] } = this.#options;
+    const ofPace = (BASELINE_MS * (pace?.intervalMs ?? 0)) / FULL_PACE.intervalMs;
+    const baselineMs = Math.max(
+      BASELINE_MS,
+      ofPace,
+      ...ownProbes.map(({ intervalMs }) => BASELINE_SAMPLES * intervalMs),
+    );
     const latestMs = clock.now() + BASELINES_AT_MOST * baselineMs;
     for (;;) {
       const sinceMs = Math.max(fromMs, windows.calmSinceMs);

@@ -21,7 +21,7 @@ import { startNodeProbes } from '../probes/node-probes.ts';
 import type { ProbeContext, ProbeSelection } from '../probes/probe.ts';
 import type { NewPods } from '../probes/protocol.ts';
 import { type ProbesOptions } from '../probes/sampler.ts';
-import { canSwitch, selectProbes } from '../probes/selection.ts';
+import { canSwitch, selectProbes, writesIn } from '../probes/selection.ts';
 import { prepareLedger } from '../workload/ledger.ts';
 import { prepareNewPods } from './new-pods.ts';
 import type { Recorder } from './recorder.ts';
@@ -84,9 +84,7 @@ export async function startAllProbes(
     clocks,
     maxDurationMs,
   });
-  const answers = releaseOf(cluster.topology).hasOwnSteps
-    ? definitions.find(({ task }) => task === 'append')
-    : undefined;
+  const answers = releaseOf(cluster.topology).hasOwnSteps ? writesIn(definitions) : undefined;
   const groups: readonly ProbesOptions[] = [
     {
       ...groupOn(lab.observer),

@@ -13,6 +13,7 @@ import { sharedClock } from '../clock/host-clocks.ts';
 import type { WakingClock } from '../clock/waking-clock.ts';
 import { OwnMachine } from '../monitors/own-machine.ts';
 import { type ProbesOptions } from '../probes/sampler.ts';
+import { writesIn } from '../probes/selection.ts';
 import type { WatchedCluster } from './api-series.ts';
 import type { InsideCluster } from './inside-cluster.ts';
 import { Recorder } from './recorder.ts';
@@ -84,8 +85,7 @@ export async function startWatchProbing(
   };
   try {
     const seen = { append: see };
-    const answers = definitions.find(({ task }) => task === 'append');
-    const clusterWatch = cluster.clusterWatch && { ...cluster.clusterWatch, answers };
+    const clusterWatch = cluster.clusterWatch && { ...cluster.clusterWatch, answers: writesIn(definitions) };
     await recorder.startProbers([
       { ...access.config, ...onThisMachine(programs, clock), definitions, clusterWatch, journal: seen },
     ]);
@@ -95,11 +95,8 @@ export async function startWatchProbing(
     await stop();
     throw thrown;
   }
-  return {
-    lost: lost.signal,
-    failing: () => [...live.failingSeries.filter((name) => clients.has(name)), ...live.hurtPods],
-    stop,
-  };
+  const failing = (): string[] => live.failingSeries.filter((one) => clients.has(one)).concat(live.hurtPods);
+  return { lost: lost.signal, failing, stop };
 }
 
 /** @param programs folder for the prober */

@@ -70,7 +70,7 @@ export function apiImpact(result: ScenarioResult): string | undefined {
   if (bad?.stretch && bad.lowerMs === longest.lowerMs)
     return `${name}: ${stretchText(bad.stretch, bad)}; ${succeeded}`;
   const others = outages.length > 1 ? ` (longest of ${outages.length} outages)` : '';
-  return `${name}: down for ${readableBounds(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
+  return `${name}: ${longest.reason?.startsWith('no answer') && result.changes ? 'no answer' : 'down'} for ${readableBounds(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
 }
 
 /** Whether the longest outage of a bad stretch leaves out much of it. */

@@ -26,6 +26,8 @@ const PROCESS_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
   'crash-loop': () => 'a crash loop of',
 };
 
+const UPGRADE = 'an upgrade of';
+const DRAIN = 'a drain of';
 const SILENT_WEBHOOK = 'a silent admission webhook';
 const FULL_ETCD = 'a full database of etcd';
 /** These hit the whole cluster, whichever host injects them. */
@@ -55,13 +57,13 @@ const HOST_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
   delay: ({ delayMs }) => `delayed packets${size(delayMs, 'ms')} on`,
   'interface-down': () => 'the loss of the network interface of',
   'leave-cluster': () => 'the removal of',
-  drain: () => 'a drain of',
+  drain: () => DRAIN,
   'webhook-silent': () => SILENT_WEBHOOK,
   'api-flood': () => 'a flood of API requests from',
   'expired-certs': () => 'expired certificates on',
-  upgrade: () => 'an upgrade of',
-  'kubeadm-upgrade': () => 'an upgrade of the control plane on',
-  'kubelet-upgrade': () => 'an upgrade of kubelet on',
+  upgrade: () => UPGRADE,
+  'kubeadm-upgrade': () => UPGRADE,
+  'kubelet-upgrade': () => UPGRADE,
   'renew-certificates': () => 'a renewal of the certificates on',
   'replace-node': () => 'a replacement of',
   'restore-etcd': () => 'a restore of etcd on',
@@ -118,8 +120,12 @@ function kindOf(names: readonly string[], topology: Description): HostKind {
   return found?.[0] ?? 'host';
 }
 
-/** Combines "a drain of" and "a reboot of" the same hosts to "a drain and a reboot of". */
-export function onSameHosts(losses: readonly Loss[]): readonly Loss[] {
+/** Combines "a drain of" and "a reboot of" the same hosts to "a drain and a reboot of". An upgrade includes its drain. */
+export function onSameHosts(all: readonly Loss[]): readonly Loss[] {
+  const upgrade = all.find(({ event }) => event === UPGRADE);
+  const isPart = ({ event, hosts }: Loss): boolean =>
+    (event === UPGRADE || event === DRAIN) && hosts.join() === upgrade?.hosts.join();
+  const losses = upgrade ? [upgrade, ...all.filter((one) => !isPart(one))] : all;
   const [first] = losses;
   if (!first) return losses;
   const preposition = first.event.replace(/^.* /, ' ');
@@ -147,4 +153,9 @@ function hostsInWords(kind: HostKind, number: number, total: number, tried: numb
   if (number > 1) return `${number} ${kind}s`;
   if (tried === total) return `${total === 2 ? 'either' : 'any'} ${kind}`;
   return `${kind.startsWith('e') ? 'an' : 'a'} ${kind}`;
+}
+
+/** Such a step is done, not healed. */
+export function isMaintenance(kind: string): boolean {
+  return /^(drain|(\w+-)?upgrade|renew-certificates|replace-node|restore-etcd)$/.test(kind);
 }

@@ -94,6 +94,7 @@ function blockMd(block: Block, depth: number): string {
     case 'section':
       return sectionMd(block, depth);
     case 'bars':
+    case 'costs':
     case 'log':
       return '';
   }

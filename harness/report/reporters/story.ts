@@ -6,6 +6,7 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import type { StoryLine } from '../report.ts';
 import { changeText, commandText } from './change-text.ts';
 import { apiProbes, clientProbes, stretchText } from './digest.ts';
+import { isMaintenance } from './loss.ts';
 
 /** The main events of the scenario, in order of time. */
 export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLine[] {
@@ -42,7 +43,9 @@ function faultLines({ faults }: ScenarioResult): StoryLine[] {
     const text = `${kind} on ${target}`;
     return [
       ...(injectedAtMs === undefined ? [] : [{ atMs: injectedAtMs, text, hosts }]),
-      ...(healedAtMs === undefined ? [] : [{ atMs: healedAtMs, text: `${text} healed`, hosts }]),
+      ...(healedAtMs === undefined
+        ? []
+        : [{ atMs: healedAtMs, text: `${text} ${isMaintenance(kind) ? 'done' : 'healed'}`, hosts }]),
     ];
   });
 }

@@ -29,12 +29,21 @@ const COLORS: Readonly<Record<NonNullable<MarkedText['badge']>, number>> = {
 };
 
 /** Ends with a newline. Of several scenarios, it describes those that need attention. `colors`: use ANSI colours. */
-export function renderTerminal(report: RunReport, options: { readonly colors?: boolean } = {}): string {
-  const { verdict, headline, about, summary, scenarios, run } = sectionsOf(report);
+export function renderTerminal(
+  report: RunReport,
+  options: { readonly colors?: boolean; readonly isBrief?: boolean } = {},
+): string {
+  const { verdict, headline, about, summary, brief, scenarios, run } = sectionsOf(report);
   const paint: Paint = (text) =>
     options.colors && typeof text === 'object' && text.badge
       ? `\u001B[${COLORS[text.badge]}m${plain(text.text)}\u001B[0m`
       : plain(text);
+  if (options.isBrief)
+    return [
+      '',
+      titleLine(headline, [verdictMark(verdict)], paint),
+      ...blockLines([paragraph(...about), ...brief], paint),
+    ].join('\n');
   const { change } = report.result;
   // The question was what a change gains. Details are on the page, and matter here only if something went wrong.
   const isShort = change !== undefined && verdict === 'pass';
@@ -96,6 +105,7 @@ function linesOf(block: Block, paint: Paint): string[] {
       ];
     }
     case 'bars':
+    case 'costs':
     case 'log':
     case 'figure':
       return [];

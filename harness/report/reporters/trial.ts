@@ -2,7 +2,7 @@
 // verdicts on the promises, so that it cannot contradict the verdict of the scenario.
 import { damageBy } from '../../judge/expectations/damage.ts';
 import { etcdQuorum } from '../../judge/expectations/quorum.ts';
-import { type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
+import { type Allowed, allowedBy, type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
 import { dueMs } from '../../judge/promises/promise.ts';
 import type { ScenarioResult, StretchResult } from '../../judge/result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../judge/scenario-view.ts';
@@ -30,6 +30,8 @@ export interface Wait {
   /** The longest outage, or the time until the fault was healed. 0 without an outage. */
   readonly lowerMs: number;
   readonly upperMs: number | undefined;
+  /** The longest outage that the design or the user allows; undefined without a limit. */
+  readonly allowed?: Allowed | undefined;
   /** Why it was lost, failed or is unclear, if known. */
   readonly because?: string | undefined;
   /** What else only the repair brought back. */
@@ -136,7 +138,11 @@ function waitOf([client, isIncluded]: Client, seen: Seen): Wait | undefined {
   );
   const waits = [...groupedBy(own, ({ part }) => part.definition.name).values()]
     .filter((promises) => promises.some(({ part }) => part.phase.kind === 'fault' && part.samples.length > 0))
-    .map((promises): Wait => ({ client, ...waitIn(promises, seen) }));
+    .map((promises): Wait => ({
+      client,
+      allowed: allowedBy(promises, seen.record),
+      ...waitIn(promises, seen),
+    }));
   return waits.find(({ outcome }) => outcome !== 'lost') ?? waits[0];
 }
 

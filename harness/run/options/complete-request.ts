@@ -2,13 +2,14 @@
 import { randomInt } from 'node:crypto';
 import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import { BYSTANDERS, requireMeasured } from '../../judge/limits.ts';
+import { requireMeasured } from '../../judge/limits.ts';
 import { providerKind } from '../../lab/providers/providers.ts';
 import { type Load, loadFrom } from '../../measure/load/levels.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
 import { subjectsOf } from '../../measure/probes/selection.ts';
 import type { LabDescriptor } from '../../model/description.ts';
 import { describePlan, type Plan, planIn } from '../../model/topology/topology.ts';
+import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { ChangeTried } from '../../record/change-tried.ts';
 import type { ProbeDefinition, ShardOfRun } from '../../record/events.ts';
 import { rolesByDesign } from '../../scenario/by-design.ts';

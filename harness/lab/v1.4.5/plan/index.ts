@@ -4,5 +4,6 @@ import { VERSION } from './names.ts';
 
 export const SEED_PROFILE = {
   name: VERSION,
-  summary: 'the original installation of the design document, from rpms and images that you provide',
+  summary:
+    'an installation guide of 2016, followed step by step (docs/seed-v1.4.5.md), from rpms and images that you provide',
 } as const;

@@ -26,7 +26,7 @@ describe('report.html', () => {
       'PASS power-off-vip-holder; not judged: scheduling, other nodes Cluster seed, Kubernetes v1.20.2, 2026-01-31 06:27 UTC.',
     );
     expect(first).toMatch(
-      /restored\. Survives the loss of a control-plane node \(API back after 3\.4–3\.6 s\) Known weakness, not tried .* Not judged .* Fault /,
+      /allowed\. Survives the loss of a control-plane node no API for 3\.4–3\.6 s \(promised: 4\.1 s\) Known weakness, not tried .* Not judged .* Fault /,
     );
     expect(first).toContain(`Fault power-off on ${HOLDER}, which held the VIP`);
     expect(first).toMatch(/Impact on API clients api-vip-new: down for 3\.4–3\.6 s/);

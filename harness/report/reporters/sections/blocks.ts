@@ -43,6 +43,15 @@ export interface BarPart {
   readonly overran?: boolean;
 }
 
+/** What happened, and what that cost clients, beside the promise. */
+export interface CostRow {
+  readonly event: string;
+  readonly answer?: MarkedText | undefined;
+  readonly cost: string;
+  readonly ms: number;
+  readonly promise?: { readonly text: string; readonly ms?: number } | undefined;
+}
+
 export interface Section {
   readonly kind: 'section';
   readonly title: string;
@@ -57,11 +66,14 @@ export interface Section {
 
 export type Block =
   | { readonly kind: 'paragraph'; readonly texts: readonly Text[] }
-  | { readonly kind: 'list'; readonly items: readonly (readonly Text[])[] }
+  /** The page leaves out the first `pictured` items, because its picture has them. */
+  | { readonly kind: 'list'; readonly items: readonly (readonly Text[])[]; readonly pictured?: number }
   | { readonly kind: 'code'; readonly text: string }
   | { readonly kind: 'facts'; readonly facts: readonly Fact[] }
   /** Bars on one scale, on the page only. */
   | { readonly kind: 'bars'; readonly bars: Readonly<Record<string, readonly BarPart[]>> }
+  /** The picture of the first screen, on the page only. */
+  | { readonly kind: 'costs'; readonly rows: readonly CostRow[] }
   | HostLog
   /** A chart on the page, a Mermaid diagram in Markdown. */
   | { readonly kind: 'figure'; readonly title: string; readonly chart?: Chart; readonly diagram: string }
@@ -76,6 +88,8 @@ export interface ReportSections {
   readonly about: readonly Text[];
   /** What a reader should see first; on the terminal, last. */
   readonly summary: readonly Block[];
+  /** Instead of everything else, on a terminal. */
+  readonly brief: readonly Block[];
   readonly scenarios: readonly Section[];
   readonly run: readonly Section[];
 }
@@ -97,6 +111,7 @@ export function isEmpty(block: Block): boolean {
     case 'facts':
       return block.facts.length === 0;
     case 'table':
+    case 'costs':
       return block.rows.length === 0;
     default:
       return false;

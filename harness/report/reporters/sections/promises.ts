@@ -4,6 +4,7 @@ import type { ScenarioResult } from '../../../judge/result.ts';
 import { API_CLIENTS } from '../../../record/live-state.ts';
 import { readableTime } from '../../../util/text.ts';
 import { relativeTime, sinceOrigin } from '../digest.ts';
+import { isMaintenance } from '../loss.ts';
 import { promiseCell } from '../tolerance.ts';
 import { type Block, table } from './blocks.ts';
 
@@ -35,5 +36,5 @@ export function promiseTable(result: ScenarioResult): Block {
 function phaseText({ phase, fault: index }: PromiseResult, { faults }: ScenarioResult): string {
   const fault = index === undefined ? undefined : faults[index];
   if (!fault) return phase === 'baseline' ? 'baseline' : 'scenario';
-  return `${fault.kind} on ${fault.target}${phase === 'return' ? ' healed' : ''}`;
+  return `${fault.kind} on ${fault.target}${phase === 'return' ? (isMaintenance(fault.kind) ? ' done' : ' healed') : ''}`;
 }

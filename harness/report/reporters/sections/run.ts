@@ -4,18 +4,15 @@ import { byVerdict, type Verdict } from '../../../judge/verdict.ts';
 import { isFullPace, paceInWords } from '../../../model/pace.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { memoize } from '../../../util/remembered.ts';
-import { count, minute, percent, readableTime } from '../../../util/text.ts';
+import { count, minute, readableTime } from '../../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../../report.ts';
 import { sinceLastTime } from '../../trend/last-time.ts';
 import { nightOf } from '../../trend/measures.ts';
 import {
-  cleanupFailureLines,
   firstSentence,
   isJudged,
   nameOf,
   notJudgedSummary,
-  notStarted,
-  recoveryWaits,
   reproduceCommand,
   takeoverOf,
 } from '../digest.ts';
@@ -34,14 +31,16 @@ import {
   type Section,
   table,
 } from './blocks.ts';
+import { briefOf, howItEnded } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
 import { causesSection } from './causes.ts';
 import { changeSection } from './change.ts';
 import { clusterSections } from './cluster.ts';
+import { measurementQuality } from './quality.ts';
 import { linkTo, mainFacts, scenarioSection } from './scenario.ts';
 import { summaryOfMany } from './summary.ts';
 import { notJudgedFacts, survivalBlocks } from './survival.ts';
-import { watchedBlocks } from './watched.ts';
+import { watchedBlocks, watchedCosts } from './watched.ts';
 
 const RESTORED = {
   clean: 'the cluster was restored',
@@ -69,8 +68,10 @@ function computeSections(exact: RunReport): ReportSections {
       ...(result.pace && !isFullPace(result.pace) ? [`Pace: ${paceInWords(result.pace)}.`] : []),
       ...(watched ? [] : [{ text: `${cleanliness}: ${RESTORED[cleanliness]}.`, badge: cleanliness }]),
     ],
+    brief: briefOf(report, watched),
     summary: watched
       ? [
+          watchedCosts(watched),
           ...watchedBlocks(watched),
           bystanderFacts([watched]),
           ...howItEnded(report),
@@ -79,6 +80,7 @@ function computeSections(exact: RunReport): ReportSections {
         ]
       : [
           changeSection(result),
+
           ...whatItSurvives(report),
           bystanderFacts(result.scenarios.filter(counts)),
           ...howItEnded(report),
@@ -198,22 +200,6 @@ function whatItSurvives({ result, scenarios, topology }: RunReport): Block[] {
   return survivalBlocks(survivalOf(scenarios), untried, result.verdict === 'fail');
 }
 
-/** If it did not end as planned. */
-function howItEnded({ result, plan }: RunReport): Block[] {
-  const missing = notStarted(plan, result.scenarios);
-  const { interrupted, shards } = result.run;
-  return [
-    section(
-      shards ? 'The run is incomplete' : 'The run ended early',
-      code(interrupted),
-      paragraph(
-        ...(missing.length === 0 ? [] : [`${shards ? 'No results' : 'Not started'}: ${missing.join(', ')}.`]),
-      ),
-    ),
-    section('Cleanup failed', code(cleanupFailureLines(result).join('\n'))),
-  ];
-}
-
 function summary({ result, scenarios }: RunReport, shared: readonly string[]): Block[] {
   const counting = scenarios.filter((scenario) => counts(scenario.result));
   const [only, ...others] = counting;
@@ -306,31 +292,5 @@ export function toleranceTable(scenarios: readonly ScenarioReport[]): Block {
         ...CAPABILITIES.map((capability) => scenario.tolerance[capability]),
       ];
     }),
-  );
-}
-
-/** How far the measurement can be trusted. */
-function measurementQuality({ result, unreadableLines }: RunReport): Block {
-  const { noise, overheadMs } = result;
-  const known = (value: number | undefined): string =>
-    value === undefined ? 'unknown' : readableTime(value);
-  const cpu = Object.entries(noise.cpuShares).map(([name, share]) => `${name} ${percent(share)}`);
-  const total = Object.values(noise.cpuShares).reduce((sum, share) => sum + share, 0);
-  const otherCores = noise.otherWorkCoresMax?.toFixed(2);
-  return facts(
-    ['Delay of samples', `${known(noise.latenessMsP99)} (p99), ${known(noise.latenessMsMax)} (max)`],
-    ['Lost samples', String(noise.lostSamples)],
-    ['Longest stall of the sampler', known(noise.eventLoopStallMsMax)],
-    [
-      'CPU used by holdfast',
-      cpu.length > 0 ? `${percent(total)} of one core (${cpu.join(', ')})` : undefined,
-    ],
-    ['CPU used by other processes', otherCores && `up to ${otherCores} cores`],
-    [
-      'Time beside fault and recovery',
-      overheadMs === undefined ? undefined : `${readableTime(overheadMs)} per scenario (median)`,
-    ],
-    ['Recovery waited for', recoveryWaits(result)],
-    ['Journal', unreadableLines > 0 ? `${count(unreadableLines, 'line')} could not be read` : undefined],
   );
 }

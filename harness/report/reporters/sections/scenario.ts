@@ -37,6 +37,7 @@ import { allLogs } from './logs.ts';
 import { latencies, moreFacts } from './more-facts.ts';
 import { promiseTable } from './promises.ts';
 import { betterOrder, faultSteps } from './steps.ts';
+import { conditionText } from './watched.ts';
 
 /** @param isAlone the summary of the run already has the main facts */
 export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Section {
@@ -51,7 +52,10 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
       nameOf(result),
       paragraph(result.hypothesis),
       { kind: 'figure', title: 'Sequence diagram', chart, diagram: sequenceDiagram(scenario) },
-      facts(...(isAlone ? [] : [...mainFacts(result), notJudged]), ...moreFacts(result)),
+      facts(...(isAlone ? [] : [...mainFacts(result), notJudged]), ...moreFacts(result), [
+        'Beside outages',
+        ...(result.changes ? [] : (result.conditions ?? []).map(conditionText)),
+      ]),
       ...(isJudged(result) ? [section('Checks', checkTable(result))] : []),
       section('Steps', faultSteps(result), betterOrder(result)),
       ...failover(result),

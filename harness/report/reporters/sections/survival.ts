@@ -5,7 +5,7 @@ import { readableBounds, readableTime } from '../../../util/text.ts';
 import type { Outcome } from '../trial.ts';
 import { nameOf, notJudgedText, stretchText } from '../digest.ts';
 import type { Survival, Untried } from '../survival.ts';
-import { type Block, facts, type MarkedText, plain, section, type Text } from './blocks.ts';
+import { type Block, type CostRow, facts, type MarkedText, plain, section, type Text } from './blocks.ts';
 
 const ANSWERS: Readonly<Record<Outcome, MarkedText>> = {
   lost: { text: 'Does not survive', badge: 'fail' },
@@ -30,38 +30,75 @@ export function survivalBlocks(
   const lines = survivalLines(survivals);
   const shown = isFailed ? SHOWN_MAX : lines.length;
   const rest = lines.slice(shown);
+  const rows = statements(survivals).slice(0, Math.min(shown, PICTURED_MAX)).map(costRow);
   const title = rest.every(([answer]) => answer === ANSWERS.survived)
     ? 'What else it survives'
     : 'Other losses';
   return [
-    { kind: 'list', items: [...lines.slice(0, shown), ...untried.map(untriedLine)] },
+    { kind: 'costs', rows },
+    { kind: 'list', items: [...lines.slice(0, shown), ...untried.map(untriedLine)], pictured: rows.length },
     { ...section(title, { kind: 'list', items: rest }), isFolded: true },
   ];
+}
+
+export const PICTURED_MAX = 4;
+
+function costRow({ answer, text, about: [one, ...others] }: Statement): CostRow {
+  const { loss, outcome, client, lowerMs, upperMs, allowed, repair } = one;
+  const ms = upperMs ?? lowerMs;
+  const wait =
+    outcome === 'lost' ? `${readableTime(lowerMs)}, until the repair` : readableBounds(lowerMs, upperMs);
+  const promise = allowed
+    ? {
+        ms: allowed.ms,
+        text: `${allowed.by === 'user' ? 'your limit' : 'promised'}: ${readableTime(allowed.ms)}`,
+      }
+    : { text: 'no promise' };
+  return {
+    answer,
+    event: outcome === 'survived' && !repair && others.length === 0 ? loss : text,
+    cost: ms === 0 ? 'no outage' : `no ${client} for ${wait}`,
+    ms,
+    promise: others.length === 0 ? promise : undefined,
+  };
 }
 
 function untriedLine({ loss, because }: Untried): readonly Text[] {
   return [UNTRIED, `– no API after ${loss}: ${because}`];
 }
 
-/** One line for each loss that clients noticed, one for all others, and one for several that are unclear. */
-function survivalLines(survivals: readonly Survival[]): (readonly Text[])[] {
+interface Statement {
+  readonly answer: MarkedText;
+  readonly text: string;
+  readonly about: readonly [Survival, ...Survival[]];
+}
+
+export function survivalLines(survivals: readonly Survival[]): (readonly Text[])[] {
+  return statements(survivals).map(({ answer, text }) => [answer, text]);
+}
+
+/** One for each loss that clients noticed, one for all others, and one for several that are unclear. */
+function statements(survivals: readonly Survival[]): Statement[] {
   const of = (outcome: Outcome): Survival[] => survivals.filter((one) => one.outcome === outcome);
-  const survived = of('survived');
-  const unnoticed = survived.filter(isUnnoticed).map(({ loss }) => loss);
-  const line = (one: Survival): readonly Text[] =>
+  const single = (one: Survival): Statement =>
     one.outcome === 'lost' && one.isExpected
-      ? [EXPECTED, `– ${inWords(one)}`]
-      : [ANSWERS[one.outcome], inWords(one)];
+      ? { answer: EXPECTED, text: `– ${inWords(one)}`, about: [one] }
+      : { answer: ANSWERS[one.outcome], text: inWords(one), about: [one] };
+  const joint = ([first, ...others]: readonly Survival[], text: string): Statement[] =>
+    first ? [{ answer: ANSWERS[first.outcome], text, about: [first, ...others] }] : [];
+  const unnoticed = of('survived').filter(isUnnoticed);
   const unclear = of('unclear').filter(({ because }) => because === undefined);
   return [
-    ...[...of('lost').filter(({ isExpected }) => !isExpected), ...of('failed')].map(line),
-    ...[...of('lost').filter(({ isExpected }) => isExpected), ...of('impaired')].map(line),
+    ...[...of('lost').filter(({ isExpected }) => !isExpected), ...of('failed')].map(single),
+    ...[...of('lost').filter(({ isExpected }) => isExpected), ...of('impaired')].map(single),
     ...of('unclear')
       .filter((one) => !unclear.includes(one))
-      .map(line),
-    ...(unclear.length > 1 ? [[ANSWERS.unclear, unclearInWords(unclear)]] : unclear.map(line)),
-    ...survived.filter((one) => !isUnnoticed(one)).map(line),
-    ...(unnoticed.length === 0 ? [] : [[ANSWERS.survived, `${unnoticed.join(', ')} (no API outage)`]]),
+      .map(single),
+    ...(unclear.length > 1 ? joint(unclear, unclearInWords(unclear)) : unclear.map(single)),
+    ...of('survived')
+      .filter((one) => !isUnnoticed(one))
+      .map(single),
+    ...joint(unnoticed, `${unnoticed.map(({ loss }) => loss).join(', ')} (no API outage)`),
   ];
 }
 

@@ -1,14 +1,16 @@
 // The first lines about a cluster that others changed while holdfast measured it: how long clients were without it.
-import type { ScenarioResult } from '../../../judge/result.ts';
+import { outageLimitMs } from '../../../judge/limits.ts';
+import type { ProbeResult, ScenarioResult } from '../../../judge/result.ts';
 import type { Condition } from '../../../judge/outage-schema.ts';
 import { circumstancesOf, noteAt } from '../../../judge/results/changes.ts';
 import { APISERVER } from '../../../record/cluster-changes.ts';
 import { count, readableBounds, readableTime, utcTime } from '../../../util/text.ts';
 import { changeText } from '../change-text.ts';
-import { apiImpact, isRagged, stretchText, writesSummary } from '../digest.ts';
-import { type Block, facts } from './blocks.ts';
+import { apiImpact, apiProbes, isRagged, stretchText, writesSummary } from '../digest.ts';
+import { type Block, type CostRow, facts } from './blocks.ts';
 import { type Interruption, interruptions, isDeciding } from './interruptions.ts';
 import { notedSteps } from './steps.ts';
+import { PICTURED_MAX } from './survival.ts';
 
 /** The table of outages has all of them. */
 const SHOWN_MAX = 10;
@@ -16,20 +18,20 @@ const SHOWN_MAX = 10;
 /** Longer watches need the date of each outage. */
 const DAY_MS = 24 * 3_600_000;
 
-export function watchedBlocks(result: ScenarioResult): Block[] {
+export function watchedBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
   const all = interruptions(result);
   const rank = (one: Interruption): number =>
     isDeciding(one, result) ? Number.MAX_SAFE_INTEGER : one.lowerMs;
-  const longest = all.toSorted((one, other) => rank(other) - rank(one)).slice(0, SHOWN_MAX);
+  const longest = all.toSorted((one, other) => rank(other) - rank(one)).slice(0, most);
   const lines = all
     .filter((one) => longest.includes(one))
     .sort((one, other) => Number(isDeciding(other, result)) - Number(isDeciding(one, result)))
     .map((one) => [inWords(one, result)]);
   if (all.length === 0) lines.push(['Clients saw no outage.']);
-  if (all.length > SHOWN_MAX) lines.push([`And ${all.length - SHOWN_MAX} shorter ones.`]);
+  if (all.length > most) lines.push([`And ${all.length - most} shorter ones.`]);
   const conditions = (result.conditions ?? [])
     .toSorted((one, other) => other.lengthMs - one.lengthMs)
-    .slice(0, SHOWN_MAX);
+    .slice(0, most);
   lines.push(...conditions.map((one) => [`${timeOf(one, result)}: ${conditionText(one)}.`]));
   const limits = result.checks.find(({ name }) => name === 'limits-kept');
   const { line, exitCode } = result.command ?? {};
@@ -60,6 +62,47 @@ function inWords(outage: Interruption, result: ScenarioResult): string {
   return `${timeOf(outage, result)}: ${what} ${length}${meanwhile}${details}.${reason ? ` Reason: ${reason.replace(/\.$/, '')}.` : ''}${last}`;
 }
 
+/** The longest outages, each beside the limit for its series. */
+export function watchedCosts(result: ScenarioResult): Block {
+  const given = result.checks.find(({ name }) => name === 'limits-kept')?.limit ?? '';
+  const limits = given.split('; ').filter((text) => /^\S+ outage \S+$/.test(text));
+  const promiseFor = (series: Pick<ProbeResult, 'name' | 'capability'> | undefined): CostRow['promise'] => {
+    const ms = series && outageLimitMs(limits, series);
+    return ms === undefined ? undefined : { text: `your limit: ${readableTime(ms)}`, ms };
+  };
+  const rows = interruptions(result)
+    .sort(
+      (one, other) =>
+        Number(isDeciding(other, result)) - Number(isDeciding(one, result)) || other.lowerMs - one.lowerMs,
+    )
+    .slice(0, PICTURED_MAX)
+    .map((one): CostRow => {
+      const { when = '', changes = [] } =
+        circumstancesOf(
+          one,
+          (result.changes ?? []).filter(({ program }) => !one.isService || program !== APISERVER),
+        ) ?? {};
+      const promise = promiseFor(result.probes.find(({ name }) => name === one.probe));
+      return {
+        event: [
+          timeOf(one, result),
+          ...changes.slice(0, 1).map((change) => `${when} ${changeText(change)}`),
+        ].join(', '),
+        answer: one.lowerMs > (promise?.ms ?? Infinity) ? { text: 'Too long', badge: 'fail' } : undefined,
+        cost: `${one.what} for ${readableBounds(one.lowerMs, one.upperMs)}`,
+        ms: one.lowerMs,
+        promise,
+      };
+    });
+  const calm = {
+    event: 'the whole watch',
+    cost: 'no outage',
+    ms: 0,
+    promise: promiseFor(apiProbes(result)[0]),
+  };
+  return { kind: 'costs', rows: rows.length > 0 ? rows : [calm] };
+}
+
 function timeOf(
   { startMs }: { readonly startMs: number },
   { startedAt, startedAtMs, finishedAtMs = Infinity }: ScenarioResult,
@@ -68,7 +111,7 @@ function timeOf(
   return finishedAtMs - startedAtMs < DAY_MS ? at.slice(11) : at;
 }
 
-function conditionText({ kind, lengthMs, hosts, requests, reason }: Condition): string {
+export function conditionText({ kind, lengthMs, hosts, requests, reason }: Condition): string {
   const time = readableTime(lengthMs);
   if (kind === 'throttled' || kind === 'slow')
     return `${count(requests, 'request')} ${requests === 1 ? `was ${kind}` : `were ${kind} within ${time}`} (${reason})`;

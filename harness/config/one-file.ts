@@ -1,0 +1,59 @@
+// One file describes a cluster: attach reads how to reach it, and predict and lint read its design. Each skips the keys of the others.
+import { isIPv4 } from 'node:net';
+import { topologySchema } from '../model/topology/schema.ts';
+import { UsageError } from '../util/errors.ts';
+import { isMapping } from './yaml-documents.ts';
+
+const SHARED = ['name', 'ssh', 'hosts', 'observer', 'protect', 'upgrade'];
+const OF_DESIGN = Object.keys(topologySchema.shape).filter((key) => !SHARED.includes(key));
+const OF_DESIGNED_HOST = ['roles', 'priority', 'etcdName', 'etcdDataDir'];
+
+function without(value: unknown, keys: readonly string[]): unknown {
+  return isMapping(value)
+    ? Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)))
+    : value;
+}
+
+/** attach finds the design on the hosts. @throws UsageError for a design without hosts */
+export function accessIn(file: unknown, fileName: string): unknown {
+  if (!isMapping(file)) return file;
+  const { hosts, observer, upgrade } = file;
+  if (hosts === undefined && OF_DESIGN.some((key) => key in file))
+    throw new UsageError(
+      `${fileName} lacks hosts: add the name and address of each host of your cluster (docs/attach.md)`,
+    );
+  const isForLabs =
+    isMapping(upgrade) && Object.keys(upgrade).join() === 'to' && OF_DESIGN.some((key) => key in file);
+  const plain = {
+    ...file,
+    ...(Array.isArray(hosts) && { hosts: hosts.map((host) => without(host, OF_DESIGNED_HOST)) }),
+    ...(isMapping(observer) && observer['local'] === true && { observer: 'local' }),
+  };
+  return without(plain, [...OF_DESIGN, ...(isForLabs ? ['upgrade'] : [])]);
+}
+
+/** @throws UsageError for a file that only says how to reach the hosts */
+export function designIn(file: unknown, fileName: string, name: string): unknown {
+  if (!isMapping(file)) return file;
+  const { hosts, observer, upgrade } = file;
+  const listed = Array.isArray(hosts) ? hosts.filter(isMapping) : [];
+  if (
+    listed.length > 0 &&
+    listed.every((host) =>
+      Object.keys(host).every((key) => ['name', 'address', 'ssh', 'power'].includes(key)),
+    )
+  ) {
+    const hasAddresses = listed.every(({ address }) => typeof address === 'string' && isIPv4(address));
+    const lacking = `${'vip' in file ? '' : 'the vip and '}the roles${hasAddresses ? '' : ' and IPv4 addresses'} of its hosts`;
+    const cluster = typeof file['name'] === 'string' ? file['name'] : name;
+    throw new UsageError(
+      `${fileName} lacks ${lacking}: add them (docs/topology.md), or run holdfast attach ${fileName} and use --cluster ${cluster}`,
+    );
+  }
+  const plain = {
+    ...file,
+    ...(observer === 'local' && { observer: { local: true } }),
+    ...(upgrade !== undefined && { upgrade: without(upgrade, ['kubeadm', 'kubelet', 'flags']) }),
+  };
+  return without(plain, ['endpoint']);
+}
