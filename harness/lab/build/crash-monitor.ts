@@ -1,6 +1,7 @@
 // Ends the work of kubeadm when kubelet or the apiserver cannot run. kubeadm would wait for them for minutes without saying why.
 import type { Host } from '../../hosts/host.ts';
 import { asError, CommandError, HoldfastError } from '../../util/errors.ts';
+import { stretched } from '../../util/patience.ts';
 
 const INTERVAL_MS = 4_000;
 /** kubeadm restarts kubelet while it configures it, and an apiserver may start before etcd, so a single failure means nothing. */
@@ -58,7 +59,7 @@ export async function unlessCrashing<T>(
     const report = (thrown: unknown): void => {
       if (!(thrown instanceof CommandError)) reject(asError(thrown));
     };
-    timer = setInterval(() => looks.forEach((look) => void look().catch(report)), INTERVAL_MS);
+    timer = setInterval(() => looks.forEach((look) => void look().catch(report)), stretched(INTERVAL_MS));
   });
   try {
     return await Promise.race([work(either), crashing]);

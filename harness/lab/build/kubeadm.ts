@@ -63,6 +63,7 @@ export function initConfiguration(
       localAPIEndpoint: { advertiseAddress: host.address, bindPort: API_PORT },
       nodeRegistration: nodeRegistration(host, profile),
       ...patches(profile),
+      ...stretchedWaits(topology, profile),
     },
     clusterConfiguration(topology, profile),
     kubeletConfiguration(profile),
@@ -130,6 +131,14 @@ function clusterConfiguration(topology: Plan, profile: Profile): object {
     networking: { serviceSubnet: topology.serviceNetwork },
     ...profile.kubeadm.ecdsaKeys,
     ...(topology.slowness && stretchedControllers(topology.slowness, profile)),
+  };
+}
+
+/** Only the newest version of kubeadm's API has these. */
+function stretchedWaits({ slowness }: Plan, { kubeadm }: Profile): object {
+  if (!slowness || kubeadm.discoveryTimeout === 'discovery.timeout') return {};
+  return {
+    timeouts: { controlPlaneComponentHealthCheck: `${4 * slowness}m`, kubernetesAPICall: `${slowness}m` },
   };
 }
 
