@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { lintWorkloads } from '../../harness/advise/lint-workloads.ts';
 import { longestOf } from '../../harness/judge/timelines/series.ts';
 import { sendTo } from '../../harness/kube/calls.ts';
 import { openAccess } from '../../harness/kube/login/access.ts';
@@ -145,6 +146,45 @@ test.each<[string, RegExp, Lie]>([
   const { verdict, explanation } = result?.checks.find(({ name }) => name === 'answers-right') ?? {};
   expect(`${verdict}: ${explanation}`).toMatch(expected);
   expect(exitCode).toBe(verdict === 'pass' ? 0 : 1);
+});
+
+test('lint names a short lease and a budget that blocks a drain', async () => {
+  const access = await openAccess({ kubeconfig: stored(kubeconfigText(DIRECT, ADMIN)) });
+  onTestFinished(() => access.close());
+  const { client } = access;
+  const renewTime = new Date().toISOString().replace('Z', '000Z');
+  for (const [name, leaseDurationSeconds] of Object.entries({ hasty: 15, patient: 137 }))
+    await sendTo(client, 'POST', '/apis/coordination.k8s.io/v1/namespaces/team/leases', {
+      metadata: { name },
+      spec: { holderIdentity: 'a', leaseDurationSeconds, renewTime },
+    });
+  const budgets = '/apis/policy/v1/namespaces/team/poddisruptionbudgets';
+  const budget = await sendTo<object>(client, 'POST', budgets, {
+    metadata: { name: 'db' },
+    spec: { minAvailable: 1 },
+  });
+  await sendTo(client, 'PUT', `${budgets}/db/status`, {
+    ...budget,
+    status: { expectedPods: 1, desiredHealthy: 1, currentHealthy: 1 },
+  });
+  const { findings } = await lintWorkloads(client, 20_000);
+  expect(findings.map(({ where }) => where)).toEqual(['Lease team/hasty', 'PodDisruptionBudget team/db']);
+});
+
+test('a workload that restarts during a watch is named', async () => {
+  const config = kubeconfigText(DIRECT, ADMIN);
+  const report = (restartCount: number): string => {
+    const containerStatuses = [{ name: 'db', restartCount }];
+    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }], containerStatuses };
+    return kubectl(stored(config), `patch pod db --subresource=status -p ${JSON.stringify({ status })}`);
+  };
+  for (const words of ['create serviceaccount default', 'run db --image=db']) kubectl(stored(config), words);
+  report(0);
+  const { text, exitCode } = await watch(config, ['--limit', 'bystanders outage 0s'], () =>
+    Promise.resolve(report(1)),
+  );
+  expect(text).toContain('Bystanders Pod team/db restarted');
+  expect(exitCode).toBe(1);
 });
 
 describe('a kubeconfig means the same as for kubectl', () => {
