@@ -246,7 +246,13 @@ function stageOf(
       const injection = await injections.inject({ ...wanted, limitMs });
       return { ...injection, heal: () => untilTested(options, survivor).then(() => injection.heal()) };
     },
-    perform: (operation) => injections.perform(operation),
+    perform: ({ finish, ...step }) =>
+      injections.perform({
+        ...step,
+        // Like a fault, a step lasts until clients are served again: an apiserver tells its version before it is ready.
+        finish: () =>
+          finish().then((evidence) => outlastOutage(watched, () => clock.now()).then(() => evidence)),
+      }),
     observe: (durationMs) => letTimePass(durationMs, signal),
     vipLeaves: async (formerHolders, timeoutMs) => {
       const missing = await awaitVipMove(watched, formerHolders, timeoutMs);
