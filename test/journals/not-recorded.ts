@@ -7,5 +7,4 @@ export const NOT_RECORDED: Readonly<Record<string, string>> = {
   'clock-step-on-standby': 'needs hosts with clocks of their own, which containers lack',
   'delay-on-etcd-leader': 'needs a kernel with netem',
   'without-api': TO_RECORD,
-  'upgrade-control-plane': TO_RECORD,
 };

@@ -9,8 +9,8 @@ import { type Bystander, HARMS } from './schema.ts';
 
 /** A node counts as lost, and kubelet reports what happened meanwhile, up to this much later. */
 const REPORTED_MS = 60_000;
-/** A drain has evicted its pods by then. */
-const UNCORDONED_MS = 5_000;
+/** The events of a node and of its pods are at most so far apart. */
+const SETTLED_MS = 5_000;
 /** Scenarios roll, scale and delete these on purpose. */
 const OWN = /^(Deployment default\/logapi|\w+ kube-system\/kube-dns)$/;
 
@@ -36,7 +36,12 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
     broken.some((one) => one.node === node && one.fromMs <= atMs && atMs <= one.toMs);
 
   const harms = all.filter(
-    (harm) => harm.atMs >= beganMs && !wasRestarting(harm) && !isMeant(harm) && !isAimedAt(harm),
+    (harm) =>
+      harm.atMs >= beganMs &&
+      !wasRestarting(harm) &&
+      !isMeant(harm) &&
+      !isAimedAt(harm) &&
+      !followsTarget(harm, record),
   );
   return [...groupedBy(harms, ({ workload }) => workload)]
     .flatMap(([workload, own]) =>
@@ -53,6 +58,21 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
         })),
     )
     .sort(worstFirst);
+}
+
+/**
+ * A kubelet that uses the apiserver of its own host becomes NotReady without it, and its pods with it
+ * (fixtures/runs/scenarios/upgrade-control-plane.jsonl.gz).
+ */
+function followsTarget({ what, node = '', atMs }: Harm, record: ScenarioRecord): boolean {
+  const isTarget = injectedFaults(record).some(
+    ({ prepared, beganMs }) => beganMs <= atMs && prepared.target.split(',').includes(node),
+  );
+  if (what !== 'left its Service' || !isTarget) return false;
+  return (
+    eventsOfType(record.events, 'node').findLast((one) => one.node === node && one.atMs <= atMs + SETTLED_MS)
+      ?.ready === 'Unknown'
+  );
 }
 
 type Cost = Pick<Bystander, 'seenAtMs' | 'outageMs' | 'isAfterApi' | 'isBack'>;
@@ -112,7 +132,7 @@ function brokenNodes(record: ScenarioRecord): readonly Broken[] {
         // Beside a fault, another node that is not Ready is a consequence.
         const isLost = deleted ?? (faults.length === 0 && ready !== 'True');
         return [
-          ...(cordoned ? [{ node, fromMs: atMs, toMs: untilMs + UNCORDONED_MS }] : []),
+          ...(cordoned ? [{ node, fromMs: atMs, toMs: untilMs + SETTLED_MS }] : []),
           ...(isLost || hasBooted
             ? [{ node, fromMs: atMs - REPORTED_MS, toMs: (isLost ? untilMs : atMs) + REPORTED_MS }]
             : []),

@@ -2,15 +2,17 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ENDPOINT } from '../../record/workloads.ts';
-import { type AnswersConfig, type ClusterWatchConfig, LEDGER_LABEL } from '../probes/protocol.ts';
+import {
+  type AnswersConfig,
+  type ClusterWatchConfig,
+  LEDGER_LABEL,
+  RECORDS_PER_CHANGE,
+} from '../probes/protocol.ts';
 import { type Acknowledged, type Breach, staleRead, STEPS, WatchAccount } from './answer-rules.ts';
 import type { Say } from './series.ts';
 import { H2Session } from './transport/h2-session.ts';
 import type { TlsMaterial } from './transport/tls-material.ts';
 import type { WatchedObject, WatchEvent } from './watch-lines.ts';
-
-/** A change costs a request to each apiserver, so there is one for so many records of the ledger. */
-const RECORDS_PER_CHANGE = 3;
 
 interface Shared {
   readonly tls: TlsMaterial;

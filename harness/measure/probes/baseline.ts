@@ -2,6 +2,8 @@
 import type { Host } from '../../hosts/host.ts';
 import { FULL_PACE, type Pace, paceInWords, type PaceRequest } from '../../model/pace.ts';
 import type { ProbeDefinition } from '../../record/observations.ts';
+import { RECORDS_PER_CHANGE } from './protocol.ts';
+import { writesIn } from './selection.ts';
 
 export type Timing = Pick<Pace, 'roundTripMs' | 'usualMs'>;
 /** Sends so many requests at once, each on a new connection. Leaves out those without an answer. */
@@ -79,7 +81,12 @@ export function baselineLines(definitions: readonly ProbeDefinition[], pace: Pac
   const ofApi = definitions.filter(
     ({ capability, task }) => capability.startsWith('api') && task !== 'follow' && task !== 'watch',
   );
-  const perS = (some: readonly ProbeDefinition[]): number =>
+  // The comparison of answers: a write, and a read through the endpoint and from each apiserver.
+  const requests = 2 + new Set(ofApi.flatMap(({ host }) => host ?? [])).size;
+  const compared = {
+    intervalMs: (RECORDS_PER_CHANGE * (writesIn(ofApi)?.intervalMs ?? Infinity)) / requests,
+  };
+  const perS = (some: readonly Pick<ProbeDefinition, 'intervalMs'>[]): number =>
     Number(some.reduce((sum, { intervalMs }) => sum + 1000 / intervalMs, 0).toPrecision(2));
   const subjects = new Set(
     definitions.map(({ capability, name }) => (capability === 'own' ? name : capability)),
@@ -87,6 +94,6 @@ export function baselineLines(definitions: readonly ProbeDefinition[], pace: Pac
   subjects.delete('control');
   return [
     `can measure: ${[...subjects].join(', ')}`,
-    `${paceInWords(pace)}: ${perS(ofApi)} requests a second to the API, ${perS(ofApi.filter(({ connection }) => connection === 'new'))} of them on new connections`,
+    `${paceInWords(pace)}: ${perS([...ofApi, compared])} requests a second to the API, ${perS(ofApi.filter(({ connection }) => connection === 'new'))} of them on new connections`,
   ];
 }

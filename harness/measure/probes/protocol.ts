@@ -21,6 +21,9 @@ export const LEDGER_LABEL = 'holdfast.ledger';
 export const KEY_LABEL = 'holdfast.key';
 export const RECORD_LABEL = 'holdfast.record';
 
+/** A change whose answers are compared costs a request to each apiserver, so there is one for so many records of the ledger. */
+export const RECORDS_PER_CHANGE = 3;
+
 /** Equal for two series that differ only in their interval. */
 export function withoutInterval(definition: ProbeDefinition): string {
   return JSON.stringify({ ...definition, intervalMs: undefined });
