@@ -96,7 +96,10 @@ async function sample(
   });
   try {
     await letTimePass(ROUND_MS, signal);
-    return Number((await host.run(['sh', '-c', PEAK_MIB])).stdout);
+    const peak = await host.stream(['sh', '-c', PEAK_MIB]);
+    const first = await peak.lines[Symbol.asyncIterator]().next();
+    await peak.close();
+    return Number(first.value);
   } finally {
     await probes.stop();
   }

@@ -2,8 +2,8 @@
 import { nodeGraceMs, scenario, useDns } from '../../harness/index.ts';
 import { kubectl } from './kubectl.ts';
 
-/** Prints the pod that answers the kept port: only its flow has lasted long enough to be "assured". */
-const SERVER = `conntrack -L -p udp --dport 53 -u ASSURED 2> /dev/null | sed -n 's/.* src=\\([^ ]*\\) .*/\\1/p'`;
+/** Prints the pod that answers the kept port: of the lasting flows, its own was used last. */
+const SERVER = `conntrack -L -p udp --dport 53 -u ASSURED 2> /dev/null | sort -k 3,3nr | head -n 1 | sed -n 's/.* src=\\([^ ]*\\) .*/\\1/p'`;
 
 export default scenario({
   hypothesis:
