@@ -54,6 +54,7 @@ describe('the probes of a cluster', () => {
       'logapi-b.node-reused reused http://10.10.103.96:31070/api/log/greeting',
       'service-from-b.node new http://10.96.0.7:8080/api/log/greeting',
       'dns-from-b.node new dns://10.96.0.10:53/kubernetes.default.svc.cluster.local',
+      'dns-from-b.node-reused reused dns://10.96.0.10:53/kubernetes.default.svc.cluster.local',
       'control reused http://127.0.0.1/',
     ]);
   });
@@ -74,6 +75,7 @@ describe('the probes of a cluster', () => {
     expect(elsewhere).toEqual([
       ['service-from-b.node', 'b.node'],
       ['dns-from-b.node', 'b.node'],
+      ['dns-from-b.node-reused', 'b.node'],
     ]);
   });
 
@@ -101,7 +103,7 @@ describe('the probes of a cluster', () => {
 
   it('leave out missing parts of the cluster', () => {
     const names = selectProbes({ topology }).map(({ name }) => name);
-    expect(names).toHaveLength(series.length - 2);
+    expect(names).toHaveLength(series.length - 3);
     expect(names.filter((name) => name.includes('-from-'))).toEqual([]);
   });
 

@@ -6,7 +6,7 @@ import type { Certificate } from './scripted-servers.ts';
 
 const NODES = '/api/v1/nodes';
 const CONTROL_PLANE = { 'node-role.kubernetes.io/control-plane': '', 'kubernetes.io/os': 'linux' };
-const PODS = '/api/v1/namespaces/kube-system/pods';
+const POD_LISTS = ['/api/v1/pods', '/api/v1/namespaces/kube-system/pods'];
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
 const APISERVERS = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes';
 
@@ -35,11 +35,12 @@ function putObjects(api: ScriptedApi, version: string): void {
     status: { conditions, nodeInfo, addresses },
   });
   const about = { namespace: 'kube-system', annotations: { 'kubernetes.io/config.mirror': version } };
-  api.put(PODS, {
+  const pod = {
     metadata: { name: 'kube-apiserver-cp-1', ...about },
     spec: { nodeName: 'cp-1', containers: [{ image: `registry.k8s.io/kube-apiserver:${version}` }] },
     status: { phase: 'Running', conditions },
-  });
+  };
+  for (const list of POD_LISTS) api.put(list, pod);
   const lease = { holderIdentity: 'cp-1_1', leaseDurationSeconds: 15, leaseTransitions: 0 };
   api.put(LEASES, { metadata: { name: 'kube-scheduler', namespace: 'kube-system' }, spec: lease });
 }
