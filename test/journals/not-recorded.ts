@@ -1,10 +1,7 @@
 // Scenarios without a journal. `npm run journals -- <scenario>` records one.
 
-const TO_RECORD = 'not recorded yet';
-
 /** Scenario → why it has none. */
 export const NOT_RECORDED: Readonly<Record<string, string>> = {
   'clock-step-on-standby': 'needs hosts with clocks of their own, which containers lack',
   'delay-on-etcd-leader': 'needs a kernel with netem',
-  'without-api': TO_RECORD,
 };
