@@ -2,17 +2,11 @@
 import { isIPv4 } from 'node:net';
 import { topologySchema } from '../model/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
-import { isMapping } from './yaml-documents.ts';
+import { isMapping, withoutKeys } from './yaml-documents.ts';
 
 const SHARED = ['name', 'ssh', 'hosts', 'observer', 'protect', 'upgrade'];
 const OF_DESIGN = Object.keys(topologySchema.shape).filter((key) => !SHARED.includes(key));
 const OF_DESIGNED_HOST = ['roles', 'priority', 'etcdName', 'etcdDataDir'];
-
-function without(value: unknown, keys: readonly string[]): unknown {
-  return isMapping(value)
-    ? Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)))
-    : value;
-}
 
 /** attach finds the design on the hosts. @throws UsageError for a design without hosts */
 export function accessIn(file: unknown, fileName: string): unknown {
@@ -26,10 +20,10 @@ export function accessIn(file: unknown, fileName: string): unknown {
     isMapping(upgrade) && Object.keys(upgrade).join() === 'to' && OF_DESIGN.some((key) => key in file);
   const plain = {
     ...file,
-    ...(Array.isArray(hosts) && { hosts: hosts.map((host) => without(host, OF_DESIGNED_HOST)) }),
+    ...(Array.isArray(hosts) && { hosts: hosts.map((host) => withoutKeys(host, OF_DESIGNED_HOST)) }),
     ...(isMapping(observer) && observer['local'] === true && { observer: 'local' }),
   };
-  return without(plain, [...OF_DESIGN, ...(isForLabs ? ['upgrade'] : [])]);
+  return withoutKeys(plain, [...OF_DESIGN, ...(isForLabs ? ['upgrade'] : [])]);
 }
 
 /** @throws UsageError for a file that only says how to reach the hosts */
@@ -53,7 +47,7 @@ export function designIn(file: unknown, fileName: string, name: string): unknown
   const plain = {
     ...file,
     ...(observer === 'local' && { observer: { local: true } }),
-    ...(upgrade !== undefined && { upgrade: without(upgrade, ['kubeadm', 'kubelet', 'flags']) }),
+    ...(upgrade !== undefined && { upgrade: withoutKeys(upgrade, ['kubeadm', 'kubelet', 'flags']) }),
   };
-  return without(plain, ['endpoint']);
+  return withoutKeys(plain, ['endpoint']);
 }

@@ -118,3 +118,10 @@ class Expansion {
     return { ...merged, ...Object.fromEntries(own) };
   }
 }
+
+/** Anything but a mapping stays as it is. */
+export function withoutKeys(value: unknown, keys: readonly string[]): unknown {
+  return isMapping(value)
+    ? Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)))
+    : value;
+}

@@ -26,14 +26,18 @@ export interface Election {
   readonly transitions: number;
 }
 
+/** client-go identifies candidates as "<hostname>_<uuid>", older releases only by their hostname. */
+export function hostnameOfHolder(identity: string): string {
+  return identity.replace(/_[^_]*$/, '');
+}
+
 export function electionIn({ metadata, spec = {} }: RenewedObject): Election {
   const annotation = metadata?.annotations?.[ANNOTATION];
   const record: AnnotatedRecord =
     annotation === undefined ? spec : (JSON.parse(annotation) as AnnotatedRecord);
   const { holderIdentity = '', leaseDurationSeconds = 0, leaseTransitions = 0 } = record;
   return {
-    // client-go identifies candidates as "<hostname>_<uuid>", older releases only by their hostname.
-    hostname: holderIdentity.replace(/_[^_]*$/, '') || undefined,
+    hostname: hostnameOfHolder(holderIdentity) || undefined,
     durationS: leaseDurationSeconds,
     transitions: record.leaderTransitions ?? leaseTransitions,
   };

@@ -43,3 +43,6 @@ export interface WrongAnswer extends Stamp {
   readonly rule: 'stale read' | 'missed change' | 'repeated change' | 'change out of order';
   readonly detail: string;
 }
+
+/** The detail of a `cluster.watch` that holdfast closed itself. Stored journals contain it. */
+export const WATCH_STOPPED = 'the watch was stopped';

@@ -142,7 +142,7 @@ function brokenNodes(record: ScenarioRecord): readonly Broken[] {
   return [...byFaults, ...byStates];
 }
 
-/** "Deployment ops/operator restarted and lost its lease (exit code 1), and was back 17 s after the API" */
+/** "Deployment ops/operator restarted and lost its lease (exit code 1); back 17 s after the API" */
 export function bystanderText({
   workload,
   harms,

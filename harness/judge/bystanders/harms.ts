@@ -1,4 +1,5 @@
 // Everything that happened to the pods and leases of workloads, whatever the cause.
+import { hostnameOfHolder } from '../../model/heartbeats.ts';
 import type { JournalEvent, PodState } from '../../record/events.ts';
 import type { LeaseHeld } from '../../record/workloads.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -126,7 +127,7 @@ function lostLeases(holders: readonly LeaseHeld[], lives: readonly Life[]): Harm
   return holders.flatMap(({ lease, holder, atMs }, index) => {
     const { holder: former, durationS = 0 } = holders[index - 1] ?? {};
     if (former === undefined || holder === undefined || former === holder) return [];
-    const hostname = former.replace(/_[^_]*$/, '');
+    const hostname = hostnameOfHolder(former);
     const life = holderOf(
       lease,
       hostname,

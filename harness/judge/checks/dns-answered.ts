@@ -14,7 +14,7 @@ export const dnsAnswered = {
   question: 'Did the cluster DNS answer at least once within every resolver timeout?',
   limit: `at least one answer every ${ms(RESOLVER_TIMEOUT_MS)}`,
   judge(record) {
-    // From a kept port, a retry goes to the same pod. The design's limit for endpoints judges that.
+    // From a kept port, a retry goes to the same pod. Only a topology with `dns`, or a limit, judges that.
     const asked = seriesOf(record).filter(
       ({ definition }) => definition.capability === 'dns' && definition.connection === 'new',
     );

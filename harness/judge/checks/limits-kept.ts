@@ -2,6 +2,7 @@
 import { FULL_PACE } from '../../model/pace.ts';
 import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
+import { WATCH_STOPPED } from '../../record/workloads.ts';
 import { bounds, count, ms, percent } from '../../util/text.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
 import { type Check, inconclusive, invalid, type Judgement, pass } from '../check.ts';
@@ -48,7 +49,7 @@ function judgeBystanders(limitMs: number, record: ScenarioRecord): Judgement {
   const worst = over[0] ?? all[0];
   if (
     over.length === 0 &&
-    eventsOfType(record.events, 'cluster.watch').findLast(({ detail }) => detail !== 'the watch was stopped')
+    eventsOfType(record.events, 'cluster.watch').findLast(({ detail }) => detail !== WATCH_STOPPED)
       ?.change !== 'opened'
   )
     return inconclusive('Pods were not watched until the end, so bystanders may be missing.');

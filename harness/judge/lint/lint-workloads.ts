@@ -17,7 +17,7 @@ export interface DisruptionBudget {
 
 /** The API does not show the renew deadline. client-go's default is 10 s of 15 s. */
 const RENEWAL_SHARE = 2 / 3;
-/** Without the hosts, nothing predicts the failover. keepalived's and kube-vip's defaults take about so long. */
+/** Without the hosts, nothing predicts the failover. keepalived takes about so long, kube-vip longer. */
 const USUAL_FAILOVER_MS = 5_000;
 
 export function lintHeldLeases(

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ALL_LEASES } from '../../model/heartbeats.ts';
 import { type List, type Page, readPages, withPage, withQuery } from '../../model/pages.ts';
+import { WATCH_STOPPED } from '../../record/workloads.ts';
 import { type BackOff, backOffMs } from '../../util/back-off.ts';
 import { asError } from '../../util/errors.ts';
 import type { ClusterWatchConfig } from '../probes/protocol.ts';
@@ -102,7 +103,7 @@ export class ClusterWatcher {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    this.#session?.end('the watch was stopped');
+    this.#session?.end(WATCH_STOPPED);
     await this.#ended;
   }
 

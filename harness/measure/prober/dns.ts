@@ -3,8 +3,7 @@ import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns';
 import type { FailureKind, ProbeDefinition } from '../../record/events.ts';
 import { hostOf } from '../../util/host-of-url.ts';
-import type { Reading } from './series.ts';
-import { leftMs, msSince } from './transport/exchange.ts';
+import { type Ask, limited, type Settle } from './transport/limited.ts';
 
 const HEADER_BYTES = 12;
 
@@ -23,29 +22,32 @@ const ANSWERS: ReadonlySet<string | undefined> = new Set([
  * connection tracking has chosen.
  * @throws Error for a URL other than dns://<address>:<port>/<name>
  */
-export function dnsAsk({
-  url,
-  timeoutMs,
-  connection,
-}: ProbeDefinition): (startNs: bigint) => Promise<Reading> {
+export function dnsAsk({ url, timeoutMs, connection }: ProbeDefinition): Ask {
   const [, server, name] = /^dns:\/\/([^/]+)\/([^/]+)$/.exec(url) ?? [];
   if (server === undefined || name === undefined) {
     throw new Error(`"${url}" is not dns://<address>:<port>/<name>`);
   }
   if (connection === 'reused') return fromOnePort(new URL(`dns://${server}`), name, timeoutMs);
-  return (startNs) => {
+  return limited(timeoutMs, (settle) => {
     // No retries, and a timeout longer than that of the sample, which applies instead.
     const resolver = new Resolver({ timeout: 2 * timeoutMs, tries: 1 });
     resolver.setServers([server]);
-    return query(resolver, name, startNs, timeoutMs);
-  };
+    let isAnswered = false;
+    resolver.resolve4(name, (error) => {
+      isAnswered = true;
+      settle(error ? { failure: kindOf(error), detail: `${error.code ?? error.message} ${name}` } : {});
+    });
+    return () => {
+      if (!isAnswered) resolver.cancel();
+    };
+  });
 }
 
 /** Node's resolver closes its socket between queries, so the message is written out (RFC 1035, section 4.1). */
-function fromOnePort(server: URL, name: string, timeoutMs: number): (startNs: bigint) => Promise<Reading> {
+function fromOnePort(server: URL, name: string, timeoutMs: number): Ask {
   const labels = name.split('.').flatMap((label) => [label.length, ...Buffer.from(label)]);
   const afterId = [1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, 1, 0, 1];
-  const waiting = new Map<number, (failure?: Pick<Reading, 'failure' | 'detail'>) => void>();
+  const waiting = new Map<number, Settle>();
   const socket = createSocket(server.hostname.startsWith('[') ? 'udp6' : 'udp4').unref();
   socket
     .on('error', () => undefined)
@@ -59,34 +61,11 @@ function fromOnePort(server: URL, name: string, timeoutMs: number): (startNs: bi
       );
     });
   let queries = 0;
-  return (startNs) =>
-    new Promise((resolve) => {
-      const id = queries++ % 2 ** 16;
-      const timer = setTimeout(() => waiting.get(id)?.({ failure: 'timeout' }), leftMs(startNs, timeoutMs));
-      waiting.set(id, (failure) => {
-        clearTimeout(timer);
-        waiting.delete(id);
-        resolve({ durationMs: msSince(startNs), sent: true, ...failure });
-      });
-      socket.send(Buffer.from([id >> 8, id % 256, ...afterId]), Number(server.port), hostOf(server));
-    });
-}
-
-function query(resolver: Resolver, name: string, startNs: bigint, timeoutMs: number): Promise<Reading> {
-  return new Promise((resolve) => {
-    const settle = (failure?: FailureKind, detail?: string): void => {
-      clearTimeout(timer);
-      resolve({ durationMs: msSince(startNs), sent: true, ...(failure && { failure }), detail });
-    };
-    const onTimeout = (): void => {
-      settle('timeout');
-      resolver.cancel();
-    };
-    const timer = setTimeout(onTimeout, leftMs(startNs, timeoutMs));
-    resolver.resolve4(name, (error) => {
-      if (!error) settle();
-      else settle(kindOf(error), `${error.code ?? error.message} ${name}`);
-    });
+  return limited(timeoutMs, (settle) => {
+    const id = queries++ % 2 ** 16;
+    waiting.set(id, settle);
+    socket.send(Buffer.from([id >> 8, id % 256, ...afterId]), Number(server.port), hostOf(server));
+    return () => waiting.delete(id);
   });
 }
 

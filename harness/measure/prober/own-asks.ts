@@ -1,27 +1,11 @@
 // Probes of the user that are no HTTP requests: a TCP port, or a command.
 import { spawn } from 'node:child_process';
 import { setPriority } from 'node:os';
-import type { Reading, SeriesSetting } from './series.ts';
-import { describeFailure, leftMs, msSince } from './transport/exchange.ts';
+import type { SeriesSetting } from './series.ts';
+import { describeFailure } from './transport/exchange.ts';
+import { type Ask, limited } from './transport/limited.ts';
 import { opener } from './transport/target.ts';
 import { ORDINARILY } from './watch-process.ts';
-
-type Ask = (startNs: bigint) => Promise<Reading>;
-type Settle = (failure?: Pick<Reading, 'failure' | 'detail'>) => void;
-
-/** @param begin returns what ends the attempt */
-function limited(timeoutMs: number, begin: (settle: Settle) => () => void): Ask {
-  return (startNs) =>
-    new Promise((resolve) => {
-      const settle: Settle = (failure) => {
-        clearTimeout(timer);
-        resolve({ durationMs: msSince(startNs), ...failure });
-        end();
-      };
-      const timer = setTimeout(settle, leftMs(startNs, timeoutMs), { failure: 'timeout' });
-      const end = begin(settle);
-    });
-}
 
 /** Succeeds when the port accepts a connection. */
 export function tcpAsk({ definition, tls }: Pick<SeriesSetting, 'definition' | 'tls'>): Ask {

@@ -10,7 +10,7 @@ import {
 } from '../../cluster/survey/inventory.ts';
 import { LocatedYaml } from '../../config/located-yaml.ts';
 import { readUserFile } from '../../config/user-file.ts';
-import { isMapping, parseYaml } from '../../config/yaml-documents.ts';
+import { isMapping, parseYaml, withoutKeys } from '../../config/yaml-documents.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
 import type { Problem } from '../../model/topology/rules.ts';
@@ -236,12 +236,8 @@ function withoutEntry(file: unknown, { path: [key = '', name = ''] }: Pick<Probl
   if (!isMapping(file)) return {};
   const entries = file[key];
   return isMapping(entries) && name !== '' && key !== 'prometheus'
-    ? { ...file, [key]: without(entries, name) }
-    : without(file, key);
-}
-
-function without(mapping: object, key: string | number): object {
-  return Object.fromEntries(Object.entries(mapping).filter(([name]) => name !== String(key)));
+    ? { ...file, [key]: withoutKeys(entries, [String(name)]) }
+    : withoutKeys(file, [String(key)]);
 }
 
 /** Every reference to an environment variable that is not set. */

@@ -20,9 +20,7 @@ const DAY_MS = 24 * 3_600_000;
 
 export function watchedBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
   const all = interruptions(result);
-  const rank = (one: Interruption): number =>
-    isDeciding(one, result) ? Number.MAX_SAFE_INTEGER : one.lowerMs;
-  const longest = all.toSorted((one, other) => rank(other) - rank(one)).slice(0, most);
+  const longest = byWeight(all, result).slice(0, most);
   const lines = all
     .filter((one) => longest.includes(one))
     .sort((one, other) => Number(isDeciding(other, result)) - Number(isDeciding(one, result)))
@@ -49,10 +47,10 @@ export function watchedBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[]
 
 /** "12:04:31 UTC: the API was down for 9.1–9.3 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3." */
 function inWords(outage: Interruption, result: ScenarioResult): string {
-  const { what, reason, lowerMs, upperMs, isService } = outage;
+  const { what, reason, lowerMs, upperMs } = outage;
   const all = result.changes ?? [];
-  const relevant = isService ? all.filter(({ program }) => program !== APISERVER) : all;
-  const { when, changes = [] } = circumstancesOf(outage, relevant) ?? {};
+
+  const { when, changes = [] } = around(outage, result) ?? {};
   const note = noteAt(outage, all);
   const last = note === undefined ? '' : ` Last note: ${note}.`;
   const meanwhile = when === undefined ? '' : ` ${when} ${changes.map(changeText).join(' and ')}`;
@@ -70,18 +68,10 @@ export function watchedCosts(result: ScenarioResult): Block {
     const ms = series && outageLimitMs(limits, series);
     return ms === undefined ? undefined : { text: `your limit: ${readableTime(ms)}`, ms };
   };
-  const rows = interruptions(result)
-    .sort(
-      (one, other) =>
-        Number(isDeciding(other, result)) - Number(isDeciding(one, result)) || other.lowerMs - one.lowerMs,
-    )
+  const rows = byWeight(interruptions(result), result)
     .slice(0, PICTURED_MAX)
     .map((one): CostRow => {
-      const { when = '', changes = [] } =
-        circumstancesOf(
-          one,
-          (result.changes ?? []).filter(({ program }) => !one.isService || program !== APISERVER),
-        ) ?? {};
+      const { when = '', changes = [] } = around(one, result) ?? {};
       const promise = promiseFor(result.probes.find(({ name }) => name === one.probe));
       return {
         event: [
@@ -101,6 +91,22 @@ export function watchedCosts(result: ScenarioResult): Block {
     promise: promiseFor(apiProbes(result)[0]),
   };
   return { kind: 'costs', rows: rows.length > 0 ? rows : [calm] };
+}
+
+/** The outage that decides the verdict, then the longest. */
+function byWeight(all: readonly Interruption[], result: ScenarioResult): Interruption[] {
+  return all.toSorted(
+    (one, other) =>
+      Number(isDeciding(other, result)) - Number(isDeciding(one, result)) || other.lowerMs - one.lowerMs,
+  );
+}
+
+/** An apiserver does not explain the outage of a service. */
+function around(outage: Interruption, { changes = [] }: ScenarioResult): ReturnType<typeof circumstancesOf> {
+  return circumstancesOf(
+    outage,
+    changes.filter(({ program }) => !outage.isService || program !== APISERVER),
+  );
 }
 
 function timeOf(
