@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { batches } from '../../harness/measure/prober/pod-batches.ts';
+import { RECORD_LABEL } from '../../harness/measure/probes/protocol.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
 import type { WatchRequest } from '../../harness/run/options/options.ts';
 import { watch, type WatchOutcome } from '../../harness/run/watch.ts';
@@ -14,6 +15,7 @@ import { makeCertificate } from '../support/probes/scripted-servers.ts';
 import { startWatchedApi, writeKubeconfig } from '../support/probes/watched-api.ts';
 
 const NAMESPACES = '/api/v1/namespaces';
+const RECORDS = 10;
 const LIMIT = { timeout: 90_000 };
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-watch-inside-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -27,20 +29,25 @@ async function start(): Promise<{ api: ScriptedApi; request: WatchRequest }> {
   return { api, request: { kubeconfig, reports: join(folder, 'reports') } };
 }
 
-/** @param meanwhile gets the path of the records as soon as there are some */
+/** @param meanwhile gets the path and the names of the records as soon as there are some */
 async function watchWrites(
   api: ScriptedApi,
   request: WatchRequest,
-  meanwhile: (records: string) => void = () => undefined,
+  meanwhile: (path: string, records: readonly string[]) => void = () => undefined,
 ): Promise<WatchOutcome> {
   const ending = new AbortController();
   const outcome = watch({ ...request, writes: true }, { signal: ending.signal });
-  const records = await waitFor('records', { timeoutMs: 60_000 }, () => {
+  const { path, names } = await waitFor('records', { timeoutMs: 60_000 }, () => {
     const [namespace] = api.objects(NAMESPACES).map(({ metadata }) => metadata.name);
-    const path = `${NAMESPACES}/${namespace ?? ''}/configmaps`;
-    return Promise.resolve(api.objects(path).length > 10 ? { done: path } : { missing: 'some' });
+    const place = `${NAMESPACES}/${namespace ?? ''}/configmaps`;
+    // The object for the comparison of answers is no record, and the newest records may not be acknowledged yet.
+    const records = api
+      .objects(place)
+      .filter(({ metadata }) => metadata.labels?.[RECORD_LABEL] !== undefined);
+    const done = { path: place, names: records.map(({ metadata }) => metadata.name) };
+    return Promise.resolve(records.length > 2 * RECORDS ? { done } : { missing: 'some' });
   });
-  meanwhile(records);
+  meanwhile(path, names);
   ending.abort();
   return outcome;
 }
@@ -55,15 +62,15 @@ test('writes are measured in a namespace that is removed afterwards', LIMIT, asy
     'pass',
   ]);
   expect(scenario?.probes.find(({ name }) => name === 'api-write')).toMatchObject({ failures: 0 });
-  expect(scenario?.writes?.acknowledged).toBeGreaterThan(10);
+  expect(scenario?.writes?.acknowledged).toBeGreaterThan(RECORDS);
   expect(result.cleanupFailures).toBeUndefined();
   expect(api.objects(NAMESPACES)).toEqual([]);
 });
 
 test('a lost write is reported', LIMIT, async () => {
   const { api, request } = await start();
-  const { result, report } = await watchWrites(api, request, (records) => {
-    api.remove(records, api.objects(records)[3]?.metadata.name ?? '');
+  const { result, report } = await watchWrites(api, request, (path, records) => {
+    api.remove(path, records[3] ?? '');
   });
   expect(result.scenarios[0]?.writes?.lost).toHaveLength(1);
   expect(report.scenarios).toHaveLength(1);

@@ -15,7 +15,7 @@ describe('startArpMonitor', () => {
   it('reports the host of the entry, records interruptions, and restarts', async () => {
     const host = new ScriptedHost('observer');
     host.opening = () => [
-      `snapshot ${Date.now() / 1000}`,
+      `snapshot ${(Date.now() / 1000).toFixed(6)}`,
       `${VIP} dev eth0 lladdr ${LINK} REACHABLE`,
       'snapshot end',
     ];

@@ -14,7 +14,7 @@ const VIP = '10.10.102.21';
 class MonitoredHost extends ScriptedHost {
   holdsVip = false;
   override opening = (): readonly string[] => [
-    `snapshot ${Date.now() / 1000}`,
+    `snapshot ${(Date.now() / 1000).toFixed(6)}`,
     ...(this.holdsVip ? [`3: eth0    inet ${VIP}/24 scope global eth0`] : []),
     'snapshot end',
   ];

@@ -13,9 +13,9 @@ const LISTENING = 'listening on eth0, link-type EN10MB (Ethernet), snapshot leng
 const LINK = '02:42:0a:0a:66:5b';
 
 const advert = (source: string): string =>
-  `${Date.now() / 1000} ${LINK} > 01:00:5e:00:00:12, ethertype IPv4 (0x0800), length 54: ${source} > 224.0.0.18: VRRPv2, Advertisement, vrid 51, prio 100, authtype simple, intvl 1s, length 20`;
+  `${(Date.now() / 1000).toFixed(6)} ${LINK} > 01:00:5e:00:00:12, ethertype IPv4 (0x0800), length 54: ${source} > 224.0.0.18: VRRPv2, Advertisement, vrid 51, prio 100, authtype simple, intvl 1s, length 20`;
 const gratuitous = (link: string): string =>
-  `${Date.now() / 1000} ${link} > ff:ff:ff:ff:ff:ff, ethertype ARP (0x0806), length 42: Request who-has ${VIP} (ff:ff:ff:ff:ff:ff) tell ${VIP}, length 28`;
+  `${(Date.now() / 1000).toFixed(6)} ${link} > ff:ff:ff:ff:ff:ff, ethertype ARP (0x0806), length 42: Request who-has ${VIP} (ff:ff:ff:ff:ff:ff) tell ${VIP}, length 28`;
 
 interface Capture {
   readonly monitor: Monitor;
