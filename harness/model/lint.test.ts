@@ -54,6 +54,12 @@ describe('lintTopology', () => {
 });
 
 describe('lintInstances', () => {
+  test('advises no check script for the instances that k0s writes', () => {
+    const named = (name: string) => GOOD_INSTANCES.map((one) => ({ ...one, name, trackScripts: [] }));
+    expect(idsOf(lintInstances(named('API')))).toContain('no-check');
+    expect(lintInstances(named('k0s-vip-0'))).toEqual([]);
+  });
+
   test('reports nothing for instances without mistakes', () => {
     expect(lintInstances(GOOD_INSTANCES)).toEqual([]);
   });

@@ -84,7 +84,8 @@ function lintInstance(
       remedy: `remove ${dropsPackets}`,
     });
   }
-  if (incomplete) return findings;
+  // k0s writes the file anew at each start, and checks the apiservers in its own proxy.
+  if (incomplete || name.startsWith('k0s-vip-')) return findings;
   // keepalived.conf(5): "garp_master_refresh"; vrrp_state_master_rx sends none when a lower advert has been heard.
   if (garpMasterRefreshS === 0) {
     found({
