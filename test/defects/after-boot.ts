@@ -71,6 +71,11 @@ export const AFTER_BOOT: Readonly<Record<string, CatalogueEntry>> = {
     },
     finding: ['would-not-start', /kubelet on worker-2/],
   },
+  'other-key': {
+    what: 'apiserver.key on cp-c belongs to another certificate',
+    put: { 'cp-c': 'keep pki/apiserver.key; openssl genrsa -out pki/apiserver.key' },
+    finding: ['would-not-start', /kube-apiserver on cp-c .*apiserver.key/],
+  },
   'broken-manifest': {
     what: 'a manifest on cp-b is no longer YAML',
     put: { 'cp-b': "add manifests/kube-scheduler.yaml '  : ['; sleep 25" },

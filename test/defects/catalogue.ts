@@ -219,6 +219,31 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
     put: { 'cp-c': 'flag kube-apiserver bind-address $(at cp-c)' },
     finding: ['apiserver-address', /cp-c does not listen/],
   },
+  'fixed-arp': {
+    what: 'worker-2 has a permanent ARP entry for the VIP',
+    put: {
+      'worker-2': 'ip neighbour change $VIP dev eth0 nud permanent; undo ip neighbour delete $VIP dev eth0',
+    },
+    finding: ['pinned-to-one-apiserver', /ARP entry on worker-2 .* cp-a/],
+  },
+  'fixed-route': {
+    what: 'cp-c has a route to the VIP through cp-a',
+    put: { 'cp-c': 'ip route add $VIP via $(at cp-a); undo ip route delete $VIP' },
+    finding: ['pinned-to-one-apiserver', /route on cp-c .* cp-a/],
+  },
+  'fixed-nat': {
+    what: 'worker-1 translates the VIP to cp-a',
+    put: {
+      'worker-1':
+        'rule="OUTPUT -t nat -d $VIP -j DNAT --to $(at cp-a)"; iptables -I $rule; undo iptables -D $rule',
+    },
+    finding: ['pinned-to-one-apiserver', /NAT rule on worker-1 .* cp-a/],
+  },
+  'vip-device': {
+    what: 'cp-b would put the VIP on another interface',
+    put: { 'cp-b': 'edit /etc/keepalived/keepalived.conf "s/$VIP.*/& dev lo/"; restart keepalived' },
+    finding: ['standby-unfit', /cp-b .* VIP on lo/],
+  },
   ...AFTER_BOOT,
 };
 
@@ -232,6 +257,7 @@ const TOGETHER = [
   'keepalived-unit swap sysctl disk deleted-key kubelet-flag',
   'election address standby-check zone large-packets module changed-file manifest-copy',
   'bind-address kubelet-certificate image hostname broken-manifest',
+  'fixed-arp fixed-route fixed-nat vip-device other-key',
 ].map((names) => names.split(' '));
 
 export const ROUNDS: readonly (readonly string[])[] = [

@@ -37,6 +37,12 @@ named_file() {
   [ "$1" != kubeconfig ] || kubeconfig "$2" "$file"
 }
 
+# key_pair CERTIFICATE KEY: a program that reloads them keeps the last pair that matched.
+key_pair() {
+  [ -n "$pid" ] && certified=$(openssl x509 -in "$root$1" -noout -pubkey) && held=$(openssl pkey -in "$root$2" -passin pass: -pubout) || return 0
+  [ "$certified" = "$held" ] || fact refused "$name" "$2" "it is not the key of $1"
+}
+
 setting() { sed -n "s/^[ -]*$1: *//p" "$conf" | tr -d "\"'" | head -n 1; }
 
 pem() {
@@ -110,6 +116,22 @@ keepalived_state() {
 vip_rules() {
   iptables -w 2 -S INPUT | grep -E "^-A INPUT -d $1/32 (-p tcp (-m tcp --dport $2 )?)?-j (ACCEPT|DROP|REJECT)" | head -n 1 | grep -v ACCEPT |
     while read -r rule; do fact vip-rule "$rule"; done
+}
+
+# vip_device CONF INTERFACE VIP: on a standby, the route to the VIP shows on which network its clients are.
+vip_device() {
+  device=$(content "$1" | sed -nE "s|^(.*[{[:space:]])?$3(/[0-9]+)?[[:space:]]([^#!]*[[:space:]])?dev +([^ }]+).*|\4|p" | head -n 1)
+  used=$(ip -oneline route get "$3" | sed -n "s/^$3 dev \([^ ]*\).*/\1/p")
+  [ -n "$used" ] && [ -n "$2" ] && grep -qwF "$3" "$1" && [ -z "$(ip route show to match "$3" scope link dev "${device:-$2}")" ] || return 0
+  [ "$used" = "${device:-$2}" ] || fact vrrp "it would put the VIP on ${device:-$2}, but the network of the VIP is on $used"
+}
+
+# way_to_vip VIP: what leads this host to the same address wherever the VIP is.
+way_to_vip() {
+  link=$(ip neighbour show to "$1" nud permanent | sed -n 's/.*lladdr \([^ ]*\).*/\1/p')
+  [ -z "$link" ] || fact way 'permanent ARP entry' "$(ip neighbour show | grep -F "$link" | cut -d ' ' -f 1 | xargs)"
+  fact way route "$(ip route show to exact "$1" | grep -vE 'proto (bgp|bird|ospf|zebra|[0-9])' | grep -oE 'via [^ ]+' | cut -c 5- | xargs)"
+  fact way 'NAT rule' "$(iptables -w 2 -t nat -S OUTPUT | grep -F -- "-d $1/32 " | sed -n 's/.*--to-destination \([^ ]*\).*/\1/p' | xargs)"
 }
 
 is_started_by_another() {

@@ -20,6 +20,15 @@ const WITH_FLAGS = [...CONTROL_PLANE, 'etcd', 'kube-vip', 'kubelet'] as const;
 const NAMES_FILE = /(file|config|certificate|key|authority)$/;
 /** The program writes these, or starts without them. */
 const OPTIONAL = /bootstrap|log|lock|cloud-config/;
+/** The flag of a certificate → that of its key. */
+const KEY_FLAGS = {
+  'tls-cert-file': 'tls-private-key-file',
+  'kubelet-client-certificate': 'kubelet-client-key',
+  'proxy-client-cert-file': 'proxy-client-key-file',
+  'etcd-certfile': 'etcd-keyfile',
+  'cert-file': 'key-file',
+  'peer-cert-file': 'peer-key-file',
+};
 const SYSCTLS = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables', 'net.ipv4.ip_nonlocal_bind'];
 const HAPROXY = '/etc/haproxy/haproxy.cfg';
 
@@ -103,6 +112,10 @@ function programCalls({ host, survey }: Subject, name: ProcessName, flags: Progr
       const isMounted = Object.keys(mounts).some((mount) => path.startsWith(mount));
       return `${shellQuote(['named_file', flag, onHost(pod, path)])} "${isMounted ? '' : '$root'}" ${shellQuote([host.address])}`;
     }),
+    ...Object.entries(KEY_FLAGS)
+      .map((pair) => pair.flatMap((flag) => flags[flag] ?? []))
+      .filter((paths) => paths.length === 2)
+      .map((paths) => shellQuote(['key_pair', ...paths])),
   ];
 }
 
@@ -115,6 +128,8 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
   return [
     about('keepalived'),
     shellQuote(['keepalived_state', keepalivedConf(topology), instance?.interface ?? '', ...scripts]),
+    shellQuote(['vip_device', keepalivedConf(topology), instance?.interface ?? '', topology.vip.address]),
+    hasVipHolder(topology) ? shellQuote(['way_to_vip', topology.vip.address]) : '',
     mayHoldVip ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology))]) : '',
     // A reload starts a new process.
     `program haproxy "$(pgrep -nx haproxy)"; proxy_servers ${HAPROXY}; own_file ${HAPROXY} haproxy -c -f ${HAPROXY}`,

@@ -20,6 +20,7 @@ export function pinnedDefects(inspected: Inspected): readonly Defect[] {
   const clients = inspected.apiservers.length > 1 ? [...inspected.users, ...usersOnHosts(inspected)] : [];
   return [
     ...clients.flatMap((user) => pinnedClient(inspected, user)),
+    ...pinnedWays(inspected),
     ...ownKubeconfig(inspected),
     ...pinnedToMember(inspected),
     ...pinnedDns(inspected),
@@ -95,6 +96,23 @@ function pinnedClient(inspected: Inspected, { who, where, host, servers }: ApiUs
       shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
     },
   ];
+}
+
+function pinnedWays(inspected: Inspected): Defect[] {
+  return factsOf(inspected, 'way').flatMap(([host, way = '', addresses = '']): Defect[] => {
+    const only = inspected.apiservers.length > 1 && onlyHostIn(inspected, addresses.split(' '));
+    if (!only || only.host === host) return [];
+    return [
+      {
+        ...{ id: 'pinned-to-one-apiserver', severity: 'weakness', where: host },
+        what: `a ${way} on ${host} ties the VIP to ${only.host}`,
+        consequence: `${host} does not follow the VIP`,
+        proof: `it leads to ${only.server}`,
+        remedy: `if ${host} reaches the VIP without that ${way}, delete it`,
+        shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
+      },
+    ];
+  });
 }
 
 function ownKubeconfig(inspected: Inspected): Defect[] {
