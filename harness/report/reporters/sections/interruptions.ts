@@ -97,9 +97,10 @@ export function isDeciding(
   );
 }
 
-/** An API that is silent, or that rejects requests, is not known to be down. */
-function wording(what: string, { reason = '' }: Episode): string {
-  if (reason.startsWith('no answer')) return what.replace('was down', 'did not answer');
+/** An API that is only silent, or that rejects requests, is not known to be down. */
+function wording(what: string, { reason = '', cause = '' }: Episode): string {
+  if (reason.startsWith('no answer') && !cause.includes('refused'))
+    return what.replace('was down', 'did not answer');
   return /^(throttled|credentials|forbidden)/.test(reason)
     ? what.replace('was down', 'refused requests')
     : what;
