@@ -125,7 +125,7 @@ export interface InspectedHost {
 }
 
 export interface NetworkPath {
-  readonly kind: 'apiserver' | 'etcd-peer' | 'etcd-client' | 'vrrp' | 'large-packets';
+  readonly kind: 'apiserver' | 'apiserver-from-pod' | 'etcd-peer' | 'etcd-client' | 'vrrp' | 'large-packets';
   readonly from: string;
   readonly to: string;
   /** Address and port. */

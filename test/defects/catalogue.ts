@@ -244,6 +244,21 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
     put: { 'cp-b': 'edit /etc/keepalived/keepalived.conf "s/$VIP.*/& dev lo/"; restart keepalived' },
     finding: ['standby-unfit', /cp-b .* VIP on lo/],
   },
+  'pinned-check': {
+    what: 'the check of keepalived on cp-b asks cp-a',
+    put: { 'cp-b': 'edit /etc/keepalived/check_apiserver.sh "s/127.0.0.1/$(at cp-a)/g"' },
+    finding: ['pinned-to-one-apiserver', /keepalived on cp-b .* cp-a/],
+  },
+  'pinned-admin': {
+    what: 'admin.conf on cp-b names cp-a',
+    put: { 'cp-b': 'edit admin.conf "s/$VIP/$(at cp-a)/"' },
+    finding: ['pinned-to-one-apiserver', /kubectl on cp-b .* cp-a/],
+  },
+  'pods-to-standby': {
+    what: 'cp-b drops packets from pods to its apiserver',
+    put: { 'cp-b': 'drop INPUT -s 10.233.64.0/18 -p tcp --dport 6443' },
+    finding: ['path-to-apiserver', /^pods .* on cp-b/],
+  },
   ...AFTER_BOOT,
 };
 
@@ -257,7 +272,7 @@ const TOGETHER = [
   'keepalived-unit swap sysctl disk deleted-key kubelet-flag',
   'election address standby-check zone large-packets module changed-file manifest-copy',
   'bind-address kubelet-certificate image hostname broken-manifest',
-  'fixed-arp fixed-route fixed-nat vip-device other-key',
+  'fixed-arp fixed-route fixed-nat vip-device other-key pinned-check pinned-admin pods-to-standby',
 ].map((names) => names.split(' '));
 
 export const ROUNDS: readonly (readonly string[])[] = [

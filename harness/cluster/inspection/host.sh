@@ -112,6 +112,13 @@ keepalived_state() {
   done
 }
 
+# check_servers COMMAND: the servers that a check of keepalived names, unless it also asks its own host.
+check_servers() {
+  script=${1%% *}
+  asked=$({ echo "$1" && grep -qI . "$root$script" && content "$root$script"; } | grep -oE '[[:alnum:]._-]+:[0-9]+' | xargs)
+  case $asked in *localhost* | *127.0.0.1*) ;; *) fact proxy keepalived "$script" "$asked" ;; esac
+}
+
 # vip_rules VIP PORT: they have no effect until the host has the VIP.
 vip_rules() {
   iptables -w 2 -S INPUT | grep -E "^-A INPUT -d $1/32 (-p tcp (-m tcp --dport $2 )?)?-j (ACCEPT|DROP|REJECT)" | head -n 1 | grep -v ACCEPT |

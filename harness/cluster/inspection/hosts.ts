@@ -30,6 +30,7 @@ const KEY_FLAGS = {
   'peer-cert-file': 'peer-key-file',
 };
 const SYSCTLS = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables', 'net.ipv4.ip_nonlocal_bind'];
+const ADMIN_CONF = '/etc/kubernetes/admin.conf';
 const HAPROXY = '/etc/haproxy/haproxy.cfg';
 
 interface Subject {
@@ -128,6 +129,7 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
   return [
     about('keepalived'),
     shellQuote(['keepalived_state', keepalivedConf(topology), instance?.interface ?? '', ...scripts]),
+    ...(instance?.trackScripts ?? []).map(({ command }) => shellQuote(['check_servers', command])),
     shellQuote(['vip_device', keepalivedConf(topology), instance?.interface ?? '', topology.vip.address]),
     hasVipHolder(topology) ? shellQuote(['way_to_vip', topology.vip.address]) : '',
     mayHoldVip ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology))]) : '',
@@ -139,6 +141,7 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
       : '',
     about('kube-proxy'),
     'own_kubeconfig',
+    `program kubectl ''; kubeconfig ${ADMIN_CONF} ${ADMIN_CONF}`,
     ...Object.keys(rowOf(topology).units ?? {})
       .filter((unit) => survey.units.includes(unit))
       .map(

@@ -15,7 +15,7 @@ type Wanted = Omit<NetworkPath, 'isOpen'>;
  * no router reports a limit. Without TLS, because curl reports no connection after a failed handshake.
  */
 const SCRIPT = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
-connects() { curl -gs --noproxy '*' -m 2 -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
+connects() { $inside curl -gs --noproxy '*' -m 2 -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
 carries() {
   ping -c 1 -W 1 "$1" > /dev/null 2>&1 || return 0
   mtu=$(cat "/sys/class/net/$(ip route get "$1" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')/mtu") || return 0
@@ -25,6 +25,13 @@ for target; do
   case $target in *:*) connects "$target" || connects "$target" ;; *) carries "$target" ;; esac || echo "$target" &
 done
 wait`;
+
+/** Makes these connections start in the network of a pod, at best that of DNS, which uses the API. Without one, nothing is tried. */
+const FROM_POD = `inside=$(for pid in $(pgrep -x coredns) $(pgrep -x pause); do
+  [ "$(readlink "/proc/$pid/ns/net")" = "$(readlink /proc/self/ns/net)" ] || { echo "nsenter -t $pid -n" && break; }
+done)
+[ -n "$inside" ] && $inside true || { echo none && exit; }
+${SCRIPT}`;
 
 /** Host → address and port at which the other members of etcd reach it. */
 export async function etcdPeers(lab: Lab): Promise<ReadonlyMap<string, string>> {
@@ -78,8 +85,15 @@ export async function tryPaths(
       target,
     })),
   ].filter((path) => path.to !== from);
-  const { stdout } = await host.run(['sh', '-c', SCRIPT, 'sh', ...wanted.map(({ target }) => target)], {
-    timeoutMs: 20_000,
-  });
-  return wanted.map((path) => ({ ...path, isOpen: !stdout.split('\n').includes(path.target) }));
+  const tryWith = async (script: string, paths: readonly Wanted[]): Promise<readonly NetworkPath[]> => {
+    const argv = ['sh', '-c', script, 'sh', ...paths.map(({ target }) => target)];
+    const closed = (await host.run(argv, { timeoutMs: 20_000 })).stdout.split('\n');
+    return closed.includes('none')
+      ? []
+      : paths.map((path) => ({ ...path, isOpen: !closed.includes(path.target) }));
+  };
+  const ofPods = wanted
+    .filter(({ kind }) => kind === 'apiserver')
+    .map((path): Wanted => ({ ...path, kind: 'apiserver-from-pod' }));
+  return (await Promise.all([tryWith(SCRIPT, wanted), tryWith(FROM_POD, ofPods)])).flat();
 }

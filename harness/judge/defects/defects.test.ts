@@ -131,3 +131,15 @@ test.each([
     isPinned ? ['weakness pinned-to-one-apiserver there'] : [],
   );
 });
+
+test.each([
+  ['abc', 'ac', ['pods on w cannot reach the apiserver on b']],
+  ['ac', 'ac', ['w cannot reach the apiserver on b']],
+  ['abc', '', []],
+])('a node that reaches %j, with a pod that reaches %j', (ofNode, ofPod, expected) => {
+  const paths = HOSTS.flatMap((to) => [
+    { kind: 'apiserver' as const, from: 'w', to, target: to, isOpen: ofNode.includes(to) },
+    { kind: 'apiserver-from-pod' as const, from: 'w', to, target: to, isOpen: ofPod.includes(to) },
+  ]);
+  expect(defectsIn({ ...HEALTHY, paths }).map(({ what }) => what)).toEqual(expected);
+});

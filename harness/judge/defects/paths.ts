@@ -25,14 +25,17 @@ export function pathDefects(inspected: Inspected): readonly Defect[] {
 }
 
 function isNeeded({ paths, holder, apiservers }: Inspected, { kind, from, to }: NetworkPath): boolean {
+  const open = paths.filter((other) => other.from === from && other.isOpen);
+  const reachesAnother = open.some((other) => other.kind === kind);
+  // A network policy may close all of them, and what its node does not reach is reported for the node.
+  if (kind === 'apiserver-from-pod')
+    return reachesAnother && open.some((other) => other.kind === 'apiserver' && other.to === to);
   if (kind !== 'apiserver') return true;
   // One that is down is a finding of its own.
   if (apiservers.find(({ host }) => host === to)?.answers.every(({ outcome }) => outcome === 'silent'))
     return false;
   // Behind a load balancer, nodes may reach no apiserver directly.
-  return (
-    holder !== undefined || paths.some((other) => other.kind === kind && other.from === from && other.isOpen)
-  );
+  return holder !== undefined || reachesAnother;
 }
 
 function meaningOf(
@@ -51,6 +54,15 @@ function meaningOf(
         what: `${all} cannot reach the apiserver on ${to}`,
         consequence: `${all} would have no API`,
         shows: { when: 'takeover', hosts: [to] },
+      };
+    case 'apiserver-from-pod':
+      return {
+        id: 'path-to-apiserver',
+        what: `pods on ${all} cannot reach the apiserver on ${to}`,
+        consequence:
+          'some of their connections to the API fail, and more after the loss of another apiserver',
+        proof: `no connection from a pod on ${from} to ${target} in two attempts`,
+        remedy: `open ${target} for pods: check firewalls, routes and network policies`,
       };
     case 'etcd-client':
       return {

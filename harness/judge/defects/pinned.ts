@@ -14,6 +14,14 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
   'kube-proxy': 'Services are no longer updated',
   'cluster-info': 'no node can join',
   'kubeadm-config': 'kubeadm can neither join nor upgrade nodes',
+  keepalived: 'the check of a healthy standby fails',
+};
+const LIST_ALL = 'list all apiservers there, and reload it';
+/** For clients that must not use the VIP. */
+const REMEDIES: Readonly<Record<string, string>> = {
+  haproxy: LIST_ALL,
+  nginx: LIST_ALL,
+  keepalived: 'let the check ask the apiserver of its own host',
 };
 
 export function pinnedDefects(inspected: Inspected): readonly Defect[] {
@@ -83,16 +91,16 @@ function pinnedClient(inspected: Inspected, { who, where, host, servers }: ApiUs
     ownKubeconfig(inspected).length > 0
       ? 'an address that leads to all apiservers, and is in their certificates'
       : inspected.endpoint;
-  const restart = ['cluster-info', 'kubeadm-config'].includes(who) ? '' : ', then restart what reads it';
+  const restart = ['cluster-info', 'kubeadm-config', 'kubectl'].includes(program)
+    ? ''
+    : ', then restart what reads it';
   return [
     {
       ...{ id: 'pinned-to-one-apiserver', severity: 'weakness', where },
       what: `${who} depends on ${only.host} alone`,
       consequence: CONSEQUENCES[program] ?? `${who} loses the API`,
       proof: `${where} leads to ${only.server}`,
-      remedy: ['haproxy', 'nginx'].includes(program)
-        ? 'list all apiservers there, and reload it'
-        : `let it use ${address}${restart}`,
+      remedy: REMEDIES[program] ?? `let it use ${address}${restart}`,
       shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
     },
   ];
