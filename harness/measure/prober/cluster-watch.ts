@@ -54,12 +54,23 @@ function timingFor({ timeoutMs = 0 }: ClusterWatchConfig): ClusterWatchTiming {
   const factor = Math.max(1, timeoutMs / TIMING.connectTimeoutMs);
   const keys = [
     'connectTimeoutMs',
+    'pingIntervalMs',
     'pingTimeoutMs',
     'pageTimeoutMs',
     'leaseTimeoutMs',
+    'leaseSilenceMs',
     'eventAllowanceMs',
   ] as const;
-  return { ...TIMING, ...Object.fromEntries(keys.map((key) => [key, factor * TIMING[key]])) };
+  const slower = ({ baseMs, maxMs }: BackOff): BackOff => ({
+    baseMs: factor * baseMs,
+    maxMs: Math.min(TIMING.busy.maxMs, factor * maxMs),
+  });
+  return {
+    ...TIMING,
+    unreachable: slower(TIMING.unreachable),
+    busy: slower(TIMING.busy),
+    ...Object.fromEntries(keys.map((key) => [key, factor * TIMING[key]])),
+  };
 }
 
 type Server = ClusterWatchConfig['servers'][number];

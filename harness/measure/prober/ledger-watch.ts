@@ -6,7 +6,7 @@ import { msBetween, msSince } from './transport/exchange.ts';
 import type { WatchEvent } from './watch-lines.ts';
 import { followWatch } from './watch-stream.ts';
 
-/** Minimum time between the starts of two attempts to open the watch. */
+/** Minimum time between the starts of two attempts to open the watch; more at a slow pace. */
 const ATTEMPT_INTERVAL_MS = 100;
 
 interface Waiting {
@@ -178,7 +178,9 @@ export class LedgerWatch implements SeriesProgram {
       this.#say('closed', reason);
     }
     if (this.#stopped) return;
-    const waitMs = Math.max(retryAfterMs, ATTEMPT_INTERVAL_MS - msSince(this.#attemptNs));
+    const { intervalMs, timeoutMs } = this.#setting.definition;
+    const apartMs = Math.max(ATTEMPT_INTERVAL_MS, Math.min(intervalMs, timeoutMs / 4));
+    const waitMs = Math.max(retryAfterMs, apartMs - msSince(this.#attemptNs));
     clearTimeout(this.#again);
     this.#again = setTimeout(() => void this.#open(), waitMs);
   }

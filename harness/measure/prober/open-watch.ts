@@ -4,7 +4,7 @@ import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
 import { leftMs, msSince } from './transport/exchange.ts';
 import { H2Session } from './transport/h2-session.ts';
 
-/** Minimum time between the starts of two attempts to open the watch. */
+/** Minimum time between the starts of two attempts to open the watch; more at a slow pace. */
 const ATTEMPT_INTERVAL_MS = 100;
 
 interface Watch {
@@ -65,7 +65,8 @@ export class OpenWatch implements SeriesProgram {
   /** The last watch, or a new one if that has ended. */
   #current(): Watch {
     const last = this.#watch;
-    if (last && (!last.isOver || msSince(this.#attemptNs) < ATTEMPT_INTERVAL_MS)) return last;
+    const apartMs = Math.max(ATTEMPT_INTERVAL_MS, this.#setting.definition.intervalMs);
+    if (last && (!last.isOver || msSince(this.#attemptNs) < apartMs)) return last;
     const { definition, tls } = this.#setting;
     const { origin, pathname } = new URL(definition.url);
     const { serverName, timeoutMs } = definition;

@@ -50,3 +50,14 @@ test('writes to a distant cluster do not queue', () => {
     selectProbes({ topology }, { only: ['api-write'] }).map((one) => atPace(one, pace).intervalMs),
   ).toEqual([1_200]);
 });
+
+test.each([100, 500, 2_000])(
+  'at an interval of %d ms, the watch has time for the next write',
+  (intervalMs) => {
+    const pace = { intervalMs, timeoutMs: 1_000, roundTripMs: 1, usualMs: 5 };
+    const [write, watch] = selectProbes({ topology }, { only: ['api-write', 'api-watch'] }).map((one) =>
+      atPace(one, pace),
+    );
+    expect((watch?.timeoutMs ?? 0) - (write?.intervalMs ?? 0)).toBe(800);
+  },
+);

@@ -18,6 +18,8 @@ const SLOWEST_MS = 5_000;
 /** All series together cost about two new connections in each interval, and may take half of the capacity. */
 const COSTS_PER_INTERVAL = 4;
 const LONGEST_MS = 60_000;
+/** As in the cadence of api-write. */
+const SAMPLES_PER_WRITE = 2;
 
 /** Requests to a distant cluster take as long together as alone; those to a slow one queue. undefined without any answer. */
 export async function findPace(time: Timer, wanted: PaceRequest): Promise<Pace | undefined> {
@@ -66,13 +68,20 @@ export function atPace(series: ProbeDefinition, pace: Pace): ProbeDefinition {
     };
   const scaled = (key: keyof typeof FULL_PACE): number =>
     Math.min(LONGEST_MS, (series[key] * pace[key]) / FULL_PACE[key]);
+  // Each write waits for the one before.
+  const ofWritesMs = Math.max(SAMPLES_PER_WRITE * pace.intervalMs, 2 * pace.roundTripMs);
+  // The watch first waits for the next write, which says nothing about the cluster.
+  const idleMs = task === 'watch' ? Math.max(0, ofWritesMs - SAMPLES_PER_WRITE * FULL_PACE.intervalMs) : 0;
   return {
     ...series,
-    // Each write waits for the one before.
-    intervalMs: Math.max(scaled('intervalMs'), task === 'append' ? 2 * pace.roundTripMs : 0),
-    timeoutMs: scaled('timeoutMs'),
+    intervalMs: Math.max(
+      scaled('intervalMs'),
+      task === 'append' ? 2 * pace.roundTripMs : 0,
+      idleMs && ofWritesMs,
+    ),
+    timeoutMs: scaled('timeoutMs') + idleMs,
     ...(slowMs !== undefined && { slowMs: pace.timeoutMs }),
-    usualMs: pace.usualMs,
+    usualMs: pace.usualMs + idleMs,
   };
 }
 
