@@ -10,6 +10,7 @@ export const VAGRANT_PACKAGES = [
     'libvirt-daemon-driver-qemu',
     'dnsmasq-base',
     'iproute2',
+    'tcpdump',
     'util-linux',
   ],
   ...['mmdebstrap', 'debian-archive-keyring', 'e2fsprogs', 'fdisk', 'grub-common', 'grub-pc-bin'],

@@ -13,7 +13,7 @@ import { ALL_LEASES } from '../../model/heartbeats.ts';
 import type { Pace } from '../../model/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
-import { asError } from '../../util/errors.ts';
+import { asError, HoldfastError } from '../../util/errors.ts';
 import type { HostClocks } from '../clock/host-clocks.ts';
 import type { Monitor } from '../monitors/stream.ts';
 import { atPace } from '../probes/baseline.ts';
@@ -183,6 +183,7 @@ async function newPodsFor(measured: MeasuredCluster): Promise<NewPods | undefine
   const isOld = !releaseOf(cluster.topology).hasOwnSteps;
   if (isOld || !wantsNewPods(selection)) return undefined;
   try {
+    if (measured.pace?.slowness) throw new HoldfastError('it would overload emulated machines');
     return await prepareNewPods(cluster, podImage);
   } catch (thrown) {
     const text = `the start of new pods is not measured: ${asError(thrown).message}`;

@@ -12,10 +12,23 @@ const WORK = [
 ];
 /** Beyond that, the leases alone would take longer than a host may need to start. */
 const MOST = 8;
+const TIMER_SLACK_NS = 4_000_000;
 
 export async function slownessOf(machine: Host): Promise<number> {
   const [there, here] = [await machine.run(WORK), await runLocal(WORK)];
   return Math.min(MOST, Math.ceil(Number(there.stdout) / Number(here.stdout)));
+}
+
+/**
+ * Lets timers fire together, now and after each boot. Programs in Go wake up thousands of times a second, and each switch between them
+ * empties the emulator's caches.
+ */
+export async function coarsenTimers(machine: Host): Promise<void> {
+  const script = `mkdir -p /etc/systemd/system.conf.d
+printf '[Manager]\\nTimerSlackNSec=%s\\n' "$1" > /etc/systemd/system.conf.d/holdfast.conf
+for task in /proc/[0-9]*/task/*; do echo "$1" > "/proc/\${task##*/}/timerslack_ns"; done 2> /dev/null
+sync`;
+  await machine.run(['sh', '-c', script, 'sh', String(TIMER_SLACK_NS)]);
 }
 
 /** Times that the topology sets for etcd stay. Those of Kubernetes follow from `slowness` (lab/build/kubeadm.ts). */

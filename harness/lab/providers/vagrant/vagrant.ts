@@ -20,7 +20,7 @@ import { addMissing } from '../inventory/missing.ts';
 import { LabNotes } from '../lab-notes.ts';
 import { chooseHypervisor, libvirtDriver, type Surroundings, thisMachine } from './available.ts';
 import { vagrant } from './command.ts';
-import { slownessOf, stretchedPlan } from './emulation.ts';
+import { coarsenTimers, slownessOf, stretchedPlan } from './emulation.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { machineLab, type MachineLab, SSH_CONFIG } from './machine-lab.ts';
 import { BOOT_TIMEOUT_MS } from './machine-power.ts';
@@ -115,6 +115,7 @@ export class VagrantProvider implements Provider {
   /** For a cluster on emulated machines. */
   async #stretched(lab: MachineLab): Promise<MachineLab> {
     const slowness = Math.max(...(await Promise.all(lab.hosts.map(slownessOf))));
+    await Promise.all(lab.hosts.map(coarsenTimers));
     const descriptor = {
       ...lab.descriptor,
       topology: stretchedPlan(planIn(lab.descriptor.topology), slowness),
