@@ -10,6 +10,7 @@ export const VAGRANT_PACKAGES = [
     'libvirt-daemon-driver-qemu',
     'dnsmasq-base',
     'iproute2',
+    'iputils-ping',
     'tcpdump',
     'util-linux',
   ],
