@@ -114,3 +114,9 @@ const NOTES_FOLDER = '/etc/holdfast';
 export function labNotes({ places, observer }: Pick<Lab, 'places' | 'observer'>): LabPlaces['notes'] {
   return places?.notes ?? { host: observer, folder: NOTES_FOLDER };
 }
+
+/** Tags of the images for hosts in containers. */
+export interface ImageTags {
+  readonly host: string;
+  readonly observer: string;
+}

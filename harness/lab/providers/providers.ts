@@ -1,7 +1,7 @@
 // All providers. To add one, add an entry here.
-import type { Provider } from '../../hosts/provider.ts';
+import type { ImageTags, Provider } from '../../hosts/provider.ts';
 import { unknownName } from '../../util/suggest.ts';
-import { ContainersProvider, type ContainersProviderOptions } from './containers/containers.ts';
+import { ContainersProvider } from './containers/containers.ts';
 import { findEngine, noEngineError } from './engine/engine.ts';
 import { InventoryProvider } from './inventory/inventory.ts';
 import { VagrantProvider } from './vagrant/vagrant.ts';
@@ -19,7 +19,7 @@ export interface ProviderKind {
    * @param box path of the box for virtual machines
    * @throws EnvironmentError when the Docker Engine does not respond
    */
-  open(images?: ContainersProviderOptions['images'], box?: string): Promise<Provider>;
+  open(images?: ImageTags, box?: string): Promise<Provider>;
 }
 
 export const PROVIDERS: readonly ProviderKind[] = [
@@ -28,7 +28,7 @@ export const PROVIDERS: readonly ProviderKind[] = [
     summary: 'privileged systemd containers on an internal network of the local Docker Engine',
     needsImages: true,
     isLocal: true,
-    open: async (images?: ContainersProviderOptions['images']): Promise<Provider> => {
+    open: async (images?: ImageTags): Promise<Provider> => {
       const docker = await findEngine();
       if (!docker) throw noEngineError();
       return new ContainersProvider({ docker, ...(images && { images }) });

@@ -4,7 +4,7 @@ import type Docker from 'dockerode';
 import { DockerExecHost } from '../../../hosts/docker/docker-exec.ts';
 import type { Host, Power } from '../../../hosts/host.ts';
 import { hostNamed, removeAfterFailure } from '../../../hosts/lab-parts.ts';
-import type { Lab, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
+import type { ImageTags, Lab, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
 import { DetachedWatchdog, disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
 import type { LabDescriptor } from '../../../model/description.ts';
@@ -23,11 +23,11 @@ import { removeLab } from './lab-remains.ts';
 import { containerName, descriptorOf, labelFilter } from './labels.ts';
 import { findSavedDisks, saveDisks } from './saved-disks.ts';
 
-export interface ContainersProviderOptions {
+interface ContainersProviderOptions {
   /** From `findEngine` or `ensureEngine`, so that testcontainers uses the same engine. */
   readonly docker: Docker;
   /** Tags of existing images. Only needed to provision. */
-  readonly images?: { readonly host: string; readonly observer: string };
+  readonly images?: ImageTags;
 }
 
 const NETWORK_TIMEOUT_MS = 90_000;
