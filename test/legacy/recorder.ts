@@ -77,7 +77,7 @@ export class RecordedHost implements Host {
 
 /** While kubeadm runs, holdfast looks whether kubelet and the apiserver do (harness/lab/build/crash-monitor.ts). */
 function isCrashWatch(argv: readonly string[]): boolean {
-  return /NRestarts|_kube-apiserver-/.test(argv.join(' '));
+  return /NRestarts|CreatePodSandbox|_kube-apiserver-/.test(argv.join(' '));
 }
 
 /** Removes what the harness adds to a planned command. */

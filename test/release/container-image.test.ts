@@ -1,4 +1,5 @@
 // The container image of holdfast.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runLocal } from '../../harness/hosts/local.ts';
@@ -23,6 +24,7 @@ test("it creates a lab with this machine's engine, runs a scenario, and removes 
   const privileges = [
     ...CapAdd.map((name) => `--cap-add=${name}`),
     ...CapDrop.map((name) => `--cap-drop=${name}`),
+    ...['/dev/kmsg', '/dev/fuse'].filter(existsSync).map((path) => `--device=${path}`),
   ];
   const work = keptFolder('container-image');
   // As in docs/container.md.

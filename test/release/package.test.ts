@@ -40,7 +40,7 @@ afterAll(
 
 test('the command works', async () => {
   expect(await holdfast('--help')).toContain('Would my cluster survive?');
-  expect(await holdfast('list')).toContain('power-off-vip-holder');
+  expect(await holdfast('list', 'scenarios')).toContain('power-off-vip-holder');
   expect(await holdfast('predict')).toMatch(/^power-off-vip-holder +3\.88 s/m);
   await writeFile(join(folder, 'journal.jsonl'), gunzipSync(await readFile(RECORDED)));
   expect(await holdfast('judge', '.')).toContain('power-off-vip-holder');
