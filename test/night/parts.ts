@@ -95,5 +95,5 @@ export const PARTS: readonly NightPart[] = [
     packages: VAGRANT_PACKAGES,
     whyNot: whyNoBox,
   },
-  { name: 'vagrant-verdict', minutes: 25, argv: program('test/vagrant/verdict.ts'), whyNot: whyNoBox },
+  { name: 'vagrant-verdict', minutes: 12, argv: program('test/vagrant/verdict.ts'), whyNot: whyNoBox },
 ];

@@ -56,14 +56,7 @@ function meaningOf(
         shows: { when: 'takeover', hosts: [to] },
       };
     case 'apiserver-from-pod':
-      return {
-        id: 'path-to-apiserver',
-        what: `pods on ${all} cannot reach the apiserver on ${to}`,
-        consequence:
-          'some of their connections to the API fail, and more after the loss of another apiserver',
-        proof: `no connection from a pod on ${from} to ${target} in two attempts`,
-        remedy: `open ${target} for pods: check firewalls, routes and network policies`,
-      };
+      return closedForPods(all, to, target);
     case 'etcd-client':
       return {
         ...tcp,
@@ -81,9 +74,7 @@ function meaningOf(
           senders.length > 1
             ? `the etcd members on ${all} cannot reach each other`
             : `the etcd member on ${from} cannot reach that on ${to}`,
-        consequence: isFatal
-          ? 'etcd has no quorum'
-          : 'etcd may survive fewer failures than its size suggests',
+        consequence: `etcd ${isFatal ? 'has no quorum' : 'may survive fewer failures than its size suggests'}`,
         remedy: `open port ${target.replace(/.*:/, '')} between ${from} and ${to}, in both directions`,
         shows: isFatal ? { when: 'loss', hosts: others, program: 'etcd' } : undefined,
       };
@@ -106,4 +97,14 @@ function meaningOf(
         remedy: 'give these hosts the MTU that the network between them carries',
       };
   }
+}
+
+function closedForPods(nodes: string, to: string, target: string): Omit<Defect, 'severity' | 'where'> {
+  return {
+    id: 'path-to-apiserver',
+    what: `pods on ${nodes} cannot reach the apiserver on ${to}`,
+    consequence: 'some of their connections to the API fail, and more after the loss of another apiserver',
+    proof: `no connection from a pod to ${target} in two attempts`,
+    remedy: `open ${target} for pods: check firewalls, routes and network policies`,
+  };
 }
