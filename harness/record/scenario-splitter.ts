@@ -46,8 +46,6 @@ export class ScenarioSplitter {
       this.#run = { ...this.#run, topology: { ...this.#run.topology, cluster: event.cluster } };
       return [];
     }
-    if (event.type === 'baseline' && event.pace.slowness)
-      this.#run = { ...this.#run, topology: { ...this.#run.topology, slowness: event.pace.slowness } };
     if (ENDS_KILLED_SCENARIO.has(event.type)) return this.#close(undefined);
     if (!this.#started) return [];
     if (event.type === 'fault.healed' && event.by === 'harness') this.#healedAfterwards.push(event);

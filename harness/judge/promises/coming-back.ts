@@ -35,9 +35,8 @@ function dueAfter(subject: Subject, fault: InjectedFault, before: Promised): Due
   const steady = eventsOfType(record.events, 'steady').find(
     ({ when, ok, atMs }) => ok && when !== 'before' && atMs >= healing.toMs,
   );
-  const startMs = START_MS * (record.run.topology.slowness ?? 1);
-  const backMs = Math.min(steady?.atMs ?? Infinity, healing.toMs + startMs);
-  const back = `programs must be back within ${startMs / 1000} s, and when the cluster is steady`;
+  const backMs = Math.min(steady?.atMs ?? Infinity, healing.toMs + START_MS);
+  const back = `programs must be back within ${START_MS / 1000} s, and when the cluster is steady`;
   if (task === 'new-pod') {
     const waitMs = leaderTakeoverMs(record.run.topology) + CONNECTION_GIVEN_UP_MS;
     return [
