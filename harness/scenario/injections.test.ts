@@ -28,6 +28,13 @@ describe('a fault', () => {
     expect([lab.powerStates.size, lab.armed.size, lab.host(NODE).commands.length]).toEqual([0, 0, 0]);
   });
 
+  it('that the observer could not confirm is not injected', async () => {
+    const lab = fakeLab(topology);
+    lab.observer.when('sh -c', { stdout: 'missing\n' });
+    await expect(injecting(lab).injections.inject(POWER_OFF)).rejects.toThrow('the observer has no ping');
+    expect(lab.powerStates.size).toBe(0);
+  });
+
   it('cannot be injected after healAll', async () => {
     const lab = fakeLab(topology);
     const { injections } = injecting(lab);
@@ -55,6 +62,7 @@ describe('a fault', () => {
 
   it('that takes effect during healAll is healed again and reported as an error', async () => {
     const lab = fakeLab(topology);
+    lab.observer.when('sh -c', {});
     let release: () => void = () => undefined;
     const held = new Promise<void>((resolve) => (release = resolve));
     const power = lab.power.bind(lab);

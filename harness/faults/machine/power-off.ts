@@ -16,7 +16,7 @@ export const powerOff = {
 
   effect: ({ targets }) => ({ hostsDown: targets }),
 
-  unavailable: unsupportedByPower('off'),
+  unavailable: async (call) => (await unsupportedByPower('off')(call)) ?? lacksPing(call),
 
   outside: (plan) =>
     describeOutOfBand(plan, ({ off, on }) => ({
@@ -38,4 +38,11 @@ async function checkPing(call: FaultCall, target: string): Promise<Evidence> {
     holds,
     detail: `${target} ${holds ? 'does not answer' : 'answers'}`,
   };
+}
+
+async function lacksPing({ lab }: FaultCall): Promise<string | undefined> {
+  const { stdout } = await lab.observer.run(['sh', '-c', 'command -v ping > /dev/null || echo missing']);
+  return stdout.trim() === 'missing'
+    ? 'the observer has no ping, which confirms that a host is off: install it'
+    : undefined;
 }
