@@ -1,4 +1,5 @@
 // Hidden defects for the test cluster (fixtures/foreign-cluster), in which cp-a has the VIP and cp-b is next. All nodes stay Ready.
+import { randomBytes } from 'node:crypto';
 import { AFTER_BOOT } from './after-boot.ts';
 import type { CatalogueEntry } from './entry.ts';
 
@@ -6,8 +7,7 @@ const FAILOVER = { scenario: 'kill-apiserver-on-vip-holder' };
 const ALL_FAILOVERS = { scenario: 'every-master-takes-over' };
 
 // A file that begins with a brace is read as JSON.
-const ENCRYPTION = `---\n{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration, resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: $(openssl rand -base64 32)}]}}, {identity: {}}]}]}`;
-const ETCDCTL = 'etcdctl --cacert pki/etcd/ca.crt --cert pki/etcd/peer.crt --key pki/etcd/peer.key';
+export const ENCRYPTION = `---\n{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration, resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: a, secret: ${randomBytes(32).toString('base64')}}]}}, {identity: {}}]}]}`;
 
 function deployment(name: string, pod: string, env = ''): string {
   const labels = `{k8s-app: ${name}}`;
@@ -191,7 +191,7 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
   'etcd-followers': {
     what: 'port 2380 is closed between the followers of etcd',
     put: {
-      'cp-a': `${ETCDCTL} --endpoints $(at cp-a):2379,$(at cp-b):2379,$(at cp-c):2379 move-leader $(${ETCDCTL} member list | grep cp-a | cut -d , -f 1)`,
+      'cp-a': `ask_etcd --endpoints $(at cp-a):2379,$(at cp-b):2379,$(at cp-c):2379 move-leader $(ask_etcd member list | grep cp-a | cut -d , -f 1)`,
       'cp-b': 'drop INPUT -s $(at cp-c) -p tcp -m multiport --ports 2380',
     },
     finding: ['path-between-members', /cp-b and cp-c/],

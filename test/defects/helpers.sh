@@ -1,5 +1,5 @@
 #!/bin/bash
-# What the scripts of catalogue.ts use on a host. Each change notes how it is taken back.
+# What the scripts of defects and remedies use on a host. Each change notes how it is taken back.
 set -euo pipefail
 export KUBECONFIG=/etc/kubernetes/admin.conf
 cd /etc/kubernetes
@@ -27,7 +27,8 @@ apply() { echo "$1" | kubectl create -f - && undo "echo '$1' | kubectl delete --
 eventually() { for _ in $(seq 150); do if "$@" 2> /dev/null; then return; fi && sleep 1; done && "$@"; }
 
 # flag PROGRAM NAME VALUE
-flag() { edit "manifests/$1.yaml" "/- --$2=/d; s|^( *- )$1$|&\n\1--$2=$3|" && restart "$1"; }
+flag() { set_flag "$@" && restart "$1"; }
+set_flag() { edit "manifests/$1.yaml" "/- --$2=/d; s|^( *- )$1$|&\n\1--$2=$3|"; }
 
 # certificate NAME AUTHORITY SUBJECT [NAMES]: an empty authority makes it sign itself.
 certificate() {
@@ -39,6 +40,8 @@ certificate() {
 # pin NAMESPACE CONFIGMAP: to cp-a.
 pin() { replace "$@" "$VIP" "$(at cp-a)" && undo "replace $* $(at cp-a) $VIP"; }
 replace() { kubectl -n "$1" get configmap "$2" -o yaml | sed "s/$3:/$4:/; /resourceVersion/d" | kubectl replace -f -; }
+
+ask_etcd() { etcdctl --cacert pki/etcd/ca.crt --cert pki/etcd/peer.crt --key pki/etcd/peer.key "$@"; }
 
 pids() { pgrep -f "^$1 -"; }
 is_ready() { kubectl --server "https://$(at "$(hostname)"):6443" --insecure-skip-tls-verify get --raw /readyz; }

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { BAD_RUNS } from '../../../fixtures/runs/bad-runs.ts';
 import { goodRun } from '../../../fixtures/runs/good-run.ts';
 import { runOf } from '../../../fixtures/runs/record-of.ts';
-import { recorded } from '../../../fixtures/runs/recorded/read.ts';
+import { recorded, recordedWithLimit } from '../../../fixtures/runs/recorded/read.ts';
 import type { JournalEvent, RunRecord } from '../../record/events.ts';
 import type { RunResultFile } from '../result.ts';
 import { judgeRun, scenarioResult } from '../results/judge.ts';
@@ -15,17 +15,8 @@ function causesAfter(name: string, change: (event: JournalEvent) => JournalEvent
   return namesIn(judgeRun(runOf(recorded(name).events.map(change))));
 }
 
-/** The causes of a recorded run if the user had set this limit. */
 function causesWithLimit(name: string, limit: string): readonly RunCause[] {
-  const limited = recorded(name)
-    // Other work on the machine would make the limit inconclusive.
-    .events.filter(({ type }) => type !== 'machine')
-    .map((event) =>
-      event.type === 'scenario.started'
-        ? { ...event, checks: [...event.checks, 'limits-kept'], limits: [limit] }
-        : event,
-    );
-  return judgeRun(runOf(limited)).causes ?? [];
+  return judgeRun(recordedWithLimit(name, limit)).causes ?? [];
 }
 
 function namesIn({ causes = [] }: RunResultFile): readonly string[] {
@@ -112,6 +103,7 @@ describe('keepalived', () => {
       [
         'slow-health-check',
         'Set keepalived.advertInterval=1s (now 2s), keepalived.check.interval=1s (now 2s), keepalived.check.fall=2 (now 3): the VIP then leaves such a host within 6.70 s instead of 14.7 s. ' +
+          'Reload keepalived on all hosts at once: while their advert intervals differ, several hold the VIP. ' +
           'For the lines to change: holdfast run upgrade --cluster foreign --change keepalived.advertInterval=1s,keepalived.check.interval=1s,keepalived.check.fall=2',
       ],
     ]);
@@ -139,7 +131,7 @@ describe('keepalived', () => {
 test.each([
   [
     'v1.34.3-certificate',
-    'Issue a new certificate for the apiserver on cp-b, with 10.10.110.100 among its names (kubeadm init phase certs apiserver): clients then reach the API 30.3 s earlier.',
+    'Issue a new certificate for the apiserver on cp-b, with its present names and 10.10.110.100 (with kubeadm: move apiserver.crt and apiserver.key away, then kubeadm init phase certs apiserver --config with the configuration of this cluster, and that address in certSANs): clients then reach the API 30.3 s earlier.',
   ],
   [
     'v1.34.3-webhook',

@@ -35,7 +35,7 @@ export const rejectedCertificate: Cause = {
         },
         { atMs: last.atMs, text: 'a client rejects the certificate for the last time' },
       ],
-      remedy: `Issue a new certificate for the apiserver on ${host}, with ${record.run.topology.vip.address} among its names (kubeadm init phase certs apiserver): clients then reach the API ${formatDuration(effectMs)} earlier.`,
+      remedy: `Issue a new certificate for the apiserver on ${host}, with its present names and ${record.run.topology.vip.address} (with kubeadm: move apiserver.crt and apiserver.key away, then kubeadm init phase certs apiserver --config with the configuration of this cluster, and that address in certSANs): clients then reach the API ${formatDuration(effectMs)} earlier.`,
       effectMs,
     };
   },

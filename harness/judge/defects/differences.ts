@@ -163,7 +163,7 @@ function defectOf(inspected: Inspected, difference: Difference): Defect {
 }
 
 export const SHARE_ENCRYPTION_KEYS =
-  'give every apiserver an --encryption-provider-config with all keys that any of them has, and restart one after another; remove no key before all Secrets are rewritten';
+  'give every apiserver an --encryption-provider-config with all keys that any of them has, and the provider identity last; restart one after another; remove no key before all Secrets are rewritten';
 
 function remedyFor({ program, flag }: Difference): string {
   if (flag === 'encryption-provider-config') return SHARE_ENCRYPTION_KEYS;

@@ -22,8 +22,8 @@ export function lintWebhooks(webhooks: readonly RequiredWebhook[]): readonly Lin
         : `an admission webhook (${backend}) has to answer before writes are accepted`,
       consequence: `${isDown ? 'the API rejects' : 'while it does not answer, the API rejects'} writes of ${blocks.join('; ')}${unless}`,
       remedy: isDown
-        ? `start ${backend}, or delete the webhook configuration until it runs`
-        : 'exclude these objects with its namespaceSelector or rules, or set failurePolicy: Ignore',
+        ? `start ${backend}, or, if writes may go unchecked until it runs, save and delete the webhook configuration`
+        : 'if these objects may go unchecked, exclude them with its namespaceSelector or rules, or set failurePolicy: Ignore',
       seenIn: SEEN_IN,
     };
   });

@@ -29,7 +29,7 @@ export const readyWithoutEtcd: Cause = {
         { atMs: fromMs, text: `${path} of ${host} fails${detail === undefined ? '' : `: ${detail}`}` },
         { atMs: toMs, text: `/readyz of ${host} still succeeds` },
       ],
-      remedy: `Let load balancers and health checks request ${path} instead of /readyz: it reported the loss of etcd at least ${formatDuration(lengthMs(worst))} earlier.`,
+      remedy: `Let load balancers and health checks request ${path} instead of /readyz: it reported the loss of etcd at least ${formatDuration(lengthMs(worst))} earlier. Only if you do not rely on --shutdown-delay-duration: no other path than /readyz announces a shutdown.`,
       effectMs: lengthMs(worst),
     };
   },

@@ -20,7 +20,7 @@ export const connectionsFromTheVip: Cause = {
         { atMs, text: `holdfast ends their connections, after ${formatDuration(forMs)}` },
       ]),
       remedy:
-        'On control-plane nodes, let kubelet use the apiserver of its own host instead of the VIP (server in /etc/kubernetes/kubelet.conf): its connections then survive every move of the VIP.',
+        'On control-plane nodes, let kubelet use the address of its own host instead of the VIP (server in /etc/kubernetes/kubelet.conf; the certificate may lack 127.0.0.1): its connections then survive every move of the VIP. In return, the node becomes NotReady if its apiserver stays down.',
       effectMs: ended.reduce((sum, { forMs }) => sum + forMs, 0),
     };
   },

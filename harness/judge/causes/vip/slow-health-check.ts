@@ -115,8 +115,12 @@ export function fasterCheck(
     return `${text} (now ${present.join(' and ')})`;
   });
   const change = `--change ${changes.map(({ text }) => text).join(',')}`;
+  // VRRP 2 discards adverts with another interval (RFC 3768, section 7.1).
+  const atOnce = changes.some(({ name }) => name === 'keepalived.advertInterval')
+    ? 'Reload keepalived on all hosts at once: while their advert intervals differ, several hold the VIP. '
+    : '';
   const command = topology.cluster.isLab
     ? `To try it: holdfast run ${record.started.scenario} ${change}`
     : `For the lines to change: holdfast run ${record.started.scenario} --cluster ${topology.name} ${change}`;
-  return `Set ${settings.join(', ')}: the VIP then leaves such a host within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. ${command}`;
+  return `Set ${settings.join(', ')}: the VIP then leaves such a host within ${formatDuration(afterMs)} instead of ${formatDuration(beforeMs)}. ${atOnce}${command}`;
 }

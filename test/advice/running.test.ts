@@ -1,0 +1,60 @@
+// test/advice/running follows the remedies that holdfast really gives, and leaves none out.
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { recorded, recordedWithLimit } from '../../fixtures/runs/recorded/read.ts';
+import { judgeRun } from '../../harness/judge/results/judge.ts';
+import { CATALOGUE } from '../defects/catalogue.ts';
+import { ROOT } from '../support/manual.ts';
+import { OF_HAPROXY, OF_KEEPALIVED } from './remedies.ts';
+import { CAUSE_REMEDIES } from './running/causes.ts';
+import { NOT_HERE, REMEDY_ROUNDS, TO_MEMBER } from './running/findings.ts';
+import { OF_CLUSTERS, OF_KUBE_VIP } from './yaml-remedies.ts';
+
+function rulesIn(folder: string, names = /\.ts$/): readonly string[] {
+  const path = join(ROOT, 'harness/judge', folder);
+  return readdirSync(path, { recursive: true, encoding: 'utf8' })
+    .filter((name) => names.test(name) && !name.includes('.test.'))
+    .map((name) => readFileSync(join(path, name), 'utf8'));
+}
+
+const TRIED = [
+  ...[...OF_HAPROXY, ...OF_KEEPALIVED, ...OF_KUBE_VIP, ...OF_CLUSTERS].map(({ id }) => id),
+  ...Object.values(CATALOGUE).map(({ finding: [id] }) => id),
+  ...[...REMEDY_ROUNDS.flat(), TO_MEMBER].flatMap(({ ids }) => ids),
+];
+
+test('the remedy of every finding on a running cluster is followed, or the reason is known', () => {
+  const rules = [
+    ...rulesIn('defects'),
+    ...rulesIn('lint', /lint-(etcd|certificates|webhooks|workloads)/),
+  ].join();
+  const ids = (rules.match(/\bid: [^,\n]*/g) ?? []).flatMap(
+    (value) => value.match(/(?<=')\w+-[\w-]+/g) ?? [],
+  );
+  expect(new Set(ids.filter((id) => !TRIED.includes(id)))).toEqual(new Set(Object.keys(NOT_HERE)));
+});
+
+const CAUSES = rulesIn('causes').flatMap((rule) => {
+  const [, name] = /Cause = \{\s+name: '([\w-]+)'/.exec(rule) ?? [];
+  return name === undefined ? [] : { name, rule };
+});
+
+test('every cause has an entry', () => {
+  expect(new Set(CAUSES.map(({ name }) => name))).toEqual(new Set(Object.keys(CAUSE_REMEDIES)));
+});
+
+test.each(Object.entries(CAUSE_REMEDIES))(
+  '%s advises what is followed',
+  (name, { says, shownBy, like, follow, nothingToSet }) => {
+    expect(follow ?? nothingToSet ?? TRIED.find((id) => id === like)).toBeDefined();
+    expect(shownBy ? remedyIn(name, ...shownBy) : CAUSES.find((one) => one.name === name)?.rule).toContain(
+      says,
+    );
+  },
+);
+
+function remedyIn(cause: string, run: string, limit?: string): string | undefined {
+  const record = limit === undefined ? recorded(run) : recordedWithLimit(run, limit);
+  return judgeRun(record).causes?.find(({ name }) => name === cause)?.remedy;
+}

@@ -1,0 +1,130 @@
+// For every cause: the words of its remedy, and what following them means.
+import { ALL_MEMBERS, onMasters, type Scripts } from './findings.ts';
+
+export interface CauseRemedy {
+  /** A part of its text. */
+  readonly says: string;
+  /** A recorded run that has the cause, if need be with a limit. Without one, the words are looked up in the rule. */
+  readonly shownBy?: readonly [run: string, limit?: string];
+  /** On the test cluster. */
+  readonly follow?: Scripts;
+  /** A finding of lint that advises the same change, and is tried with it. */
+  readonly like?: string;
+  /** Why it changes no setting. */
+  readonly nothingToSet?: string;
+}
+
+const flags = (program: string, ...pairs: readonly string[]): string =>
+  [...pairs.map((pair) => `set_flag ${program} ${pair}`), `restart ${program}`].join('; ');
+
+/** Ends the changes of their files. */
+export const RESTART = onMasters('restart kubelet; restart keepalived');
+
+const CONF = '/etc/keepalived/keepalived.conf';
+const LEASE = [
+  'leader-elect-lease-duration 15s',
+  'leader-elect-renew-deadline 10s',
+  'leader-elect-retry-period 1s',
+];
+const USE_ALL_MEMBERS: CauseRemedy = {
+  says: 'List all etcd members in --etcd-servers',
+  shownBy: ['v1.34.3-stacked-etcd'],
+  follow: onMasters(flags('kube-apiserver', `etcd-servers ${ALL_MEMBERS}`)),
+};
+
+export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
+  'kube-vip-keeps-lease': {
+    says: 'status.hostIP',
+    shownBy: ['v1.34.3-kube-vip-daemon-set'],
+    like: 'kube-vip-keeps-lease',
+  },
+  'kube-vip-releases-late': {
+    says: 'vip_renewdeadline=11',
+    shownBy: ['v1.34.3-kube-vip-failures'],
+    like: 'kube-vip-releases-late',
+  },
+  'kube-vip-misses-renewal': {
+    says: '--election-timeout=1000 (now 2500) and --heartbeat-interval=100',
+    shownBy: ['v1.34.3-kube-vip-failures'],
+    follow: onMasters(
+      `${flags('etcd', 'election-timeout 1000', 'heartbeat-interval 100')}; eventually ask_etcd endpoint health`,
+    ),
+  },
+  'kube-vip-asks-lost-member': { says: 'only the etcd member of its own host', like: 'pinned-to-one-member' },
+  'vip-waits-for-lease': {
+    says: 'Let keepalived manage the VIP',
+    nothingToSet: 'it does so on the test cluster',
+  },
+  'etcd-without-quorum': {
+    says: 'Run 3 etcd members',
+    shownBy: ['v1.36.2-etcd-member-down', 'api-write outage 5s'],
+    like: 'etcd-tolerates-nothing',
+  },
+  'etcd-elects-no-leader': { says: 'reach each other on the peer port', like: 'path-between-members' },
+  'lost-own-etcd-member': USE_ALL_MEMBERS,
+  'own-apiserver-without-etcd': USE_ALL_MEMBERS,
+  'ready-without-etcd': {
+    says: 'request /livez',
+    shownBy: ['v1.36.2-etcd-member-down'],
+    follow: onMasters('edit /etc/keepalived/check_apiserver.sh s/healthz/livez/g'),
+  },
+  'vip-does-not-move': { says: 'finding.remedy', like: 'weight-too-small' },
+  'blind-health-check': { says: 'Add -f to curl', like: 'check-ignores-errors' },
+  'hanging-health-check': {
+    says: 'keepalived.check.interval=1s',
+    shownBy: ['v1.34.3-hang-apiserver'],
+    follow: onMasters(`edit ${CONF} 's/interval 2/interval 1/'`),
+  },
+  'slow-health-check': {
+    says: 'advertInterval=1s (now 2s), keepalived.check.interval=1s (now 2s), keepalived.check.fall=2',
+    shownBy: ['v1.33.4-upgrade'],
+    follow: onMasters(
+      `edit ${CONF} 's/(advert_int|interval) 2/\\1 1/; s/fall 3/fall 2/'; restart keepalived`,
+    ),
+  },
+  'missed-gratuitous-arp': {
+    says: 'garp_master_refresh 10',
+    shownBy: ['v1.36.2-drop-vrrp-only'],
+    follow: onMasters(`edit ${CONF} '/advert_int/a garp_master_refresh 10'`),
+  },
+  'connections-from-the-vip': {
+    says: 'use the address of its own host',
+    follow: onMasters('edit kubelet.conf "s/$VIP/$(at $(hostname))/"'),
+  },
+  'connection-outlasts-check': { says: 'on-marked-down shutdown-sessions', like: 'balancer-keeps-sessions' },
+  'missed-changes': {
+    says: 'HTTP2_READ_IDLE_TIMEOUT_SECONDS=5 (default 30) and HTTP2_PING_TIMEOUT_SECONDS=3',
+    shownBy: ['v1.34.3-roll-after-vip-moved'],
+    follow: {
+      'cp-a': `eventually kubectl -n kube-system set env daemonset kube-proxy HTTP2_READ_IDLE_TIMEOUT_SECONDS=5 HTTP2_PING_TIMEOUT_SECONDS=3`,
+    },
+  },
+  'pods-of-a-dead-node': {
+    says: '--node-monitor-grace-period=20s',
+    shownBy: ['v1.34.3-webhook', 'service outage 5s'],
+    follow: onMasters(flags('kube-controller-manager', 'node-monitor-grace-period 20s')),
+  },
+  'leader-lease-not-expired': {
+    says: 'lease-duration=15s (now 90s), --leader-elect-renew-deadline=10s (now 60s), --leader-elect-retry-period=1s',
+    shownBy: ['v1.34.3-long-lease'],
+    follow: onMasters(`${flags('kube-controller-manager', ...LEASE)}; ${flags('kube-scheduler', ...LEASE)}`),
+  },
+  'restart-back-off': {
+    says: 'crashLoopBackOff.maxContainerRestartPeriod',
+    // The gate is on from v1.35, which the remedy names as its condition.
+    follow: onMasters(`edit /var/lib/kubelet/config.yaml /^crashLoopBackOff/d
+      add /var/lib/kubelet/config.yaml 'crashLoopBackOff: {maxContainerRestartPeriod: 10s}\nfeatureGates: {KubeletCrashLoopBackOffMax: true}'`),
+  },
+  'rejected-certificate': {
+    says: 'kubeadm init phase certs apiserver --config',
+    follow: {
+      'cp-b': `eventually is_ready
+      { echo "apiServer: {certSANs: [$VIP]}"; kubectl --server https://$(at cp-b):6443 -n kube-system get configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration} | grep -v ^apiServer; } > /root/cluster.yaml
+      add /root/cluster.yaml "---\n$(grep ^apiVersion /root/cluster.yaml)\nkind: InitConfiguration\nlocalAPIEndpoint: {advertiseAddress: $(at cp-b)}"
+      mv pki/apiserver.{crt,key} /root; kubeadm init phase certs apiserver --config /root/cluster.yaml`,
+    },
+  },
+  'unreachable-webhook': { says: 'at least two replicas', like: 'dns-on-one-node' },
+  'node-keeps-lost-server': { says: 'like other clients', like: 'pinned-to-one-apiserver' },
+  'busy-machine': { says: 'Run the scenario again', nothingToSet: 'it is about the machine' },
+};
