@@ -87,8 +87,17 @@ const V1_4: ReleaseFacts = {
 /** Of a topology for which none has been chosen. */
 export const DEFAULT_VERSION = 'v1.20.2';
 
+/** Predictions ask thousands of times. */
+const FACTS = new Map<string, ReleaseFacts>();
+
 /** @param version for example "v1.20.2" */
 export function releaseFacts(version = DEFAULT_VERSION): ReleaseFacts {
+  const facts = FACTS.get(version) ?? factsUpTo(version);
+  FACTS.set(version, facts);
+  return facts;
+}
+
+function factsUpTo(version: string): ReleaseFacts {
   const minor = Number(/^v1\.(\d+)/.exec(version)?.[1] ?? 20);
   return CHANGES.filter(([since]) => since <= minor).reduce<ReleaseFacts>(
     (facts, [, changed]) => ({ ...facts, ...changed }),
