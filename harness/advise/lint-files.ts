@@ -113,6 +113,7 @@ function confsOf({ keepalived, scripts }: ClusterFiles): readonly ConfFile[] {
       file,
       host: isAlone ? basename(file) : file,
       address: UNKNOWN_ADDRESS,
+      mayBeTemplate: true,
       ...filesAround(file, scripts),
     };
   });
@@ -127,6 +128,7 @@ function readingOf(conf: ConfFile, scripts: readonly TextFile[], known: Known): 
   const read = [...new Set(checks.flatMap(({ command }) => scriptFileOf(command, file, given) ?? []))];
   const missing = checks.filter(({ command, content }) => content === undefined && !isPlainCommand(command));
   const isOpen = known.isHealthPublic === undefined && checks.some(isAnonymousCheck);
+  const open = instances[0]?.placeholders;
   const names = [...new Set(instances.map(({ name }) => name))].join(', ');
   return {
     files: [file, ...read],
@@ -134,6 +136,7 @@ function readingOf(conf: ConfFile, scripts: readonly TextFile[], known: Known): 
       `${file}: keepalived with vrrp_instance ${names}${read.map((path) => `, and ${path}`).join('')}`,
     ],
     notChecked: [
+      ...(open ? [`${file}: the placeholders for ${open.join(', ')}, and whether the hosts agree`] : []),
       ...missing.map(({ command }) => `what ${programOf(command)} checks; put it beside ${file}`),
       ...(isOpen ? [IS_HEALTH_PUBLIC] : []),
     ],

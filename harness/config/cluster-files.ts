@@ -1,5 +1,5 @@
 // Recognises the files that lint and predict are given by their content, because their names differ between installations.
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { topologySchema } from '../model/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
@@ -10,7 +10,7 @@ import { type KubeVipManifest, kubeVipManifestsIn, type YamlFile } from './kube-
 import { LocatedYaml } from './located-yaml.ts';
 import { JUDGED_FILES, type OtherFile, otherFile } from './other-files.ts';
 import type { Plan } from '../model/topology/topology.ts';
-import { controlLineIn, withMarkedPlaceholders } from './placeholders.ts';
+import { controlLineIn, RENDER_IT, withMarkedPlaceholders } from './placeholders.ts';
 import { listTopologies, loadTopology, parseTopology } from './read-topology.ts';
 import { readUserFile } from './user-file.ts';
 import { isMapping } from './yaml-documents.ts';
@@ -38,8 +38,6 @@ const KEEPALIVED =
 
 /** @param names of files and built-in topologies. @throws UsageError for a file that is invalid, or of no use */
 export function readClusterFiles(names: readonly string[]): ClusterFiles {
-  const isFile = (name: string): boolean =>
-    !listTopologies().includes(name) && (existsSync(name) || /\.(conf|cfg|sh)$/.test(name));
   const files = [...new Set(names)].filter(isFile).map((file) => ({ file, text: readUserFile(file) }));
   const {
     keepalived = [],
@@ -77,6 +75,13 @@ export function readClusterFiles(names: readonly string[]): ClusterFiles {
   return { topologies, keepalived, scripts, haproxy, kubeVip, k0s, others };
 }
 
+/** A file with the name of a built-in topology wins, unless it is too large for a manifest, as the program kube-vip is. */
+function isFile(name: string): boolean {
+  if (!listTopologies().includes(name)) return existsSync(name) || /\.(conf|cfg|sh)$/.test(name);
+  const found = statSync(name, { throwIfNoEntry: false });
+  return found?.isFile() === true && found.size < 1_000_000;
+}
+
 function syntaxOf({ file, text }: TextFile): 'keepalived' | 'haproxy' | 'scripts' | 'yaml' {
   const lines = text.split('\n').filter((line) => /^\s*[^\s#!]/.test(line));
   if (lines.length === 0) throw new UsageError(`${file} is empty`, { hint: JUDGED_FILES });
@@ -99,7 +104,7 @@ function documentsIn({ file, text }: TextFile): readonly LocatedYaml[] {
     const line = controlLineIn(text);
     if (line !== undefined)
       throw new UsageError(`${file}:${line}: this is a template with conditions or loops`, {
-        hint: 'pass what it renders, such as the output of helm template or the file on a host',
+        hint: RENDER_IT,
       });
     if (/\.(ya?ml|json)$/.test(file) || /^(apiVersion|kind):/m.test(text)) throw thrown;
     return [];

@@ -30,3 +30,5 @@ export function isUnknown(value: unknown): boolean {
 export function controlLineIn(text: string): number | undefined {
   return text.split('\n').findIndex((line) => CONTROL.test(line)) + 1 || undefined;
 }
+
+export const RENDER_IT = 'pass what it renders, such as the output of helm template or the file on a host';

@@ -3,6 +3,9 @@
 import { CONTROL_PLANE } from './control-plane-pods.ts';
 import type { DistributionName, ProcessName } from './description.ts';
 
+/** Of kubeadm. */
+export const ADMIN_CONF = '/etc/kubernetes/admin.conf';
+
 export interface Distribution {
   /** Active units or existing files by which control-plane hosts and workers are recognised. */
   readonly marks: readonly string[];
@@ -138,9 +141,9 @@ export const DISTRIBUTIONS = {
   },
   kubespray: {
     marks: ['/etc/kubernetes/kubelet.env'],
-    kubeconfig: '/etc/kubernetes/admin.conf',
+    kubeconfig: ADMIN_CONF,
   },
-  kubeadm: { marks: ['/etc/kubernetes'], kubeconfig: '/etc/kubernetes/admin.conf' },
+  kubeadm: { marks: ['/etc/kubernetes'], kubeconfig: ADMIN_CONF },
 } as const satisfies Readonly<Record<DistributionName, Distribution>>;
 
 const ROWS: readonly Distribution[] = Object.values(DISTRIBUTIONS);

@@ -34,6 +34,8 @@ export interface VrrpInstance {
   readonly ignoredChecks?: readonly IgnoredCheck[];
   /** Whether included files could not be read, so that settings may be missing. The virtual router ID is 0 if it is one of them. */
   readonly incomplete?: boolean;
+  /** Of a template: the settings whose values are unknown. */
+  readonly placeholders?: readonly string[];
   /** Whether keepalived balances the VIP over servers that it checks itself (virtual_server). */
   readonly balances?: boolean;
 }
@@ -157,7 +159,7 @@ export function electMaster(instances: readonly VrrpInstance[]): VrrpInstance | 
 
 /** The address that breaks ties. */
 export function advertAddress({ sourceAddress, address }: VrrpInstance): string {
-  return sourceAddress ?? address;
+  return sourceAddress !== undefined && ipaddr.isValid(sourceAddress) ? sourceAddress : address;
 }
 
 /** The formula as text, for reports. */

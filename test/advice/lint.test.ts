@@ -1,7 +1,7 @@
 // Files as people keep them (fixtures/user-files/lint), and what lint and predict have to say about them.
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import { lint } from '../../harness/advise/lint-files.ts';
 import { ROOT } from '../support/manual.ts';
 import {
@@ -13,6 +13,7 @@ import {
   POD,
   times,
   variable,
+  VIP,
   written,
 } from './files.ts';
 
@@ -101,6 +102,14 @@ test.each([
     'what /opt/check.sh checks',
     true,
   ],
+  ...['${PRIORITY}', '$PRIORITY', '{{ priority | default("100") }}', '<the priority>', 'K8S_PRIORITY'].map(
+    (one): [string, string, string, boolean] => [
+      one,
+      edited(KEEPALIVED, '100', one, 'BACKUP', 'MASTER', VIP, one),
+      'placeholders for priority, virtual_ipaddress',
+      true,
+    ],
+  ),
   ['a missing ConfigMap', FROM_MAP, 'ConfigMap vip', false],
   ['a kube-vip for Services', edited(POD, 'cp_enable', 'svc_enable'), 'only for Services', false],
   ['a keepalived.conf without instances', 'global_defs {\n}\n', 'no vrrp_instance', false],
@@ -117,6 +126,12 @@ const SHORT = edited(POD, times(18, 8, 1), '', 'v1.2.3', 'v0.8.2');
 
 test.each<[string, Record<string, string>]>([
   ['the defaults of an older version', { 'pod.yaml': SHORT }],
+  [
+    'a command',
+    {
+      'init.yaml': `runcmd:\n- ctr run kube-vip:v0.9.2 vip /kube-vip manifest pod --interface $(ip route | cut -f 5) --arp --controlplane --address ${VIP} > pod.yaml`,
+    },
+  ],
   ['an encoded file', { 'init.yaml': `write_files: [{ encoding: b64, content: ${btoa(SHORT)} }]` }],
   [
     'a variable that overrides its flag',
@@ -156,4 +171,31 @@ test('a template with conditions is refused at its line', () => {
   expect(() => findingsIn({ 'pod.yaml.j2': edited(POD, 'spec:\n', 'spec:\n{% if arp %}\n') })).toThrow(
     'pod.yaml.j2:3: this is a template',
   );
+});
+
+test('placeholders for addresses do not hide a weight that is too small', () => {
+  const one = edited(KEEPALIVED, VIP, '${VIP}', 'advert_int', 'unicast_src_ip <own>\n  advert_int');
+  expect(findingsIn({ 'a.conf': one, 'b.conf': edited(one, '100', '50') })).toMatchObject([
+    { id: 'weight-too-small' },
+  ]);
+});
+
+test('a file with the name of a built-in topology is read', () => {
+  const [[path = ''], before] = [written({ 'kube-vip': SHORT }), process.cwd()];
+  process.chdir(dirname(path));
+  onTestFinished(() => process.chdir(before));
+  expect(lint(['kube-vip'])[0]?.checked).toEqual([expect.stringContaining('kube-vip v0.8.2')]);
+});
+
+test('a DaemonSet that uses the Service can give the VIP to a worker', () => {
+  const anywhere = DAEMON_SET.replace('KUBERNETES_SERVICE_HOST', 'other');
+  const consequences = (text: string): string =>
+    findingsIn({ 'set.yaml': text })
+      .map((one) => one.consequence)
+      .join();
+  expect(consequences(anywhere)).toContain('a worker');
+  expect(
+    consequences(edited(anywhere, 'containers:', 'nodeSelector: { role: cp }\n      containers:')),
+  ).not.toContain('a worker');
+  expect(consequences(edited(anywhere, 'v1.2.3', 'v0.3.7'))).toBe('');
 });

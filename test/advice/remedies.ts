@@ -136,6 +136,13 @@ export const OF_KEEPALIVED = [
       '-f -k -m 1 https://127.0.0.1:6443/healthz',
     ],
     ['check-reversed', 'remove reverse', '-20', '-20 reverse'],
+    [
+      'check-proves-little',
+      'curl -fsk -m 1 https://127.0.0.1:6443/readyz',
+      `curl ${CURL}`,
+      'pgrep kube-apiserver',
+    ],
+    ['check-notices-late', 'set fall 3', 'interval 2', 'interval 2\n  fall 10', 'interval 2\n  fall 3'],
     ['check-may-hang', 'add -m 1', '-m 1', ''],
     ['check-without-weight', 'set a negative weight', 'weight -20', ''],
     ['check-ignored', 'in front of', KEEPALIVED, `${INSTANCE}${SCRIPT}`],

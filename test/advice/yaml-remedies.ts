@@ -140,6 +140,13 @@ export const OF_CLUSTERS = [
   ),
   ...inFile('k0sctl.yaml', K0SCTL, [
     ['k0s-workers-use-one-controller', 'enabled to true', '{ enabled: true }', '{}'],
+    [
+      'k0s-one-address',
+      'spec.api.address to ""',
+      '{}',
+      `{ address: ${HOST} }`,
+      `{ address: "", sans: [${HOST}] }`,
+    ],
     ['k0s-sqlite', 'to etcd', 'etcd', 'kine'],
     ['k0s-does-not-start', '1 to 8 characters', 'secret', 'much-too-long'],
     ['k0s-does-not-start', 'prefix length', '/24', ''],

@@ -4,6 +4,7 @@ import type { LintFinding } from '../../model/finding.ts';
 import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
 import { readChecks } from './keepalived-checks.ts';
 import type { ReadInclude } from './keepalived-lines.ts';
+import { markedLine, withoutPlaceholders } from './keepalived-placeholders.ts';
 import { fail, type Remark, Settings, valueOf } from './keepalived-settings.ts';
 import { withSyncGroups } from './keepalived-sync-groups.ts';
 import { type ConfBlocks, type ConfNode, parseBlocks } from './keepalived-syntax.ts';
@@ -18,6 +19,8 @@ export interface ConfSource {
   readonly file: string;
   /** What "@ID" lines are compared with; by default the short host name. */
   readonly configId?: string;
+  /** Placeholders then stand for unknown values. On a host they are mistakes. */
+  readonly mayBeTemplate?: true;
   /** Without it, included files are not read. */
   readonly readInclude?: ReadInclude;
   /** The content of the script file that the command of a check runs. */
@@ -43,8 +46,14 @@ export function parseKeepalivedConf(text: string, source: ConfSource): VrrpInsta
 /** @throws UsageError as parseKeepalivedConf does */
 export function readKeepalivedConf(text: string, source: ConfSource): KeepalivedConf {
   const [shortName = ''] = source.host.split('.');
-  const blocks = parseBlocks(text, source.file, { configId: shortName, ...source });
-  const { nodes } = blocks;
+  const blocks = parseBlocks(
+    text,
+    source.file,
+    { configId: shortName, ...source },
+    source.mayBeTemplate && markedLine,
+  );
+  const open = new Set<string>();
+  const nodes = source.mayBeTemplate ? withoutPlaceholders(blocks.nodes, open) : blocks.nodes;
   for (const node of nodes) if (node.keyword === 'vrrp_script') valueOf(node);
   const [first] = nodes;
   if (first && !nodes.some(({ keyword }) => BLOCKS.test(keyword))) {
@@ -65,7 +74,7 @@ export function readKeepalivedConf(text: string, source: ConfSource): Keepalived
   );
   return {
     instances: withSyncGroups(instances, unique(nodes, 'vrrp_sync_group', remark), nodes, remark).map((one) =>
-      withScripts(one, source),
+      withScripts(open.size > 0 ? { ...one, placeholders: [...open] } : one, source),
     ),
     findings,
     places: new Map(places.toReversed()),
@@ -211,7 +220,7 @@ function balances(virtualAddresses: readonly string[], nodes: readonly ConfNode[
   return nodes.some(
     ({ keyword, words: [target = ''], children }) =>
       keyword === 'virtual_server' &&
-      (target === 'fwmark' || target === 'group' || addresses.includes(target)) &&
+      (target === 'fwmark' || target === 'group' || addresses.length === 0 || addresses.includes(target)) &&
       children.some((server) => server.keyword === 'real_server' && server.children.some(isHealthCheck)),
   );
 }

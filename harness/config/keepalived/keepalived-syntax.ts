@@ -1,5 +1,6 @@
 // The syntax of keepalived.conf: a keyword with words on one line, and blocks in braces, nested to any depth.
 import { UsageError } from '../../util/errors.ts';
+import { RENDER_IT } from '../placeholders.ts';
 import { type ConfLine, type ConfPlace, type ExpandOptions, expandConf } from './keepalived-lines.ts';
 
 export interface ConfNode extends ConfPlace {
@@ -27,18 +28,25 @@ export interface ConfBlocks {
 const TOKEN = /"([^"]*)"|(")|(\$\{\w*\}|\{\{.*?\}\}|\{%.*?%\})|[{}]|(?:[^\s"{}$]|\$(?!\{))+|\$/g;
 
 /** @throws UsageError "<file>:<line>: …" for an open quote, and for placeholders of templates */
-export function parseBlocks(text: string, file: string, options: ExpandOptions): ConfBlocks {
+export function parseBlocks(
+  text: string,
+  file: string,
+  options: ExpandOptions,
+  prepare = (line: string) => line,
+): ConfBlocks {
   const { lines, unread } = expandConf(text, file, options);
   const roots: OpenNode[] = [];
   const open: OpenNode[] = [];
   const strayBraces: ConfPlace[] = [];
   for (const line of lines) {
     const place = { file: line.file, line: line.line };
-    const fail = (problem: string): UsageError => new UsageError(`${line.file}:${line.line}: ${problem}`);
+    const fail = (problem: string, more = {}): UsageError =>
+      new UsageError(`${line.file}:${line.line}: ${problem}`, more);
     let node: OpenNode | undefined;
-    for (const [token, string, openQuote, placeholder] of line.text.matchAll(TOKEN)) {
+    for (const [token, string, openQuote, placeholder] of prepare(line.text).matchAll(TOKEN)) {
       if (openQuote !== undefined) throw fail('expected a closing quote');
-      if (placeholder !== undefined) throw fail(`expected a value, found the placeholder ${placeholder}`);
+      if (placeholder !== undefined)
+        throw fail(`expected a value, found the placeholder ${placeholder}`, { hint: RENDER_IT });
       const siblings = open.at(-1)?.children ?? roots;
       if (token === '{') {
         // The brace may be on the line after its keyword.

@@ -1,6 +1,6 @@
 // Through which apiserver kube-vip renews its lease (kube-vip, pkg/manager/manager.go). Only that of its own host is right.
 import type { DistributionName } from '../../model/description.ts';
-import { distributionNamedIn } from '../../model/distributions.ts';
+import { ADMIN_CONF, distributionNamedIn } from '../../model/distributions.ts';
 import { isKubeVipFrom, kubeVipVersion } from '../../model/kube-vip.ts';
 import { type KubeVipManifest, OWN_HOST } from './manifests.ts';
 import { isOn, type KubeVipSettings, vipIn } from './settings.ts';
@@ -18,7 +18,6 @@ export interface ApiWay {
   readonly because: string;
 }
 
-const ADMIN_CONF = '/etc/kubernetes/admin.conf';
 const HOME_CONFS = ['/.kube/config', '/root/.kube/config'];
 /** Of the load balancer on each node of Talos. */
 const KUBE_PRISM_PORT = '7445';
@@ -62,6 +61,8 @@ function withServiceAccount(manifest: KubeVipManifest): ApiWay {
   const { [variable]: host, KUBERNETES_SERVICE_PORT: port } = manifest.settings;
   const because = `${variable} is ${host ?? 'not set'}`;
   if (manifest.isStatic) return { through: 'nothing', variable, because };
+  if (isKubeVipFrom(manifest.image, '0.4') === false)
+    return { through: 'own host', variable, because: 'before v0.4 it uses the name of its host' };
   return {
     through: host === undefined || port === KUBE_PRISM_PORT ? 'service' : wayTo(host, manifest),
     variable,

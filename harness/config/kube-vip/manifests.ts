@@ -1,6 +1,7 @@
 // Finds kube-vip wherever people keep it: in pods and their templates, lists, values of its Helm chart, and in files that other files
 // contain, as in Cluster API.
 import { posix } from 'node:path';
+import { ADMIN_CONF } from '../../model/distributions.ts';
 import { LocatedYaml, valueAt } from '../located-yaml.ts';
 import { unknownValue, withMarkedPlaceholders } from '../placeholders.ts';
 import { isMapping, parseYaml } from '../yaml-documents.ts';
@@ -21,6 +22,8 @@ export interface KubeVipManifest {
   readonly aliases: Readonly<Record<string, string>>;
   /** A pod without a service account, of which each host has its own file. */
   readonly isStatic: boolean;
+  /** Nothing keeps it off workers. */
+  readonly isOnEveryNode: boolean;
 }
 
 /** Stands for the address or name of the pod's own host. */
@@ -68,7 +71,7 @@ export function kubeVipManifestsIn(files: readonly YamlFile[]): {
     return sops ? undefined : { ...Object.fromEntries(entries), ...textsOf(stringData) };
   };
   const manifests = all.flatMap(({ file, found }) =>
-    [...ofPod(found, dataOf), ...ofValues(found, dataOf)].map((one) => ({
+    [...ofPod(found, dataOf), ...ofValues(found, dataOf), ...ofCommands(found)].map((one) => ({
       file,
       line: found.line(),
       ...one,
@@ -175,6 +178,32 @@ function ofValues({ value, path, object }: Found, dataOf: DataOf): readonly Desc
   return [{ ...one, unread, ...((isGeneral || hasMore) && { mounts: undefined }) }];
 }
 
+/** The static pod that "kube-vip manifest pod" prints, as cloud-init and Cluster API run it. */
+function ofCommands({ value }: Found): readonly Described[] {
+  const script = Object.values(value)
+    .flat()
+    .map(textOf)
+    .join('\n')
+    .replaceAll(/\\\n|\$\([^()\n]*\)/g, (one) => (one === '\\\n' ? ' ' : unknownValue('command')));
+  const [, flags] = /^[^#\n]*kube-vip\S* manifest pod ([^|>;&\n]*)/m.exec(script) ?? [];
+  if (flags === undefined) return [];
+  const { k8s_config_file: conf = ADMIN_CONF, ...settings } = kubeVipSettings(
+    flags.replaceAll(/["']/g, '').split(/\s+/),
+    {},
+  );
+  return [
+    {
+      ...{ image: /kube-vip:[\w.-]+/.exec(script)?.[0] ?? 'kube-vip', settings, unread: [], unquoted: [] },
+      ...{
+        mounts: { [ADMIN_CONF]: conf },
+        aliases: { kubernetes: '127.0.0.1' },
+        isStatic: true,
+        isOnEveryNode: false,
+      },
+    },
+  ];
+}
+
 function described(pod: Mapping, container: Mapping, dataOf: DataOf): Described {
   const { env, unread } = environmentOf(container, dataOf);
   const words = [container['command'], container['args']].flat().map((word) => expanded(textOf(word), env));
@@ -191,6 +220,9 @@ function described(pod: Mapping, container: Mapping, dataOf: DataOf): Described 
     settings['config_file'] ?? (words.includes('start') ? 'the configuration of "kube-vip start"' : []);
   return {
     ...{ image: textOf(container['image']), settings, unquoted: [], isStatic: false },
+    isOnEveryNode: ['nodeSelector', 'affinity', 'nodeName'].every(
+      (key) => Object.keys(pod[key] ?? {}).length === 0,
+    ),
     unread: unread.concat(configuration),
     mounts: Object.fromEntries(mounts),
     aliases: Object.fromEntries(aliases),

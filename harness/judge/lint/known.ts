@@ -56,3 +56,6 @@ export function isPublicPath(path: string): boolean {
 }
 
 export const IS_HEALTH_PUBLIC = `whether the apiservers answer health checks without credentials; ${CLOSED_NAMES} do not`;
+
+/** Of a check. The lease of controller-manager and scheduler: until then, none of them has to be replaced. */
+export const SLOW_CHECK_MS = 15_000;

@@ -2,10 +2,11 @@
 import { servesApi } from '../../config/haproxy/api-backends.ts';
 import { type Backend, parseHaproxyCfg } from '../../config/haproxy/haproxy-cfg.ts';
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
+import { controlLineIn } from '../../config/placeholders.ts';
 import type { LintFinding } from '../../model/finding.ts';
 import type { FileReading } from '../../model/lint.ts';
 import { count } from '../../util/text.ts';
-import { IS_HEALTH_PUBLIC, type Known, withCondition } from './known.ts';
+import { IS_HEALTH_PUBLIC, type Known, SLOW_CHECK_MS, withCondition } from './known.ts';
 import { HAPROXY_CERTIFICATE, hasCredentials, lintHealthCheck } from './lint-health-check.ts';
 import type { ConfFile } from './lint-keepalived.ts';
 import { CURL_CERTIFICATE } from './lint-requests.ts';
@@ -15,8 +16,6 @@ export interface CfgFile {
   readonly text: string;
 }
 
-/** The lease of controller-manager and scheduler: until then, none of them has to be replaced. */
-const SLOW_MS = 15_000;
 /** Clients of Kubernetes ask idle connections for a sign of life after this time (client-go, HTTP2_READ_IDLE_TIMEOUT_SECONDS). */
 const KEEPALIVE_MS = 30_000;
 
@@ -32,6 +31,9 @@ export function lintHaproxyFiles(
     const serving = backends.filter(servesApi);
     if (serving.length === 0) notChecked.push(`no backend in ${file} serves the Kubernetes API`);
     else read.push(file);
+    const control = controlLineIn(text);
+    if (control !== undefined)
+      notChecked.push(`${file}:${control}: the conditions and loops of this template`);
     for (const backend of serving) {
       const { name, line, servers, check } = backend;
       checked.push(
@@ -124,8 +126,8 @@ function lintNotice({ name, check, servers }: Backend): Finding[] {
   const findings: Finding[] = [];
   const silentMs = Math.max(...servers.map((server) => server.silentMs));
   const hungMs = check.kind === 'http' ? Math.max(...servers.map((server) => server.hungMs)) : silentMs;
-  if (Math.max(silentMs, hungMs) > SLOW_MS) {
-    const isSilentSlow = silentMs > SLOW_MS;
+  if (Math.max(silentMs, hungMs) > SLOW_CHECK_MS) {
+    const isSilentSlow = silentMs > SLOW_CHECK_MS;
     findings.push({
       id: 'balancer-notices-late',
       severity: isSilentSlow ? 'weakness' : 'note',

@@ -17,6 +17,8 @@ import { lintPeers } from './lint-peers.ts';
 
 type Finding = Omit<LintFinding, 'where'>;
 
+const OWN_ADDRESS = 'set spec.api.address to "", so that each controller uses its own';
+
 /** @param configs one for each controller, or one for all */
 export function lintK0s(configs: readonly K0sConfig[]): FileReading {
   const ofControllers = configs.filter(({ hosts }) => !hosts);
@@ -78,7 +80,8 @@ function lintController(config: K0sConfig): readonly Finding[] {
       what: 'neither spec.api.externalAddress nor nodeLocalLoadBalancing is set',
       consequence:
         'each worker uses only the controller through which it joined, and becomes NotReady when that fails',
-      remedy: 'set spec.network.nodeLocalLoadBalancing.enabled to true, and restart the workers',
+      remedy:
+        'with k0s v1.26 or newer, set spec.network.nodeLocalLoadBalancing.enabled to true, and restart the workers',
     });
   }
   if (storage?.type === 'kine' && /^(sqlite:|$)/.test(storage.kine?.dataSource ?? '')) {
@@ -140,11 +143,7 @@ function lintVrrp(config: K0sConfig): readonly Finding[] {
         }));
     },
   );
-  const address = config.spec?.api?.address;
-  if (
-    !instances.some(({ virtualAddresses }) => virtualAddresses.some((one) => one.split('/')[0] === address))
-  )
-    return refused;
+  if (!hasVipAsAddress(config)) return refused;
   return [
     ...refused,
     {
@@ -152,10 +151,14 @@ function lintVrrp(config: K0sConfig): readonly Finding[] {
       what: 'spec.api.address is the VIP',
       consequence:
         'all controllers announce one address, so load balancers and konnectivity find only one of them',
-      remedy:
-        'set spec.api.address to "", so that each controller uses its own, and list the VIP in spec.api.sans',
+      remedy: `${OWN_ADDRESS}, and list the VIP in spec.api.sans`,
     },
   ];
+}
+
+function hasVipAsAddress(config: K0sConfig): boolean {
+  const vips = k0sInstances(config, '').flatMap(({ virtualAddresses }) => virtualAddresses);
+  return vips.some((one) => one.split('/')[0] === config.spec?.api?.address);
 }
 
 /** What follows from the hosts of k0sctl. */
@@ -178,6 +181,14 @@ function lintHosts(config: K0sConfig): readonly Finding[] {
       what: 'spec.api.externalAddress is the address of one controller',
       consequence: 'all workers lose the API with that controller',
       remedy: 'set it to a load balancer that leads to ports 6443, 8132 and 9443 of all controllers',
+    });
+  }
+  if (ipaddr.isValid(api?.address ?? '') && !hasVipAsAddress(config)) {
+    findings.push({
+      ...{ id: 'k0s-one-address', severity: 'weakness' },
+      what: 'all controllers get the same spec.api.address, which only older releases of k0sctl replace',
+      consequence: 'their own programs and checks then depend on that address',
+      remedy: `${OWN_ADDRESS}, and list the present one in spec.api.sans`,
     });
   }
   if (vrrpInstances?.some(({ unicastSourceIP }) => unicastSourceIP)) {

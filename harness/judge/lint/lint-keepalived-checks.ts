@@ -9,7 +9,7 @@ import {
   type VrrpInstance,
 } from '../../model/vrrp.ts';
 import { type Candidate, electHolders, requestsOf } from '../expectations/election.ts';
-import { type Known, withCondition } from './known.ts';
+import { type Known, SLOW_CHECK_MS, withCondition } from './known.ts';
 import { CURL_CERTIFICATE, lintRequests } from './lint-requests.ts';
 
 /** Where a finding about an instance, or about a script that it tracks, is located. */
@@ -23,7 +23,7 @@ export function lintScript(script: TrackScript, instance: VrrpInstance, known: K
   const { name, intervalS, timeoutS, weight, reverse = false } = script;
   const requests = requestsOf(script);
   const asksForHealth = requests.some((request) => HEALTH_REQUEST.test(request));
-  const findings = [...lintRequests(script, known)];
+  const findings = [...lintRequests(script, known), ...lintDepth(script, known), ...lintSpeed(script)];
   const found = (finding: Finding): number => findings.push(finding);
   if (asksForHealth && requests.some((request) => /(127\.0\.0\.1|localhost):8080\b/.test(request))) {
     found({
@@ -57,7 +57,7 @@ export function lintScript(script: TrackScript, instance: VrrpInstance, known: K
     });
   }
   // Checks of a process or port only fail on one host at a time.
-  const willAsk = findings.some(({ id }) => id === 'check-ignores-errors' || id === 'check-refused');
+  const willAsk = findings.some(({ id }) => /^check-(ignores-errors|refused|proves-little)$/.test(id));
   if (weight === 0 && (asksForHealth || willAsk) && wouldUseWeight(instance)) {
     found({
       id: 'check-without-weight',
@@ -69,6 +69,46 @@ export function lintScript(script: TrackScript, instance: VrrpInstance, known: K
     });
   }
   return findings;
+}
+
+/** A load balancer may listen on the apiserver's port, and needs no deeper check. */
+function lintDepth({ name, command, content = '' }: TrackScript, known: Known): Finding[] {
+  const text = `${name}\n${command}\n${content}`.replaceAll(/^[ \t]*#.*/gm, '');
+  if (/curl|wget|kubectl|healthz|readyz|livez|haproxy|nginx/i.test(text)) return [];
+  const isProcess = /\b(ps|pgrep|pidof|killall|pkill|systemctl)\b.*apiserver/.test(text);
+  if (!isProcess && !/\b(ss|netstat|lsof|nc|ncat|nmap|dev\/tcp)\b.*\b6443\b/.test(text)) return [];
+  const remedy = `${isProcess ? '' : 'if an apiserver listens there, '}let it run curl -fsk -m 1 https://127.0.0.1:6443/readyz, or with the address and port of that apiserver`;
+  return [
+    {
+      id: 'check-proves-little',
+      severity: isProcess ? 'weakness' : 'note',
+      what: `vrrp_script ${name} only looks for ${isProcess ? "the apiserver's process" : 'an open port'}`,
+      consequence: 'an apiserver that hangs or has lost etcd keeps the VIP',
+      remedy: withCondition(
+        /(stop|kill\w*) +keepalived|keepalived +stop/.test(text)
+          ? `${remedy}, and exit with 1 instead of stopping keepalived, with a weight that moves the VIP`
+          : remedy,
+        CURL_CERTIFICATE,
+        known,
+      ),
+    },
+  ];
+}
+
+function lintSpeed({ name, intervalS, fall }: TrackScript): Finding[] {
+  if (1000 * intervalS * fall <= SLOW_CHECK_MS) return [];
+  return [
+    {
+      id: 'check-notices-late',
+      severity: 'weakness',
+      what: `vrrp_script ${name} notices a failure after up to ${intervalS * fall} s (interval ${intervalS}, fall ${fall})`,
+      consequence: 'until then, the VIP stays on a host that does not serve clients',
+      remedy:
+        intervalS <= 3
+          ? 'set fall 3'
+          : 'set interval 3 and fall 3, if the check takes less than 3 s on a healthy host',
+    },
+  ];
 }
 
 /** Otherwise a check with a weight would no longer move the VIP. */

@@ -59,10 +59,14 @@ export function lintInstances(
       ),
     ]),
     ...lintPeers(instances, placeOf),
-    ...virtualRouters(instances.filter(({ incomplete = false }) => !incomplete)).flatMap((peers) =>
-      lintWeights(peers, placeOf),
-    ),
+    ...virtualRouters(instances.filter(isElectionKnown)).flatMap((peers) => lintWeights(peers, placeOf)),
   ];
+}
+
+function isElectionKnown({ incomplete = false, placeholders = [] }: VrrpInstance): boolean {
+  return (
+    !incomplete && !['priority', 'weight', 'virtual_router_id'].some((one) => placeholders.includes(one))
+  );
 }
 
 function lintInstance(
@@ -84,7 +88,7 @@ function lintInstance(
       remedy: `remove ${dropsPackets}`,
     });
   }
-  // k0s writes the file anew at each start, and checks the apiservers in its own proxy.
+  // k0s writes the file at each start, and checks the apiservers in its own proxy.
   if (incomplete || name.startsWith('k0s-vip-')) return findings;
   // keepalived.conf(5): "garp_master_refresh"; vrrp_state_master_rx sends none when a lower advert has been heard.
   if (garpMasterRefreshS === 0) {
@@ -101,9 +105,10 @@ function lintInstance(
       id: 'no-check',
       severity: 'weakness',
       what: `vrrp_instance ${name} has no check script`,
-      consequence: 'the VIP stays on a host whose apiserver is down, as long as keepalived is running there',
+      consequence:
+        'the VIP stays on a host whose apiserver or load balancer is down, as long as keepalived is running there',
       remedy: withCondition(
-        'add a vrrp_script that checks the apiserver, and list it in track_script',
+        'add a vrrp_script that checks what serves this VIP on its host (the apiserver, or the load balancer), and list it in track_script',
         CURL_CERTIFICATE,
         known,
       ),

@@ -76,9 +76,20 @@ function lintElection(
       `etcd's election timeout: vip_renewdeadline ${renewDeadlineS} is enough for its default of 1 s, but not for the 5 s of RKE2, k3s and kubespray`,
     );
   return [
-    ...lintWay(way, where, { ...known, port: Number(settings['port']) || API_PORT }),
+    ...lintWay(way, where, { ...known, port: Number(settings['port']) || API_PORT }).map((one) =>
+      manifest.isOnEveryNode ? alsoOnWorkers(one) : one,
+    ),
     ...(isSure ? first : []),
   ];
+}
+
+function alsoOnWorkers(finding: LintFinding): LintFinding {
+  if (finding.id !== 'kube-vip-keeps-lease') return finding;
+  return {
+    ...finding,
+    consequence: `${finding.consequence}; without nodeSelector and affinity, a worker can take it too`,
+    remedy: `give it a nodeSelector for the control-plane nodes, and ${finding.remedy}`,
+  };
 }
 
 function lintAnnouncement(manifest: KubeVipManifest, where: string, known: Known): readonly LintFinding[] {
@@ -119,7 +130,7 @@ function unchecked(where: string, { isHealthPublic }: Known, port: number): Lint
     ...{ id: 'kube-vip-announces-unchecked', severity: 'weakness', where },
     what: `kube-vip announces the VIP by BGP without checking the apiserver (${CHECK}_address is not set)`,
     consequence: 'routers send a part of all clients to an apiserver that has failed or is still starting',
-    remedy: `${first}with kube-vip v1.2 or newer and the host alias kubernetes for 127.0.0.1, set ${CHECK}_address=https://kubernetes:${port}/livez, and ${MOUNT_CA}`,
+    remedy: `${first}with kube-vip v1.2 or newer (which needs vip_subnet beside vip_address) and the host alias kubernetes for 127.0.0.1, set ${CHECK}_address=https://kubernetes:${port}/livez, and ${MOUNT_CA}`,
   };
 }
 

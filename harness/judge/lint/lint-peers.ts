@@ -25,7 +25,7 @@ export function virtualRouters(instances: Peers): readonly Peers[] {
 }
 
 export function lintPeers(all: Peers, placeOf: (instance: VrrpInstance) => string): LintFinding[] {
-  const instances = all.filter(({ incomplete = false }) => !incomplete);
+  const instances = all.filter(({ incomplete = false, placeholders }) => !incomplete && !placeholders);
   const findings: LintFinding[] = [];
   const found: Found = (peers, finding) => {
     const where = [...new Set(peers.map((peer) => placeOf(peer)))].join(', ');

@@ -2,6 +2,7 @@
 import type { Host, RunOptions, RunResult } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { ADMIN_CONF } from '../../model/distributions.ts';
 import { preferredHolder } from '../../model/facts.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import type { Profile } from '../images/profiles/profile.ts';
@@ -50,6 +51,6 @@ export async function kubectl(
   words: readonly string[],
   options: RunOptions = {},
 ): Promise<RunResult> {
-  const argv = ['kubectl', '--kubeconfig', '/etc/kubernetes/admin.conf', ...words];
+  const argv = ['kubectl', '--kubeconfig', ADMIN_CONF, ...words];
   return initMaster(context).run(argv, { timeoutMs: 120_000, signal: context.signal, ...options });
 }

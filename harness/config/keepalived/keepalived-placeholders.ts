@@ -1,0 +1,47 @@
+// Lets lint judge a keepalived.conf in which some values are still to be filled in.
+import { controlLineIn, isUnknown, unknownValue } from '../placeholders.ts';
+import type { ConfNode } from './keepalived-syntax.ts';
+
+/** Or a quoted command, whose variables are those of its shell. */
+const PLACEHOLDER = /\$?\{\{.*?\}\}|\$\{[^{}]*\}|<[^<>]+>|"[^"]*"/g;
+/** As people name what sed replaces: K8S_VIP, __priority__, %VIP%, [VIP]. */
+const FOR_SED =
+  /^(?!(MASTER|BACKUP|SLAVE|PASS|AH)$)([A-Z][A-Z\d_-]{2,}|[_%@[]+[A-Za-z][\w-]*[_%@\]]+)(\/\d+)?$/;
+
+/** Values with which no rule objects. Without one, the setting is left out. */
+const HARMLESS: Readonly<Record<string, string | undefined>> = {
+  ...{ priority: '100', virtual_router_id: '1', weight: '-253', state: 'BACKUP' },
+  ...{ garp_master_refresh: '10', vrrp_garp_master_refresh: '10' },
+};
+const LEFT_OUT =
+  /^(advert_int|interval|timeout|fall|rise|preempt_delay|(vrrp_)?version|auth_type|\w+cast_src_ip)$/;
+const LISTS = ['virtual_ipaddress', 'unicast_peer'];
+
+/** So that each is one word, without braces. */
+export function markedLine(text: string): string {
+  if (controlLineIn(text) !== undefined) return text;
+  return text.replaceAll(PLACEHOLDER, (one) =>
+    one.startsWith('"') ? one : unknownValue(/\w[\w.-]*/.exec(one)?.[0] ?? ''),
+  );
+}
+
+/** @param open gets the keywords whose values are unknown */
+export function withoutPlaceholders(
+  nodes: readonly ConfNode[],
+  open: Set<string>,
+  block = '',
+): readonly ConfNode[] {
+  return nodes.flatMap((node): ConfNode[] => {
+    const [keyword, value = ''] = LISTS.includes(block)
+      ? [block, node.keyword]
+      : [node.keyword, node.words[0]];
+    const harmless = HARMLESS[keyword];
+    const isJudged = harmless !== undefined || LEFT_OUT.test(keyword) || keyword === block;
+    const isOpen = isJudged
+      ? isUnknown(value) || FOR_SED.test(value)
+      : keyword === 'auth_pass' && isUnknown(value);
+    if (!isOpen) return [{ ...node, children: withoutPlaceholders(node.children, open, keyword) }];
+    open.add(keyword);
+    return harmless === undefined ? [] : [{ ...node, words: [harmless] }];
+  });
+}
