@@ -52,8 +52,9 @@ export async function inspectThroughApi(
   const { checked, needsAccess } = answerCoverage(apiservers);
   coverage.checked.push(...checked);
   coverage.needsAccess.push(...needsAccess);
-  const described = nodes.map(({ metadata, status }) => ({
+  const described = nodes.map(({ metadata, spec, status }) => ({
     name: metadata?.name ?? '',
+    podNetwork: spec?.podCIDR,
     zone: metadata?.labels?.[ZONE],
     addresses: status?.addresses?.map(({ address }) => address) ?? [],
   }));

@@ -46,6 +46,20 @@ export const AFTER_BOOT: Readonly<Record<string, CatalogueEntry>> = {
     finding: ['disk-missing', /cp-c/],
     ...BOOT,
   },
+  'hidden-folder': {
+    what: '/etc/fstab of cp-c would mount an empty folder over the data of etcd',
+    put: { 'cp-c': "add /etc/fstab '/mnt /var/lib/etcd none bind 0 0'" },
+    finding: ['folder-would-be-hidden', /cp-c/],
+    ...BOOT,
+  },
+  'volatile-file': {
+    what: 'kubelet on worker-1 uses a resolv.conf in /run',
+    put: {
+      'worker-1':
+        "add /run/own.conf '# none'; edit /var/lib/kubelet/config.yaml '/^resolvConf/d; /^kind/a resolvConf: /run/own.conf'; restart kubelet",
+    },
+    finding: ['file-not-kept', /kubelet on worker-1/],
+  },
   'deleted-key': {
     what: 'sa.key was deleted on cp-c',
     put: { 'cp-c': 'keep pki/sa.key; rm pki/sa.key' },
@@ -75,6 +89,7 @@ export const AFTER_BOOT: Readonly<Record<string, CatalogueEntry>> = {
     what: 'apiserver.key on cp-c belongs to another certificate',
     put: { 'cp-c': 'keep pki/apiserver.key; openssl genrsa -out pki/apiserver.key' },
     finding: ['would-not-start', /kube-apiserver on cp-c .*apiserver.key/],
+    ...BOOT,
   },
   'broken-manifest': {
     what: 'a manifest on cp-b is no longer YAML',

@@ -210,14 +210,16 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
     ...FAILOVER,
   },
   'large-packets': {
-    what: 'large packets from worker-1 to cp-c are lost',
-    put: { 'cp-c': 'drop INPUT -s $(at worker-1) -m length --length 1400:65535' },
-    finding: ['path-loses-large-packets', /worker-1 and cp-c/],
+    what: 'large packets from worker-1 to cp-b are lost',
+    put: { 'cp-b': 'drop INPUT -s $(at worker-1) -m length --length 1400:65535' },
+    finding: ['path-loses-large-packets', /worker-1 and cp-b/],
+    ...FAILOVER,
   },
   'bind-address': {
-    what: 'the apiserver on cp-c listens only on its own address',
-    put: { 'cp-c': 'flag kube-apiserver bind-address $(at cp-c)' },
-    finding: ['apiserver-address', /cp-c does not listen/],
+    what: 'the apiserver on cp-b listens only on its own address',
+    put: { 'cp-b': 'flag kube-apiserver bind-address $(at cp-b)' },
+    finding: ['apiserver-address', /cp-b does not listen/],
+    ...FAILOVER,
   },
   'fixed-arp': {
     what: 'worker-2 has a permanent ARP entry for the VIP',
@@ -225,11 +227,13 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
       'worker-2': 'ip neighbour change $VIP dev eth0 nud permanent; undo ip neighbour delete $VIP dev eth0',
     },
     finding: ['pinned-to-one-apiserver', /ARP entry on worker-2 .* cp-a/],
+    ...FAILOVER,
   },
   'fixed-route': {
     what: 'cp-c has a route to the VIP through cp-a',
     put: { 'cp-c': 'ip route add $VIP via $(at cp-a); undo ip route delete $VIP' },
     finding: ['pinned-to-one-apiserver', /route on cp-c .* cp-a/],
+    ...FAILOVER,
   },
   'fixed-nat': {
     what: 'worker-1 translates the VIP to cp-a',
@@ -238,26 +242,49 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
         'rule="OUTPUT -t nat -d $VIP -j DNAT --to $(at cp-a)"; iptables -I $rule; undo iptables -D $rule',
     },
     finding: ['pinned-to-one-apiserver', /NAT rule on worker-1 .* cp-a/],
+    ...FAILOVER,
   },
   'vip-device': {
     what: 'cp-b would put the VIP on another interface',
     put: { 'cp-b': 'edit /etc/keepalived/keepalived.conf "s/$VIP.*/& dev lo/"; restart keepalived' },
-    finding: ['standby-unfit', /cp-b .* VIP on lo/],
+    finding: ['vip-on-other-interface', /cp-b .* VIP on lo/],
+    ...FAILOVER,
   },
   'pinned-check': {
     what: 'the check of keepalived on cp-b asks cp-a',
     put: { 'cp-b': 'edit /etc/keepalived/check_apiserver.sh "s/127.0.0.1/$(at cp-a)/g"' },
     finding: ['pinned-to-one-apiserver', /keepalived on cp-b .* cp-a/],
+    ...FAILOVER,
   },
   'pinned-admin': {
     what: 'admin.conf on cp-b names cp-a',
     put: { 'cp-b': 'edit admin.conf "s/$VIP/$(at cp-a)/"' },
     finding: ['pinned-to-one-apiserver', /kubectl on cp-b .* cp-a/],
+    ...FAILOVER,
   },
   'pods-to-standby': {
     what: 'cp-b drops packets from pods to its apiserver',
     put: { 'cp-b': 'drop INPUT -s 10.233.64.0/18 -p tcp --dport 6443' },
     finding: ['path-to-apiserver', /^pods .* on cp-b/],
+    ...FAILOVER,
+  },
+  forwarder: {
+    what: 'a proxy for the API on worker-2 knows only cp-a',
+    put: {
+      'worker-2':
+        'systemd-run --unit forwarder socat TCP-LISTEN:6443,bind=127.0.0.1,fork TCP:$(at cp-a):6443; undo "systemctl stop forwarder; systemctl reset-failed"',
+    },
+    finding: ['pinned-to-one-apiserver', /socat on worker-2 .* cp-a/],
+    ...FAILOVER,
+  },
+  'pod-route': {
+    what: 'cp-c reaches the pods of worker-2 through cp-a',
+    put: {
+      'cp-c':
+        'pods=$(ip route show via $(at worker-2) | cut -d " " -f 1); ip route replace $pods via $(at cp-a); undo ip route replace $pods via $(at worker-2)',
+    },
+    finding: ['pinned-to-one-gateway', /^cp-c .* worker-2 only through cp-a/],
+    scenario: 'isolate-vip-holder',
   },
   ...AFTER_BOOT,
 };
@@ -270,9 +297,11 @@ const TOGETHER = [
   'token-file encryption',
   'standby-login dns pinned-etcd',
   'keepalived-unit swap sysctl disk deleted-key kubelet-flag',
-  'election address standby-check zone large-packets module changed-file manifest-copy',
-  'bind-address kubelet-certificate image hostname broken-manifest',
-  'fixed-arp fixed-route fixed-nat vip-device other-key pinned-check pinned-admin pods-to-standby',
+  'election address standby-check zone module changed-file manifest-copy',
+  'kubelet-certificate volatile-file image hostname broken-manifest',
+  'fixed-arp fixed-route fixed-nat pinned-check pinned-admin forwarder',
+  'pod-route vip-device pods-to-standby large-packets bind-address',
+  'other-key hidden-folder',
 ].map((names) => names.split(' '));
 
 export const ROUNDS: readonly (readonly string[])[] = [

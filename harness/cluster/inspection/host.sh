@@ -2,6 +2,8 @@
 # Functions that read a host for hidden defects, and change nothing; hosts.ts calls them. Each prints facts: a line of fields between tabs.
 # Keys and passwords stay on the host.
 
+LEARNED='proto (bgp|bird|ospf|zebra|[0-9])'
+
 fact() { (IFS=$(printf '\t') && printf '%s\n' "$*"); }
 has() { command -v "$1" > /dev/null; }
 digest() { sha256sum | cut -c 1-12; }
@@ -21,6 +23,17 @@ program() {
 
 is_changed() { [ -n "$started" ] && [ "$(stat -L -c %Y "$1")" -gt "$started" ]; }
 
+# volatile PATH: programs fill their own folders in /run at each start.
+volatile() {
+  case $(readlink -f "$1") in
+    /run/systemd/system/* | /tmp/* | /dev/shm/*) ;;
+    /run/*/*) return 0 ;;
+    /run/*) ;;
+    *) return 0 ;;
+  esac
+  fact volatile "$name" "$1"
+}
+
 # named_file FLAG PATH ROOT ADDRESS
 named_file() {
   file=$3$2
@@ -31,7 +44,9 @@ named_file() {
   ! is_changed "$file" || state=changed
   fact file "$name" "$1" "$2" $state "$(content "$file" | digest)" "$(content -e "s/$4//g" -e "s/$(uname -n)//g" "$file" | digest)" \
     "$(sed -n '/^-----BEGIN CERTIFICATE-----/,/^-----END CERTIFICATE-----/p' "$file" | head -n 200 | tr '\n' '|')"
-  sed -nE 's/^ *(client-certificate|client-key|certificate-authority|clientCAFile): *"?(\/[^" ]+)"? *$/\2/p' "$file" | while read -r inner; do
+  [ ! -e "$2" ] || volatile "$2"
+  sed -nE 's/^ *(client-certificate|client-key|certificate-authority|clientCAFile|resolvConf|tlsCertFile|tlsPrivateKeyFile): *"?(\/[^" ]+)"? *$/\2/p' "$file" | while read -r inner; do
+    volatile "$inner"
     [ -e "$inner" ] || [ -e "$root$inner" ] || fact refused "$name" "$inner" "$2 names it, but it does not exist"
   done
   [ "$1" != kubeconfig ] || kubeconfig "$2" "$file"
@@ -95,6 +110,19 @@ proxy_servers() {
   fact proxy "$name" "$1" "$(content "$1" | grep -w server | grep -vwE 'disabled|down' | grep -oE '[[:alnum:]._-]+:[0-9]+' | xargs)"
 }
 
+# Programs that pass a port on to the servers in their command.
+forwarders() {
+  { pgrep -ax socat; pgrep -ax systemd-socket-; } | grep -iE 'listen|proxyd' | while read -r _ command words; do
+    fact proxy "${command##*/}" "$command" "$(echo "$words" | grep -oE '[[:alnum:]._-]+:[0-9]+( |,|$)' | tr -d , | xargs)"
+  done
+}
+
+# Routes that no routing protocol would replace, and name servers.
+gateways() {
+  ip route show | grep -vE "$LEARNED" | awk '$2 == "via" { to[$1] = to[$1] " " $3 } END { for (one in to) print "gateway\t" one "\t" substr(to[one], 2) }'
+  fact gateway DNS "$(sed -n 's/^nameserver *//p' /etc/resolv.conf | xargs)"
+}
+
 # keepalived_state CONF INTERFACE SCRIPT…: from its log, because running a check script may have effects.
 keepalived_state() {
   [ -n "$pid" ] || return 0
@@ -130,14 +158,14 @@ vip_device() {
   device=$(content "$1" | sed -nE "s|^(.*[{[:space:]])?$3(/[0-9]+)?[[:space:]]([^#!]*[[:space:]])?dev +([^ }]+).*|\4|p" | head -n 1)
   used=$(ip -oneline route get "$3" | sed -n "s/^$3 dev \([^ ]*\).*/\1/p")
   [ -n "$used" ] && [ -n "$2" ] && grep -qwF "$3" "$1" && [ -z "$(ip route show to match "$3" scope link dev "${device:-$2}")" ] || return 0
-  [ "$used" = "${device:-$2}" ] || fact vrrp "it would put the VIP on ${device:-$2}, but the network of the VIP is on $used"
+  [ "$used" = "${device:-$2}" ] || fact vip-device "${device:-$2}" "$used"
 }
 
 # way_to_vip VIP: what leads this host to the same address wherever the VIP is.
 way_to_vip() {
   link=$(ip neighbour show to "$1" nud permanent | sed -n 's/.*lladdr \([^ ]*\).*/\1/p')
   [ -z "$link" ] || fact way 'permanent ARP entry' "$(ip neighbour show | grep -F "$link" | cut -d ' ' -f 1 | xargs)"
-  fact way route "$(ip route show to exact "$1" | grep -vE 'proto (bgp|bird|ospf|zebra|[0-9])' | grep -oE 'via [^ ]+' | cut -c 5- | xargs)"
+  fact way route "$(ip route show to exact "$1" | grep -vE "$LEARNED" | grep -oE 'via [^ ]+' | cut -c 5- | xargs)"
   fact way 'NAT rule' "$(iptables -w 2 -t nat -S OUTPUT | grep -F -- "-d $1/32 " | sed -n 's/.*--to-destination \([^ ]*\).*/\1/p' | xargs)"
 }
 
@@ -157,6 +185,7 @@ unit() {
   program "$1" "$main" > /dev/null
   command=$(property "$1" ExecStart | sed -n 's|^{ path=\(/[^ ]*\).*|\1|p' | head -n 1)
   [ -z "$command" ] || [ -x "$command" ] || fact refused "$1" "$command" 'it is missing, or not executable'
+  for file in $command $(property "$1" EnvironmentFiles,DropInPaths,FragmentPath); do [ ! -f "$file" ] || volatile "$file"; done
   for file in $({ property "$1" EnvironmentFiles && systemctl cat "$1" | sed -n 's|^# /|/|p'; } | grep -oE '^/(etc|var)/[^ ]*'); do
     unknown=
     if [ "$1" = kubelet ] && is_changed "$file" && known=$("/proc/$main/exe" --help); then
@@ -175,7 +204,9 @@ other_units() {
     [ ! -L "$file" ] && [ "$(systemctl is-enabled "$other_unit")" = disabled ] && systemctl is-active --quiet "$other_unit" &&
       ! is_started_by_another "$other_unit" && fact own-unit "$other_unit"
   done
-  [ "$(systemctl is-enabled firewalld)" != enabled ] || systemctl is-active --quiet firewalld || fact firewall firewalld
+  for firewall in firewalld nftables netfilter-persistent iptables; do
+    [ "$(systemctl is-enabled $firewall)" != enabled ] || systemctl is-active --quiet $firewall || fact firewall $firewall
+  done
 }
 
 # images NAME…: those of static pods.
@@ -189,6 +220,7 @@ host_name() {
   case ${written%%.*} in '' | localhost | "${now%%.*}") ;; *) fact hostname "$written" ;; esac
 }
 
+# fstab FOLDER…: those with data of the cluster.
 fstab() {
   content /etc/fstab | while read -r source target type options _; do
     case ,$options, in *,noauto,*) continue ;; esac
@@ -196,9 +228,12 @@ fstab() {
       [ "$(wc -l < /proc/swaps)" -gt 1 ] || [ "$(systemctl is-enabled swap.target)" = masked ] || fact swap "$source"
       continue
     fi
-    case ,$options, in *,nofail,* | *,_netdev,* | *automount,*) continue ;; esac
     ! mountpoint -q "$target" || continue
-    case $source in /dev/*) [ -e "$source" ] ;; *=*) findfs "$(echo "$source" | tr -d '"')" > /dev/null ;; esac || fact disk "$source" "$target"
+    for folder; do
+      case $folder/ in "${target%/}"/*) [ -z "$(ls -A "$folder")" ] || fact hidden "$folder" "$source" ;; esac
+    done
+    case ,$options, in *,nofail,* | *,_netdev,* | *automount,*) continue ;; esac
+    case $source in /[!/]*) [ -e "$source" ] ;; *=*) findfs "$(echo "$source" | tr -d '"')" > /dev/null ;; esac || fact disk "$source" "$target"
   done
 }
 

@@ -4,6 +4,7 @@ import { staticPodPids } from '../../config/static-pods.ts';
 import { parseYaml } from '../../config/yaml-documents.ts';
 import { type Host, shellQuote, YIELD } from '../../hosts/host.ts';
 import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
+import { ADMIN_CONF } from '../../model/distributions.ts';
 import type { FileFacts, HostFact, InspectedHost, ProgramFacts } from '../../model/inspection.ts';
 import { type Description, type ProcessName, vipHosts } from '../../model/description.ts';
 import { endpointPort, hasVipHolder, keepalivedConf, rowOf } from '../../model/facts.ts';
@@ -30,7 +31,6 @@ const KEY_FLAGS = {
   'peer-cert-file': 'peer-key-file',
 };
 const SYSCTLS = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables', 'net.ipv4.ip_nonlocal_bind'];
-const ADMIN_CONF = '/etc/kubernetes/admin.conf';
 const HAPROXY = '/etc/haproxy/haproxy.cfg';
 
 interface Subject {
@@ -139,6 +139,7 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
     survey.units.includes('containerd')
       ? `${about('containerd')}; own_file /etc/containerd/config.toml containerd config dump`
       : '',
+    'forwarders; gateways',
     about('kube-proxy'),
     'own_kubeconfig',
     `program kubectl ''; kubeconfig ${ADMIN_CONF} ${ADMIN_CONF}`,
@@ -163,7 +164,13 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
   return [
     ...survey.units.map((unit) => ['unit', unit]),
     ['other_units', ...survey.units],
-    ['fstab'],
+    [
+      'fstab',
+      '/etc/kubernetes',
+      '/var/lib/kubelet',
+      '/var/lib/containerd',
+      ...(data === undefined ? [] : [data]),
+    ],
     ['host_name'],
     ...(survey.units.includes('containerd') && topology.cluster.runtime === 'containerd'
       ? [['images', ...survey.pods.flatMap(({ images }) => images)]]

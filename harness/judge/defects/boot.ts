@@ -64,6 +64,21 @@ const MEANINGS: Readonly<
     proof,
     remedy: 'keep that folder on a disk that /etc/fstab mounts',
   }),
+  hidden: (host, folder, source) => ({
+    id: 'folder-would-be-hidden',
+    what: `a boot of ${host} would mount something else over ${folder}`,
+    consequence: 'programs do not find their files',
+    proof: `/etc/fstab has ${source} for it, which is not mounted now`,
+    remedy: 'add the option noauto to that line, until the files have been moved',
+  }),
+  volatile: (host, program, file) => ({
+    id: 'file-not-kept',
+    what: `${program} on ${host} uses ${file}, which a boot deletes`,
+    consequence: `${program} lacks it after the next boot, unless a program writes it again`,
+    proof: 'it is in /run, /tmp or /dev/shm',
+    remedy: `keep the file in /etc, and let ${program} use that`,
+    doubt: 'weakness',
+  }),
   sysctl: (host, key, file) => ({
     id: 'sysctl-not-kept',
     what: `${key} is 1 on ${host} only until its next boot`,

@@ -21,6 +21,7 @@ export interface Inspected {
   readonly dnsNodes: readonly string[];
   readonly nodes: readonly {
     readonly name: string;
+    readonly podNetwork?: string | undefined;
     readonly zone: string | undefined;
     readonly addresses: readonly string[];
   }[];

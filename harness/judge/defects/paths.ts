@@ -95,6 +95,7 @@ function meaningOf(
         consequence: 'connections may open and then hang',
         proof: `small pings from ${from} are answered, those of full size are not`,
         remedy: 'give these hosts the MTU that the network between them carries',
+        shows: { when: 'takeover', hosts: [to] },
       };
   }
 }
@@ -106,5 +107,6 @@ function closedForPods(nodes: string, to: string, target: string): Omit<Defect, 
     consequence: 'some of their connections to the API fail, and more after the loss of another apiserver',
     proof: `no connection from a pod to ${target} in two attempts`,
     remedy: `open ${target} for pods: check firewalls, routes and network policies`,
+    shows: { when: 'takeover', hosts: [to] },
   };
 }

@@ -29,6 +29,7 @@ export function pinnedDefects(inspected: Inspected): readonly Defect[] {
   return [
     ...clients.flatMap((user) => pinnedClient(inspected, user)),
     ...pinnedWays(inspected),
+    ...pinnedGateways(inspected),
     ...ownKubeconfig(inspected),
     ...pinnedToMember(inspected),
     ...pinnedDns(inspected),
@@ -118,6 +119,36 @@ function pinnedWays(inspected: Inspected): Defect[] {
         proof: `it leads to ${only.server}`,
         remedy: `if ${host} reaches the VIP without that ${way}, delete it`,
         shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
+      },
+    ];
+  });
+}
+
+/** What a host reaches only through another one that is not its destination. */
+function pinnedGateways(inspected: Inspected): Defect[] {
+  const ownerOf = (address: string): string | undefined =>
+    inspected.topology?.hosts.find((one) => one.address === address)?.name;
+  return factsOf(inspected, 'gateway').flatMap(([host, target = '', addresses = '']): Defect[] => {
+    const through = ownerOf(addresses);
+    const node = inspected.nodes.find(({ podNetwork }) => podNetwork === target)?.name;
+    const other = node ?? ownerOf(target);
+    const goal =
+      other === undefined
+        ? { default: 'other networks', DNS: 'DNS' }[target]
+        : `${node ? 'the pods of ' : ''}${other}`;
+    if (!through || !goal || through === host || (other && namesOf(inspected, other).includes(addresses)))
+      return [];
+    return [
+      {
+        ...{ id: 'pinned-to-one-gateway', severity: 'weakness', where: host },
+        what: `${host} reaches ${goal} only through ${through}`,
+        consequence: `${host} loses ${goal}`,
+        proof:
+          target === 'DNS'
+            ? `/etc/resolv.conf has only ${addresses}`
+            : `ip route: ${target} via ${addresses}`,
+        remedy: `give ${host} a way to ${goal} that does not need ${through}`,
+        shows: { when: 'loss', hosts: [through] },
       },
     ];
   });

@@ -13,6 +13,14 @@ export function standbyDefects(inspected: Inspected): readonly Defect[] {
     ),
     ...withoutElection(inspected),
     ...wrongAddresses(inspected),
+    ...factsOf(inspected, 'vip-device').map(([host, device = '', used = '']): Defect => ({
+      ...{ id: 'vip-on-other-interface', severity: 'weakness', where: host },
+      what: `keepalived on ${host} would put the VIP on ${device}`,
+      consequence: 'clients do not learn where the VIP is',
+      proof: `the network of the VIP is on ${used}`,
+      remedy: `name ${used} for the VIP in keepalived.conf, and reload it`,
+      shows: { when: 'takeover', hosts: [host] },
+    })),
     ...factsOf(inspected, 'vip-rule').map(([host, rule = '']): Defect => ({
       ...{ id: 'vip-blocked', severity: 'weakness', where: host, proof: `iptables ${rule}` },
       what: `the firewall of ${host} rejects clients of the VIP`,
