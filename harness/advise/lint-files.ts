@@ -12,7 +12,7 @@ import {
 } from '../config/keepalived/keepalived-scripts.ts';
 import type { HostLoss } from '../judge/defects/losses.ts';
 import { IS_HEALTH_PUBLIC, type Known, knownFrom, knownOf } from '../judge/lint/known.ts';
-import { lintHaproxyFiles } from '../judge/lint/lint-haproxy.ts';
+import { lintHaproxyFiles, lintLastLine } from '../judge/lint/lint-haproxy.ts';
 import { lintK0s } from '../judge/lint/lint-k0s.ts';
 import { type ConfFile, confsByHost, lintConfFiles } from '../judge/lint/lint-keepalived.ts';
 import { lintLease } from '../judge/lint/lint-kube-vip-lease.ts';
@@ -66,6 +66,7 @@ export function lint(names: readonly string[]): LintReport[] {
         { findings: lintConfFiles(confs, known) },
         ...confs.map((conf) => readingOf(conf, scripts, known)),
         lintHaproxyFiles(haproxy, confs, known),
+        { findings: haproxy.flatMap(lintLastLine) },
         beside,
       ],
     ),
@@ -108,10 +109,11 @@ function confsOf({ keepalived, scripts }: ClusterFiles): readonly ConfFile[] {
   return keepalived.map(({ file, text }) => {
     // Files of several hosts usually have the same name, so the path identifies the host.
     const isAlone = keepalived.filter((one) => basename(one.file) === basename(file)).length === 1;
+    const isShared = keepalived.filter((one) => one.file === file).length > 1;
     return {
       text,
       file,
-      host: isAlone ? basename(file) : file,
+      host: isAlone ? basename(file) : `${file}${isShared ? `:${text.search(/[^\n]/) + 1}` : ''}`,
       address: UNKNOWN_ADDRESS,
       mayBeTemplate: true,
       ...filesAround(file, scripts),

@@ -4,6 +4,7 @@ import { topologySchema } from '../model/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { nearestName } from '../util/suggest.ts';
+import { embeddedFiles } from './embedded-files.ts';
 import { isSectionKeyword, splitWords } from './haproxy/haproxy-syntax.ts';
 import { type K0sConfig, k0sConfigsIn } from './k0s-config.ts';
 import { type KubeVipManifest, kubeVipManifestsIn, type YamlFile } from './kube-vip/manifests.ts';
@@ -39,16 +40,21 @@ const KEEPALIVED =
 /** @param names of files and built-in topologies. @throws UsageError for a file that is invalid, or of no use */
 export function readClusterFiles(names: readonly string[]): ClusterFiles {
   const files = [...new Set(names)].filter(isFile).map((file) => ({ file, text: readUserFile(file) }));
-  const {
-    keepalived = [],
-    haproxy = [],
-    scripts = [],
-    yaml = [],
-  } = Object.fromEntries(groupedBy(files, syntaxOf));
+  const { scripts = [], yaml = [], ...plain } = Object.fromEntries(groupedBy(files, syntaxOf));
   const parsed = yaml.map((one) => ({ ...one, documents: documentsIn(one) }));
+  const embedded = (name: string): readonly TextFile[] =>
+    parsed.flatMap(({ file, documents }) =>
+      documents.flatMap((one) => embeddedFiles(one, name)).map((text) => ({ file, text })),
+    );
+  const keepalived = [...(plain['keepalived'] ?? []), ...embedded('keepalived.conf')];
+  const haproxy = [...(plain['haproxy'] ?? []), ...embedded('haproxy.cfg')];
   const { manifests: kubeVip, used } = kubeVipManifestsIn(parsed);
   const k0s = k0sConfigsIn(parsed);
-  const understood = [...used, ...kubeVip.map(({ file }) => file), ...k0s.flatMap((one) => one.files)];
+  const understood = [
+    ...used,
+    ...[...kubeVip, ...keepalived, ...haproxy].map(({ file }) => file),
+    ...k0s.flatMap((one) => one.files),
+  ];
   const rest = parsed.filter(({ file }) => !understood.includes(file));
   const others = rest.flatMap(({ file, text, documents }) => {
     const other = otherFile(
@@ -112,7 +118,7 @@ function documentsIn({ file, text }: TextFile): readonly LocatedYaml[] {
 }
 
 /** Only a file whose keys are mostly those of a topology, or nearly so, gets the errors of one. */
-function topologyIn({ file, text, documents }: TextFile & YamlFile): Plan {
+function topologyIn({ file, text, documents }: YamlFile): Plan {
   const known = Object.keys(topologySchema.shape);
   const keys = documents.flatMap(({ value }) => (isMapping(value) ? Object.keys(value) : []));
   const own = keys.filter((key) => known.includes(key) || nearestName(key, known) !== undefined);

@@ -47,7 +47,15 @@ const spec = mapping({
   }),
 });
 
-const reached = mapping({ address: text.nullish() });
+/** k0sctl refuses a key of the host that is indented too far. */
+const ofHost = z.never({ error: 'this key one level higher, beside ssh' }).optional();
+const reached = mapping({
+  address: text.nullish(),
+  role: ofHost,
+  installFlags: ofHost,
+  privateAddress: ofHost,
+  privateInterface: ofHost,
+});
 const ofK0s = z.object({ spec });
 const ofK0sctl = z.object({
   spec: mapping({
@@ -57,7 +65,7 @@ const ofK0sctl = z.object({
         privateAddress: text.nullish(),
         ssh: reached,
         openSSH: reached,
-        installFlags: list(z.unknown()),
+        installFlags: list(text),
       }),
     ),
     k0s: mapping({ config: mapping({ spec }) }),

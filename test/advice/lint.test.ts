@@ -5,10 +5,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import { lint } from '../../harness/advise/lint-files.ts';
 import { ROOT } from '../support/manual.ts';
 import {
+  ALIAS,
   DAEMON_SET,
   edited,
   findingsIn,
   HAPROXY,
+  K0SCTL,
   KEEPALIVED,
   POD,
   times,
@@ -198,4 +200,39 @@ test('a DaemonSet that uses the Service can give the VIP to a worker', () => {
     consequences(edited(anywhere, 'containers:', 'nodeSelector: { role: cp }\n      containers:')),
   ).not.toContain('a worker');
   expect(consequences(edited(anywhere, 'v1.2.3', 'v0.3.7'))).toBe('');
+});
+
+test('files inside ConfigMaps and cloud-init are read, with their lines', () => {
+  const block = (text: string): string => `|\n${text.replaceAll(/^(?=.)/gm, '    ')}`;
+  const map = (text: string): string => `kind: ConfigMap\ndata:\n  keepalived.conf: ${block(text)}`;
+  expect(
+    findingsIn({ 'maps.yaml': `${map(KEEPALIVED)}---\n${map(edited(KEEPALIVED, '100', '50'))}` }),
+  ).toMatchObject([{ id: 'weight-too-small', where: expect.stringMatching(/maps.yaml:4$/) }]);
+  const init = `write_files:\n- path: /etc/haproxy/haproxy.cfg\n  content: ${block(edited(HAPROXY, 'tcp', 'http'))}`;
+  expect(findingsIn({ 'init.yaml': init })).toMatchObject([{ id: 'balancer-speaks-http' }]);
+});
+
+test('commands beside a pod fill in its values and its alias', () => {
+  const pod = edited(POD, ALIAS, '', '"18"', 'the_lease');
+  const commands =
+    'runcmd:\n- sed -i s/the_lease/18/ pod.yaml\n- echo "127.0.0.1 kubernetes" >> /etc/hosts\n';
+  expect(findingsIn({ 'init.yaml': pod })).toHaveLength(2);
+  expect(findingsIn({ 'init.yaml': `${pod}---\n${commands}` })).toEqual([]);
+});
+
+test.each([
+  ['[ "$body" != "" ]', ['check-ignores-errors']],
+  ['[ "$body" = ok ]', []],
+])('a check that ends with %s: %j', (end, ids) => {
+  const files = {
+    'keepalived.conf': KEEPALIVED.replace(/".*"/, '"/opt/check.sh"'),
+    'check.sh': `body=$(curl -k -m 1 https://localhost:6443/readyz)\n${end}\n`,
+  };
+  expect(findingsIn(files).map(({ id }) => id)).toEqual(ids);
+});
+
+test('a key of a host of k0sctl below ssh is refused', () => {
+  expect(() => findingsIn({ 'k0sctl.yaml': edited(K0SCTL, 'ssh: {', 'ssh: { installFlags: [],') })).toThrow(
+    'beside ssh',
+  );
 });

@@ -24,7 +24,6 @@ export function inFile(name: string, text: string, rows: readonly Row[], beside:
 }
 
 const REQUEST = 'option httpchk GET /readyz';
-const SEND = 'option httpchk\n  http-check send meth GET uri /readyz';
 const CHECK = `${REQUEST}\n  default-server check check-ssl verify none`;
 const CLOSES = 'on-marked-down shutdown-sessions';
 export const RKE2 = { 'config.yaml': 'server: https://192.0.2.11:9345\n' };
@@ -33,10 +32,9 @@ const CURL = '-f -sk -m 1 https://127.0.0.1:6443/readyz';
 export const OF_HAPROXY = inFile('haproxy.cfg', HAPROXY, [
   [
     'balancer-checks-port-only',
-    'http-check send meth GET uri /readyz, and check-ssl verify none',
+    `${REQUEST}, and set check-ssl verify none`,
     CHECK,
-    'default-server check',
-    CHECK.replace(REQUEST, SEND),
+    `${REQUEST}\n  http-check expect status 200\n  option ssl-hello-chk\n  default-server check`,
   ],
   [
     'balancer-without-check',
@@ -47,15 +45,17 @@ export const OF_HAPROXY = inFile('haproxy.cfg', HAPROXY, [
   ['balancer-check-encrypted-twice', REQUEST, REQUEST, 'option ssl-hello-chk'],
   [
     'balancer-check-without-request',
-    'repeat option httpchk',
+    `add ${REQUEST}`,
     `listen api\n  bind :8443\n  ${REQUEST}`,
     `  ${REQUEST}\nlisten api\n  bind :8443\n  http-check expect status 200`,
-    `  ${REQUEST}\nlisten api\n  bind :8443\n  ${SEND}\n  http-check expect status 200`,
+    `  ${REQUEST}\nlisten api\n  bind :8443\n  ${REQUEST}\n  http-check expect status 200`,
   ],
   ['balancer-check-without-tls', 'add check-ssl verify none', 'check-ssl verify none', ''],
   ['balancer-check-refused', REQUEST, '/readyz', '/api'],
   ['balancer-check-refused', 'remove HTTP/1.1', '/readyz', '/readyz HTTP/1.1'],
   ['balancer-does-not-start', 'verify none', 'verify none', ''],
+  ['balancer-does-not-start', 'its own name', 'server cp1', 'server cp2'],
+  ['balancer-file-unfinished', 'line break', '192.0.2.12:6443\n', '192.0.2.12:6443'],
   ['balancer-one-server', 'add a server line', 'server cp2 192.0.2.12:6443', ''],
   [
     'balancer-notices-late',

@@ -88,7 +88,7 @@ export function serversIn(statements: readonly CfgStatement[], timeouts: CheckTi
       usesTls: own.has('ssl'),
       hasCertificate: own.has('crt'),
       ...(!own.has('ca-file') && { verifyWithoutCa: own.get('verify') ?? '' }),
-      mayBeSeveral: keyword === 'server-template' || /[{$]|^(127\.|localhost)/.test(`${address}${name}`),
+      mayBeSeveral: keyword === 'server-template' || /[{$«<]|^(127\.|localhost)/.test(`${address}${name}`),
       sendsProxyHeader: [...own.keys()].some((option) => option.startsWith('send-proxy')),
       endsSessions: own.get('on-marked-down') === 'shutdown-sessions',
     });

@@ -52,7 +52,8 @@ export function apiWayOf(manifest: KubeVipManifest): ApiWay {
       because: `${named === ADMIN_CONF ? 'v1.2.2' : 'it'} uses the server in ${path || conf}`,
     };
   }
-  const through = isOn(settings['cp_detect']) ? 'own host' : wayTo('kubernetes', manifest);
+  const usesHostName = isKubeVipFrom(image, '0.3.9') === false;
+  const through = usesHostName || isOn(settings['cp_detect']) ? 'own host' : wayTo('kubernetes', manifest);
   return { through, variable, because: 'it uses the name "kubernetes"' };
 }
 

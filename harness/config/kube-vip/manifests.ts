@@ -46,6 +46,7 @@ interface Found {
 
 export interface YamlFile {
   readonly file: string;
+  readonly text: string;
   readonly documents: readonly LocatedYaml[];
 }
 
@@ -74,7 +75,7 @@ export function kubeVipManifestsIn(files: readonly YamlFile[]): {
     [...ofPod(found, dataOf), ...ofValues(found, dataOf), ...ofCommands(found)].map((one) => ({
       file,
       line: found.line(),
-      ...one,
+      ...afterCommands(one, files.find((given) => given.file === file)?.text),
     })),
   );
   return { manifests, used };
@@ -202,6 +203,22 @@ function ofCommands({ value }: Found): readonly Described[] {
       },
     },
   ];
+}
+
+/** Commands in the same file may fill in values with sed, and add to /etc/hosts, which pods on the host's network inherit. */
+function afterCommands(one: Described, text = ''): Described {
+  const replaced = new Set(
+    [...text.matchAll(/\bsed\b[^\n]{0,40}?\bs[/#|](\w{4,})[/#|]/g)].map(([, word]) => word),
+  );
+  const settings = Object.entries(one.settings).map(
+    ([name, value]) => [name, replaced.has(value) ? unknownValue(value) : value] as const,
+  );
+  const hasAlias = /127\.0\.0\.1[\w \t.]* kubernetes(?![\w.-])/.test(text) && text.includes('/etc/hosts');
+  return {
+    ...one,
+    settings: Object.fromEntries(settings),
+    aliases: { ...(hasAlias && { kubernetes: '127.0.0.1' }), ...one.aliases },
+  };
 }
 
 function described(pod: Mapping, container: Mapping, dataOf: DataOf): Described {

@@ -46,7 +46,10 @@ export function lintHaproxyFiles(
     }
     return [
       ...serving.flatMap((backend) =>
-        [...lintServers(backend, verify, gaps.length > 0), ...lintBackend(backend, known)].map((finding) => ({
+        [
+          ...lintServers(backend, verify, gaps.length > 0 || control !== undefined),
+          ...lintBackend(backend, known),
+        ].map((finding) => ({
           ...finding,
           where: `${file}:${backend.line}`,
         })),
@@ -63,6 +66,19 @@ export function lintHaproxyFiles(
     ];
   });
   return { files: read, findings, checked, notChecked };
+}
+
+/** Only a note, because a copy often loses what the original has. */
+export function lintLastLine({ file, text }: CfgFile): readonly LintFinding[] {
+  if (text.endsWith('\n') || controlLineIn(text) !== undefined) return [];
+  return [
+    {
+      ...{ id: 'balancer-file-unfinished', severity: 'note', where: `${file}:${text.split('\n').length}` },
+      what: 'the last line has no line break',
+      consequence: 'HAProxy 2.3 and newer take the file for truncated, and do not start',
+      remedy: 'end the file with a line break',
+    },
+  ];
 }
 
 type Finding = Omit<LintFinding, 'where'>;
@@ -85,6 +101,18 @@ function lintServers({ name, servers, check }: Backend, verify: string, isPartia
       what: `${name} uses TLS to its servers, with neither ca-file nor verify none`,
       consequence: 'HAProxy rejects the file and does not start',
       remedy: "add ca-file with the cluster's CA to the servers, or verify none",
+    });
+  }
+  const twice = servers.find(
+    (one, at) => !one.mayBeSeveral && servers.findIndex((other) => other.name === one.name) < at,
+  );
+  if (twice && !isPartial) {
+    findings.push({
+      id: 'balancer-does-not-start',
+      severity: 'mistake',
+      what: `${name} has several servers named ${twice.name}`,
+      consequence: 'recent versions of HAProxy reject the file and do not start',
+      remedy: 'give each server its own name',
     });
   }
   if (servers.length === 1 && !isPartial && !servers.some(({ mayBeSeveral }) => mayBeSeveral)) {

@@ -7,7 +7,7 @@ import { isPublicPath, type Known, withCondition } from './known.ts';
 type Finding = Omit<LintFinding, 'where'>;
 
 const REMEDY =
-  'replace the check by option httpchk, http-check send meth GET uri /readyz, and check-ssl verify none on the servers';
+  'replace all lines of the check (httpchk, ssl-hello-chk, tcp-check, http-check) by option httpchk GET /readyz, and set check-ssl verify none on the servers';
 export const HAPROXY_CERTIFICATE = 'crt on the servers';
 
 /** @param backend whose servers are all checked */
@@ -55,7 +55,7 @@ function flawsOf(backend: Backend, known: Known): Finding[] {
         'balancer-check-without-request',
         `the HTTP checks of ${name} send no request`,
         'the http-check rules of a backend replace those of its defaults section, with the request of option httpchk',
-        `repeat option httpchk in ${name}, with http-check send meth GET uri /readyz`,
+        `add option httpchk GET /readyz to ${name}, in front of its http-check lines`,
       ),
     ];
   }
@@ -114,7 +114,7 @@ function refusalOf(
       id,
       what: `use ${version} without a Host header`,
       why: 'an apiserver answers 400',
-      remedy: `remove ${version}, or add http-check send hdr Host kubernetes`,
+      remedy: `remove ${version}`,
     };
   }
   if (isKnownClient) return undefined;

@@ -38,7 +38,7 @@ export function lintKubeVip(manifest: KubeVipManifest, given: Known): FileReadin
     gaps.push('this kube-vip is only for Services (cp_enable is not true)');
   const name = `kube-vip${version === undefined ? '' : ` v${version}`}${mode ? ` with ${mode}` : ''}`;
   return {
-    files: isForApi || findings.length > 0 ? [file] : [],
+    files: (isForApi && ['vip_arp', 'bgp_enable'].includes(mode)) || findings.length > 0 ? [file] : [],
     findings,
     checked: isForApi ? [`${where}: ${name} for ${vipIn(settings) ?? 'the API'}`] : [],
     notChecked: gaps.map((text) => `${where}: ${text}`),

@@ -76,5 +76,13 @@ function hasCredentials(request: string): boolean {
 function readsResponse({ command, content = '' }: TrackScript): boolean {
   const text = `${command}\n${content}`.replaceAll(/\\\n/g, ' ');
   const isSaved = /\bcurl\b.*\s(-o|>)\s*(?!\/dev\/null|&)\S/.test(text) && /\bgrep\b/.test(text);
-  return isSaved || /http_code|response_code|\bcurl\b.*[^|]\|[^|]|(\$\(|`)[^)`\n]*\bcurl\b/.test(text);
+  return isSaved || /http_code|response_code|\bcurl\b.*[^|]\|[^|]/.test(text) || readsOutput(text);
+}
+
+/** An error has a body too, so asking whether there is one reads nothing. */
+function readsOutput(script: string): boolean {
+  const [call, variable] = /(?:\b(\w+)="?)?(?:\$\(|`)[^)`\n]*\bcurl\b/.exec(script) ?? [];
+  if (variable === undefined) return call !== undefined;
+  const uses = script.split('\n').filter((line) => new RegExp(`\\$\\{?${variable}\\b`).test(line));
+  return uses.some((line) => !/= *(""|'')|\[ +-[zn] /.test(line));
 }

@@ -111,7 +111,7 @@ const IN_PROGRAMS: readonly FollowedRemedy[] = [
     follow: onMasters('flag kube-scheduler leader-elect true'),
   },
   on('cp-c', 'certificate-expired', 'kubeadm certs renew all', [
-    'own=pki/front-proxy; openssl x509 -in $own-client.crt -CA $own-ca.crt -CAkey $own-ca.key -days -1 -out /root/old.crt; cp /root/old.crt $own-client.crt',
+    'own=pki/front-proxy; openssl req -new -key $own-client.key -subj /CN=front-proxy-client | openssl x509 -req -CA $own-ca.crt -CAkey $own-ca.key -days 0 -extfile <(echo extendedKeyUsage=clientAuth) -out $own-client.crt',
     'kubeadm certs renew all; for one in etcd kube-apiserver kube-controller-manager kube-scheduler; do restart $one; done',
   ]),
 ];
