@@ -46,9 +46,14 @@ export function lint(names: readonly string[]): LintReport[] {
   const files = readClusterFiles(names);
   const { topologies, keepalived, scripts, haproxy, kubeVip, k0s, others } = files;
   const ofBalancers = haproxy.map(({ text }) => distributionBehind(parseHaproxyCfg(text).backends));
-  const known = knownOf(k0s.length > 0 ? 'k0s' : (others[0]?.distribution ?? ofBalancers.find(Boolean)));
+  const known = knownOf(
+    k0s.length > 0 ? 'k0s' : [...others.map((one) => one.distribution), ...ofBalancers].find(Boolean),
+  );
   const beside = {
-    notChecked: others.map(({ file, what }) => `${file}: ${what}, which only tells the distribution`),
+    notChecked: others.map(
+      ({ file, what, distribution }) =>
+        `${file}: ${what}${distribution ? ', which only tells the distribution' : ''}`,
+    ),
   };
   const confs = confsOf(files);
   const report = (
@@ -70,11 +75,10 @@ export function lint(names: readonly string[]): LintReport[] {
         beside,
       ],
     ),
-    ...report(kubeVip, [
-      ...kubeVip.map((one) => lintKubeVip(one, known)),
-      { findings: lintKubeVipPeers(kubeVip) },
-      beside,
-    ]),
+    ...report(
+      [...kubeVip, ...others.filter(({ distribution }) => !distribution)],
+      [...kubeVip.map((one) => lintKubeVip(one, known)), { findings: lintKubeVipPeers(kubeVip) }, beside],
+    ),
     ...report(
       k0s.flatMap((one) => one.files.map((file) => ({ file }))),
       [lintK0s(k0s)],

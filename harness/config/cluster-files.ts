@@ -29,7 +29,7 @@ export interface ClusterFiles {
   readonly haproxy: readonly TextFile[];
   readonly kubeVip: readonly KubeVipManifest[];
   readonly k0s: readonly K0sConfig[];
-  /** They only tell the distribution. */
+  /** They tell the distribution, or lie beside a manifest of kube-vip. */
   readonly others: readonly (OtherFile & { readonly file: string })[];
 }
 
@@ -65,7 +65,7 @@ export function readClusterFiles(names: readonly string[]): ClusterFiles {
     return other ? [{ ...other, file }] : [];
   });
   const useless = others.find(
-    ({ distribution }) => !distribution || keepalived.length + haproxy.length + kubeVip.length === 0,
+    ({ distribution }) => kubeVip.length + (distribution ? keepalived.length + haproxy.length : 0) === 0,
   );
   if (useless)
     throw new UsageError(`${useless.file} is ${useless.what}, which holdfast does not judge`, useless);
@@ -94,7 +94,7 @@ function syntaxOf({ file, text }: TextFile): 'keepalived' | 'haproxy' | 'scripts
   if (/^#! ?\/\S*bin\//.test(text) || file.endsWith('.sh')) return 'scripts';
   // The first statement of an haproxy.cfg starts a section, except for conditions.
   const first = lines.find((line) => !/^\s*\./.test(line)) ?? '';
-  if (/^(---|[\w-]+:(\s|$))/.test(first)) return 'yaml';
+  if (/^(---|(- )?[\w-]+:(\s|$))/.test(first)) return 'yaml';
   if (lines.some((line) => KEEPALIVED.test(line))) return 'keepalived';
   return isSectionKeyword(splitWords(first).words[0] ?? '') ? 'haproxy' : 'yaml';
 }

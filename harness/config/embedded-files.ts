@@ -1,4 +1,4 @@
-// Finds the files that a YAML file contains: as keys of a ConfigMap, or with path and content as in cloud-init and Cluster API.
+// Finds the files that a YAML file contains: as keys of a ConfigMap, or with path and content as in cloud-init and Ansible.
 import type { LocatedYaml } from './located-yaml.ts';
 import { isMapping } from './yaml-documents.ts';
 
@@ -7,7 +7,7 @@ export function embeddedFiles(document: LocatedYaml, name: string): readonly str
   const visit = (value: unknown, path: readonly (string | number)[]): readonly string[] => {
     if (Array.isArray(value)) return value.flatMap((one, index) => visit(one, [...path, index]));
     if (!isMapping(value)) return [];
-    const key = String(value['path']).endsWith(`/${name}`) ? 'content' : name;
+    const key = String(value['path'] ?? value['dest']).endsWith(`/${name}`) ? 'content' : name;
     const text = value[key];
     if (typeof text === 'string' && text.includes('\n') && !value['encoding'])
       return [`${'\n'.repeat(document.lineOf([...path, key]))}${text}`];

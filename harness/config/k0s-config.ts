@@ -56,12 +56,13 @@ const reached = mapping({
   privateAddress: ofHost,
   privateInterface: ofHost,
 });
+const ROLES = ['controller', 'worker', 'controller+worker', 'single'] as const;
 const ofK0s = z.object({ spec });
 const ofK0sctl = z.object({
   spec: mapping({
     hosts: list(
       mapping({
-        role: text.nullish(),
+        role: z.union([z.enum(ROLES), placeholder], ROLES.join(', ')).nullish(),
         privateAddress: text.nullish(),
         ssh: reached,
         openSSH: reached,

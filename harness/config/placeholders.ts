@@ -1,7 +1,8 @@
 // Placeholders in the files of other programs, such as {{ vip }} and ${VIP}. Their braces would be read as YAML, so they become «vip».
 
-/** Of Jinja and Go: a line that decides which others are there. */
-const CONTROL = /^\s*(\{%|\{\{-?\s*(if|else|end|range|with|define|include|toYaml)\b).*$/m;
+/** Of Jinja, Go, Terraform and ERB: a line that decides which others are there. */
+const CONTROL =
+  /^\s*(\{%|%\{~?\s*(if|for|else|end)|<%[- ]|\{\{-?\s*(if|else|end|range|with|define|include|toYaml)\b).*$/m;
 const PLACEHOLDER = /\$?\{\{[^{}\n]*\}\}|\$\{[^{}\n]*\}/g;
 
 /** Lines keep their numbers. */

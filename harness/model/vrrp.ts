@@ -178,3 +178,8 @@ export function compareAddresses(one: string, other: string): number {
   const differs = left.findIndex((byte, index) => byte !== right[index]);
   return differs === -1 ? 0 : (left[differs] ?? 0) - (right[differs] ?? 0);
 }
+
+/** By the name of an instance. k0s writes its keepalived.conf at each start, so no advice to edit it helps. */
+export function isOfK0s(name: string): boolean {
+  return name.startsWith('k0s-vip-');
+}

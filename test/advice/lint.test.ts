@@ -104,14 +104,20 @@ test.each([
     'what /opt/check.sh checks',
     true,
   ],
-  ...['${PRIORITY}', '$PRIORITY', '{{ priority | default("100") }}', '<the priority>', 'K8S_PRIORITY'].map(
-    (one): [string, string, string, boolean] => [
-      one,
-      edited(KEEPALIVED, '100', one, 'BACKUP', 'MASTER', VIP, one),
-      'placeholders for priority, virtual_ipaddress',
-      true,
-    ],
-  ),
+  ...[
+    '${PRIORITY}',
+    '$PRIORITY',
+    '{the priority}',
+    '${PRIORITY[${index}]}',
+    '{{ priority | default("100") }}',
+    '<the priority>',
+    'K8S_PRIORITY',
+  ].map((one): [string, string, string, boolean] => [
+    one,
+    edited(KEEPALIVED, '100', one, 'BACKUP', 'MASTER', VIP, one),
+    'placeholders for priority, virtual_ipaddress',
+    true,
+  ]),
   ['a missing ConfigMap', FROM_MAP, 'ConfigMap vip', false],
   ['a kube-vip for Services', edited(POD, 'cp_enable', 'svc_enable'), 'only for Services', false],
   ['a keepalived.conf without instances', 'global_defs {\n}\n', 'no vrrp_instance', false],
@@ -134,6 +140,11 @@ test.each<[string, Record<string, string>]>([
       'init.yaml': `runcmd:\n- ctr run kube-vip:v0.9.2 vip /kube-vip manifest pod --interface $(ip route | cut -f 5) --arp --controlplane --address ${VIP} > pod.yaml`,
     },
   ],
+  [
+    'a script',
+    { 'init.yaml': `runcmd: [${JSON.stringify(`set -e\ncat > pod.yaml <<'END'\n${SHORT}END\nsync\n`)}]` },
+  ],
+  ['a pod beside other manifests', { 'pod.yaml': SHORT, 'rbac.yaml': 'kind: ServiceAccount\n' }],
   ['an encoded file', { 'init.yaml': `write_files: [{ encoding: b64, content: ${btoa(SHORT)} }]` }],
   [
     'a variable that overrides its flag',
@@ -169,8 +180,8 @@ test('a grep for the VIP does not hide that curl ignores errors', () => {
   expect(found).toMatchObject([{ id: 'check-ignores-errors', remedy: expect.stringContaining('/readyz') }]);
 });
 
-test('a template with conditions is refused at its line', () => {
-  expect(() => findingsIn({ 'pod.yaml.j2': edited(POD, 'spec:\n', 'spec:\n{% if arp %}\n') })).toThrow(
+test.each(['{% if arp %}', '%{ if arp ~}'])('a template with %s is refused at its line', (line) => {
+  expect(() => findingsIn({ 'pod.yaml.j2': edited(POD, 'spec:\n', `spec:\n${line}\n`) })).toThrow(
     'pod.yaml.j2:3: this is a template',
   );
 });

@@ -143,6 +143,7 @@ export const OF_KEEPALIVED = [
       'pgrep kube-apiserver',
     ],
     ['check-notices-late', 'set fall 3', 'interval 2', 'interval 2\n  fall 10', 'interval 2\n  fall 3'],
+    ['check-asks-other-host', '127.0.0.1', '127.0.0.1', VIP],
     ['check-may-hang', 'add -m 1', '-m 1', ''],
     ['check-without-weight', 'set a negative weight', 'weight -20', ''],
     ['check-ignored', 'in front of', KEEPALIVED, `${INSTANCE}${SCRIPT}`],
@@ -154,7 +155,7 @@ export const OF_KEEPALIVED = [
     ['nopreempt', 'remove nopreempt', 'BACKUP', 'BACKUP\n  nopreempt'],
     ['nopreempt-master', 'remove nopreempt', 'BACKUP', 'MASTER\n  nopreempt', 'MASTER'],
     ['preempt-delay', 'remove preempt_delay', 'BACKUP', 'BACKUP\n  preempt_delay 30'],
-    ['auth-pass-cut', 'at most 8', 'secret', 'much-too-long'],
+    ['auth-pass-cut', 'first 8', 'secret', 'much-too-long', 'much-too'],
     ['stray-brace', 'remove a brace', INSTANCE, `${INSTANCE}}\n`],
     ['setting-ignored', 'correct', 'advert_int 1', 'advert_int soon'],
     [

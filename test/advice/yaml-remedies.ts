@@ -5,6 +5,7 @@ import {
   edited,
   HOST,
   K0SCTL,
+  KEEPALIVED,
   MOUNT,
   OWN_ADDRESS,
   POD,
@@ -107,14 +108,21 @@ const [MASTERS, WORKERS, MEMBERS] = [
   ['node', 'node'],
   ['etcd', 'etcd', 'etcd'],
 ];
+const SSL_GET = 'SSL_GET {\n url {\n path /readyz\n status_code 200\n}\n}';
 const HOSTS = hosts(...MASTERS, ...WORKERS, ...MEMBERS);
 
 /** One host and one apiserver cannot show these. */
 export const OF_CLUSTERS = [
   ...inFile(
+    'keepalived.conf',
+    `${KEEPALIVED}virtual_server ${VIP} 6443 {\n real_server ${HOST} 6443 {\n${SSL_GET}\n}\n}\n`,
+    [['real-server-checks-port-only', 'SSL_GET', SSL_GET, 'TCP_CHECK {\n}']],
+  ),
+  ...inFile(
     'kube-vip.yaml',
     POD,
     [
+      [START, 'like containers', '  volumes:', '      volumes:'],
       [START, 'in quotes', '"18"', '18'],
       ['kube-vip-leases-differ', 'same vip_leasename', ARP, `${ARP}${variable('vip_leasename', 'mine')}`],
       ['addresses-differ', 'same address', VIP, '192.0.2.9'],

@@ -4,11 +4,12 @@ import type { LintFinding } from '../../model/finding.ts';
 import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
 import { readChecks } from './keepalived-checks.ts';
 import type { ReadInclude } from './keepalived-lines.ts';
-import { markedLine, withoutPlaceholders } from './keepalived-placeholders.ts';
+import { markedLine, WHOLE_LINES, withoutPlaceholders } from './keepalived-placeholders.ts';
 import { fail, type Remark, Settings, valueOf } from './keepalived-settings.ts';
 import { withSyncGroups } from './keepalived-sync-groups.ts';
 import { type ConfBlocks, type ConfNode, parseBlocks } from './keepalived-syntax.ts';
 import { readAddresses, readAuthentication, readState } from './keepalived-values.ts';
+import { balances, remarkOnRealServers } from './keepalived-virtual-servers.ts';
 
 export interface ConfSource {
   /** The host it was read from. */
@@ -65,7 +66,8 @@ export function readKeepalivedConf(text: string, source: ConfSource): Keepalived
   };
   remarkOnBlocks(blocks, remark);
   remarkOnScriptUser(nodes, remark);
-  const isIncomplete = blocks.unread.length > 0;
+  remarkOnRealServers(nodes, remark);
+  const isIncomplete = blocks.unread.length > 0 || open.has(WHOLE_LINES);
   const instances = unique(nodes, 'vrrp_instance', remark).map((node) =>
     readInstance(node, nodes, { ...source, isIncomplete }, remark),
   );
@@ -212,19 +214,4 @@ function readOptions(instance: VrrpInstance, own: Settings, globals: Settings): 
     ...(authentication !== undefined && { authentication }),
     ...(unicastPeers.length > 0 && { unicastPeers }),
   };
-}
-
-/** Whether a virtual_server with health checks uses one of the addresses, or firewall marks or a group. */
-function balances(virtualAddresses: readonly string[], nodes: readonly ConfNode[]): boolean {
-  const addresses = virtualAddresses.map((address) => address.split('/')[0]);
-  return nodes.some(
-    ({ keyword, words: [target = ''], children }) =>
-      keyword === 'virtual_server' &&
-      (target === 'fwmark' || target === 'group' || addresses.length === 0 || addresses.includes(target)) &&
-      children.some((server) => server.keyword === 'real_server' && server.children.some(isHealthCheck)),
-  );
-}
-
-function isHealthCheck({ keyword }: ConfNode): boolean {
-  return /_(CHECK|GET)$/.test(keyword);
 }

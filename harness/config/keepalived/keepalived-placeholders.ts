@@ -3,7 +3,8 @@ import { controlLineIn, isUnknown, unknownValue } from '../placeholders.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 
 /** Or a quoted command, whose variables are those of its shell. */
-const PLACEHOLDER = /\$?\{\{.*?\}\}|\$\{[^{}]*\}|<[^<>]+>|"[^"]*"/g;
+const PLACEHOLDER =
+  /\$?\{\{.*?\}\}|\$\{(?:[^{}]|\{[^{}]*\})*\}|\$\([^()]*\)|\{\w[\w .-]*\}|<[^<>]+>|"[^"]*"/g;
 /** As people name what sed replaces: K8S_VIP, __priority__, %VIP%, [VIP]. */
 const FOR_SED =
   /^(?!(MASTER|BACKUP|SLAVE|PASS|AH)$)([A-Z][A-Z\d_-]{2,}|[_%@[]+[A-Za-z][\w-]*[_%@\]]+)(\/\d+)?$/;
@@ -15,13 +16,17 @@ const HARMLESS: Readonly<Record<string, string | undefined>> = {
 };
 const LEFT_OUT =
   /^(advert_int|interval|timeout|fall|rise|preempt_delay|(vrrp_)?version|auth_type|\w+cast_src_ip)$/;
+const OPENS_LIST = /^(track_|virtual_ipaddress|unicast_peer|authentication|notification_email)/;
+export const WHOLE_LINES = 'whole lines';
 const LISTS = ['virtual_ipaddress', 'unicast_peer'];
 
 /** So that each is one word, without braces. */
 export function markedLine(text: string): string {
   if (controlLineIn(text) !== undefined) return text;
   return text.replaceAll(PLACEHOLDER, (one) =>
-    one.startsWith('"') ? one : unknownValue(/\w[\w.-]*/.exec(one)?.[0] ?? ''),
+    one.startsWith('"') || (/^\{\w/.test(one) && OPENS_LIST.test(text))
+      ? one
+      : unknownValue(/\w[\w.-]*/.exec(one)?.[0] ?? ''),
   );
 }
 
@@ -35,6 +40,11 @@ export function withoutPlaceholders(
     const [keyword, value = ''] = LISTS.includes(block)
       ? [block, node.keyword]
       : [node.keyword, node.words[0]];
+    if (
+      isUnknown(keyword) &&
+      !/^(track_interface|notification_email|virtual_\w+address|global_defs)/.test(block)
+    )
+      open.add(WHOLE_LINES);
     const harmless = HARMLESS[keyword];
     const isJudged = harmless !== undefined || LEFT_OUT.test(keyword) || keyword === block;
     const isOpen = isJudged

@@ -34,7 +34,9 @@ export function scriptFileOf(command: string, conf: string, given: readonly stri
   const beside = [program.replace(/^.*\/keepalived\//, ''), basename(program)].map((path) =>
     join(dirname(conf), path),
   );
-  const named = given.filter((file) => basename(file) === basename(program));
+  const named = given.filter(
+    (file) => basename(file).replace(/\.(j2|tm?pl|template|erb)$/, '') === basename(program),
+  );
   return [...beside, ...named].find(
     (path) => existsSync(path) && statSync(path).isFile() && statSync(path).size < MOST_SCRIPT_BYTES,
   );

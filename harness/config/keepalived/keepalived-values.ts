@@ -49,7 +49,7 @@ export function readAuthentication(block: Settings): string | undefined {
       severity: 'note',
       what: `auth_pass has ${password.length} characters`,
       consequence: `only the first ${AUTH_PASS_BYTES} are used, so passwords that differ only after that are equal`,
-      remedy: `use at most ${AUTH_PASS_BYTES} characters`,
+      remedy: `keep only its first ${AUTH_PASS_BYTES} characters`,
     });
   }
   return `${type.words[0] ?? ''} ${password.slice(0, AUTH_PASS_BYTES)}`;

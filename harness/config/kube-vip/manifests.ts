@@ -3,8 +3,9 @@
 import { posix } from 'node:path';
 import { ADMIN_CONF } from '../../model/distributions.ts';
 import { LocatedYaml, valueAt } from '../located-yaml.ts';
-import { unknownValue, withMarkedPlaceholders } from '../placeholders.ts';
-import { isMapping, parseYaml } from '../yaml-documents.ts';
+import { unknownValue } from '../placeholders.ts';
+import { isMapping } from '../yaml-documents.ts';
+import { type Found, fromBase64, type Mapping, mappingsIn, mappingsOf, textOf, textsOf } from './mappings.ts';
 import { type KubeVipSettings, kubeVipSettings } from './settings.ts';
 
 export interface KubeVipManifest {
@@ -16,6 +17,8 @@ export interface KubeVipManifest {
   readonly unread: readonly string[];
   /** Variables whose value is no string in YAML, so that Kubernetes rejects the pod. */
   readonly unquoted: readonly string[];
+  /** Keys of the pod that are in its container. */
+  readonly misplaced?: readonly string[];
   /** Path in the container → on the host; empty for other volumes. Undefined: unknown. */
   readonly mounts: Readonly<Record<string, string>> | undefined;
   /** Name → address. */
@@ -31,18 +34,6 @@ export const OWN_HOST = '(its host)';
 
 /** Of the chart's values.yaml. */
 const CHART_DEFAULTS = { vip_arp: 'true', cp_enable: 'false', svc_enable: 'true', vip_subnet: '32' };
-/** Files inside files. */
-const DEEPEST = 3;
-
-type Mapping = Readonly<Record<string, unknown>>;
-
-interface Found {
-  readonly value: Mapping;
-  readonly path: readonly (string | number)[];
-  /** The nearest Kubernetes object around it. */
-  readonly object: Mapping | undefined;
-  readonly line: () => number;
-}
 
 export interface YamlFile {
   readonly file: string;
@@ -81,37 +72,6 @@ export function kubeVipManifestsIn(files: readonly YamlFile[]): {
   return { manifests, used };
 }
 
-function mappingsIn(document: LocatedYaml, file: string, depth: number, around?: Mapping): readonly Found[] {
-  const found: Found[] = [];
-  const visit = (value: unknown, path: Found['path'], outer: Mapping | undefined): void => {
-    const line = (): number => document.lineOf(path);
-    if (Array.isArray(value)) value.forEach((one, index) => visit(one, [...path, index], outer));
-    else if (isMapping(value)) {
-      const object = 'kind' in value ? value : outer;
-      found.push({ value, path, object, line });
-      for (const [key, one] of Object.entries(value)) {
-        const isEncoded = key === 'content' && /^b(ase)?64$/.test(textOf(value['encoding']));
-        visit(isEncoded ? withMarkedPlaceholders(fromBase64(textOf(one))) : one, [...path, key], object);
-      }
-    } else if (
-      typeof value === 'string' &&
-      depth < DEEPEST &&
-      /kube-vip|cp_enable/.test(value) &&
-      /\n/.test(value)
-    ) {
-      // kubectl keeps a copy of the object there.
-      if (path.includes('annotations')) return;
-      // Empty lines in front keep the numbers of the others.
-      for (const inner of parseYaml(`${'\n'.repeat(line())}${value}`, true).documents)
-        found.push(
-          ...mappingsIn(new LocatedYaml(inner, file, { what: 'file', hint: '' }), file, depth + 1, outer),
-        );
-    }
-  };
-  visit(document.value, [], around);
-  return found;
-}
-
 type DataOf = (kind: 'ConfigMap' | 'Secret', name: unknown) => KubeVipSettings | undefined;
 type Described = Omit<KubeVipManifest, 'file' | 'line'>;
 
@@ -135,6 +95,7 @@ function ofPod({ value: pod, object }: Found, dataOf: DataOf): readonly Describe
     return {
       ...one,
       ...(isPatch && { unread: ['the manifest that this file patches'], mounts: undefined }),
+      misplaced: ['hostNetwork', 'hostAliases', 'volumes'].filter((key) => key in container),
       unquoted: unquoted.map(({ name }) => textOf(name)),
       isStatic: object?.['kind'] === 'Pod' && pod['serviceAccountName'] === undefined,
     };
@@ -277,24 +238,4 @@ function referenced({ fieldRef, configMapKeyRef, secretKeyRef }: Mapping, dataOf
 
 function expanded(text: string, env: KubeVipSettings): string {
   return text.replaceAll(/\$\((\w+)\)/g, (_, name: string) => env[name] ?? unknownValue(name));
-}
-
-function mappingsOf(list: unknown): readonly Mapping[] {
-  return Array.isArray(list) ? list.filter(isMapping) : [];
-}
-
-function textsOf(mapping: unknown): KubeVipSettings {
-  return Object.fromEntries(
-    Object.entries(isMapping(mapping) ? mapping : {}).map(([key, one]) => [key, textOf(one)]),
-  );
-}
-
-function textOf(value: unknown): string {
-  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
-    ? String(value)
-    : '';
-}
-
-function fromBase64(text: string): string {
-  return Buffer.from(text, 'base64').toString();
 }

@@ -80,7 +80,7 @@ describe('a keepalived.conf', () => {
     [
       'whose VIP keepalived balances',
       `${instance('')}virtual_server 10.0.0.10 6443 {\n real_server 10.0.0.11 6443 {\n TCP_CHECK {\n }\n }\n}`,
-      [],
+      ['weakness real-server-checks-port-only'],
     ],
     ['with nopreempt and a check without weight', good('nopreempt').replace('weight -20', ''), []],
     ['with nopreempt and a weighted check', good('nopreempt'), ['weakness nopreempt']],

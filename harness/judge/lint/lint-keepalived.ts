@@ -1,11 +1,11 @@
 // Finds weaknesses and mistakes in keepalived configurations.
 import { type ConfSource, readKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { LintFinding } from '../../model/finding.ts';
-import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
+import { isOfK0s, PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
 import { type Known, withCondition } from './known.ts';
 import { lintIgnoredChecks, lintScript, lintWeights, type PlaceOf } from './lint-keepalived-checks.ts';
 import { lintPeers, virtualRouters } from './lint-peers.ts';
-import { CURL_CERTIFICATE } from './lint-requests.ts';
+import { CURL_CERTIFICATE, lintTarget } from './lint-requests.ts';
 
 export interface ConfFile extends ConfSource {
   readonly text: string;
@@ -55,7 +55,10 @@ export function lintInstances(
       ...lintInstance(instance, instances, placeOf(instance), known),
       ...lintIgnoredChecks(instance, placeOf(instance)),
       ...instance.trackScripts.flatMap((script) =>
-        lintScript(script, instance, known).map((one) => ({ ...one, where: placeOf(instance, script) })),
+        [...lintScript(script, instance, known), ...lintTarget(script, instance, instances)].map((one) => ({
+          ...one,
+          where: placeOf(instance, script),
+        })),
       ),
     ]),
     ...lintPeers(instances, placeOf),
@@ -88,8 +91,7 @@ function lintInstance(
       remedy: `remove ${dropsPackets}`,
     });
   }
-  // k0s writes the file at each start, and checks the apiservers in its own proxy.
-  if (incomplete || name.startsWith('k0s-vip-')) return findings;
+  if (incomplete || isOfK0s(name)) return findings;
   // keepalived.conf(5): "garp_master_refresh"; vrrp_state_master_rx sends none when a lower advert has been heard.
   if (garpMasterRefreshS === 0) {
     found({

@@ -8,8 +8,12 @@ import { isKubeVipFrom } from '../../model/kube-vip.ts';
 type Refusal = readonly [what: string, remedy: string];
 
 export function lintStart(manifest: KubeVipManifest, where: string): readonly LintFinding[] {
-  const { settings, unquoted } = manifest;
+  const { settings, unquoted, misplaced = [] } = manifest;
   const refusals: readonly Refusal[] = [
+    ...misplaced.map((key): Refusal => [
+      `${key} is a key of the container instead of the pod`,
+      `indent ${key} like containers`,
+    ]),
     ...unquoted.map((name): Refusal => [
       `the value of ${name} is no string, so Kubernetes rejects the pod`,
       `put the value of ${name} in quotes`,

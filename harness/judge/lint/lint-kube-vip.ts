@@ -5,7 +5,12 @@ import { isJudgedVariable, isOn, MODES, timesIn, vipIn } from '../../config/kube
 import { isUnknown } from '../../config/placeholders.ts';
 import type { Description } from '../../model/description.ts';
 import type { LintFinding } from '../../model/finding.ts';
-import { KUBE_VIP_LEASE, kubeVipVersion, possibleKubeVipDefaults } from '../../model/kube-vip.ts';
+import {
+  isKubeVipFrom,
+  KUBE_VIP_LEASE,
+  kubeVipVersion,
+  possibleKubeVipDefaults,
+} from '../../model/kube-vip.ts';
 import type { FileReading } from '../../model/lint.ts';
 import { API_PORT } from '../../model/ports.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -79,8 +84,18 @@ function lintElection(
     ...lintWay(way, where, { ...known, port: Number(settings['port']) || API_PORT }).map((one) =>
       manifest.isOnEveryNode ? alsoOnWorkers(one) : one,
     ),
-    ...(isSure ? first : []),
+    ...(isSure ? first.map((one) => forVersion(one, image)) : []),
   ];
+}
+
+/** client-go gave the release of a lease a deadline in v0.31; kube-vip v0.7 has v0.29. */
+function forVersion(finding: LintFinding, image: string): LintFinding {
+  if (finding.id !== 'kube-vip-releases-late' || isKubeVipFrom(image, '0.8') !== false) return finding;
+  return {
+    ...finding,
+    consequence: `${finding.consequence}; this version may take longer still, as it releases the lease without a deadline`,
+    remedy: `${finding.remedy}. That suffices only with a recent kube-vip`,
+  };
 }
 
 function alsoOnWorkers(finding: LintFinding): LintFinding {

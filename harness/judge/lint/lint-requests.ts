@@ -1,6 +1,6 @@
 // Finds requests of keepalived's check scripts that ignore errors, or that an apiserver refuses.
 import type { LintFinding } from '../../model/finding.ts';
-import type { TrackScript } from '../../model/vrrp.ts';
+import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
 import { failsOnStatus, requestsOf } from '../expectations/election.ts';
 import { isPublicPath, type Known, withCondition } from './known.ts';
 
@@ -36,6 +36,44 @@ export function lintRequests(script: TrackScript, known: Known): readonly Findin
       },
     ];
   });
+}
+
+/** A check has to tell about its own host. One server in the files of several hosts is not their own. */
+export function lintTarget(
+  script: TrackScript,
+  instance: VrrpInstance,
+  all: readonly VrrpInstance[],
+): readonly Finding[] {
+  const asked = serversOf(script);
+  const hasOtherChecks =
+    instance.trackScripts.length > 1 ||
+    /\b(ps|pgrep|pidof|killall|systemctl|nc|ip)\b/.test(script.content ?? '');
+  const isVip = (server: string): boolean =>
+    instance.virtualAddresses.some((one) => one.split('/')[0] === server);
+  if (
+    asked.length === 0 ||
+    asked.some((one) => !/^[a-z\d][\w.-]*$/.test(one) || /^(127\.|0\.0|localhost|kubernetes$)/.test(one))
+  )
+    return [];
+  const isShared = all.some(
+    ({ host, trackScripts }) =>
+      host !== instance.host && trackScripts.some((one) => serversOf(one).join() === asked.join()),
+  );
+  if (asked.every(isVip) ? hasOtherChecks : !isShared) return [];
+  return [
+    {
+      ...{ id: 'check-asks-other-host', severity: 'weakness' },
+      what: `vrrp_script ${script.name} asks ${asked.join(' and ')} on every host`,
+      consequence: 'it fails on all hosts at once or on none, so the VIP does not go to a healthy one',
+      remedy: 'let it ask its own host: 127.0.0.1, if the apiserver or load balancer listens there',
+    },
+  ];
+}
+
+function serversOf(script: TrackScript): readonly string[] {
+  return [
+    ...new Set(requestsOf(script).map((request) => /https?:\/\/([^\s/:"']+)/.exec(request)?.[1] ?? '')),
+  ];
 }
 
 /** Completes the advice to fail on errors with what a healthy apiserver needs to answer with success. */

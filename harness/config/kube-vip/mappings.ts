@@ -1,0 +1,86 @@
+// Every mapping of a YAML file, also of the files and scripts that it contains.
+import { LocatedYaml } from '../located-yaml.ts';
+import { withMarkedPlaceholders } from '../placeholders.ts';
+import { isMapping, parseYaml } from '../yaml-documents.ts';
+import type { KubeVipSettings } from './settings.ts';
+
+/** Files inside files. */
+const DEEPEST = 3;
+
+export type Mapping = Readonly<Record<string, unknown>>;
+
+export interface Found {
+  readonly value: Mapping;
+  readonly path: readonly (string | number)[];
+  /** The nearest Kubernetes object around it. */
+  readonly object: Mapping | undefined;
+  readonly line: () => number;
+}
+
+export function mappingsIn(
+  document: LocatedYaml,
+  file: string,
+  depth: number,
+  around?: Mapping,
+): readonly Found[] {
+  const found: Found[] = [];
+  const visit = (value: unknown, path: Found['path'], outer: Mapping | undefined): void => {
+    const line = (): number => document.lineOf(path);
+    if (Array.isArray(value)) value.forEach((one, index) => visit(one, [...path, index], outer));
+    else if (isMapping(value)) {
+      const object = 'kind' in value ? value : outer;
+      found.push({ value, path, object, line });
+      for (const [key, one] of Object.entries(value)) {
+        const isEncoded = key === 'content' && /^b(ase)?64$/.test(textOf(value['encoding']));
+        visit(isEncoded ? withMarkedPlaceholders(fromBase64(textOf(one))) : one, [...path, key], object);
+      }
+    } else if (
+      typeof value === 'string' &&
+      depth < DEEPEST &&
+      /kube-vip|cp_enable/.test(value) &&
+      /\n/.test(value)
+    ) {
+      // kubectl keeps a copy of the object there.
+      if (path.includes('annotations')) return;
+      // Empty lines in front keep the numbers of the others.
+      for (const inner of parseYaml(`${'\n'.repeat(line())}${hereDocumentsIn(value) ?? value}`, true)
+        .documents)
+        found.push(
+          ...mappingsIn(new LocatedYaml(inner, file, { what: 'file', hint: '' }), file, depth + 1, outer),
+        );
+    }
+  };
+  visit(document.value, [], around);
+  return found;
+}
+
+/** Of a shell script, as documents of YAML whose lines keep their numbers. */
+function hereDocumentsIn(script: string): string | undefined {
+  let end: string | undefined;
+  const lines = script.split('\n').map((line) => {
+    if (end !== undefined && line.trim() !== end) return line;
+    end = /^(?:sudo )?(?:cat|tee|kubectl)\b.*<<-? ?['"]?(\w+)/.exec(line)?.[1];
+    return end === undefined ? '' : '---';
+  });
+  return lines.includes('---') ? lines.join('\n') : undefined;
+}
+
+export function mappingsOf(list: unknown): readonly Mapping[] {
+  return Array.isArray(list) ? list.filter(isMapping) : [];
+}
+
+export function textsOf(mapping: unknown): KubeVipSettings {
+  return Object.fromEntries(
+    Object.entries(isMapping(mapping) ? mapping : {}).map(([key, one]) => [key, textOf(one)]),
+  );
+}
+
+export function textOf(value: unknown): string {
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
+    ? String(value)
+    : '';
+}
+
+export function fromBase64(text: string): string {
+  return Buffer.from(text, 'base64').toString();
+}
