@@ -4,6 +4,7 @@ import { certificatesOn } from '../cluster/inspection/certificates.ts';
 import { Coverage } from '../cluster/inspection/coverage.ts';
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
 import { readWebhooks } from '../cluster/inspection/webhooks.ts';
+import { surveyCluster } from '../cluster/survey/survey.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { lossesOf } from '../judge/defects/losses.ts';
 import { knownFrom } from '../judge/lint/known.ts';
@@ -63,7 +64,30 @@ function firstLine(thrown: unknown): string {
 }
 
 /** A lab or an attached cluster, whose hosts holdfast reaches. */
-export async function lintCluster(lab: Lab): Promise<LintReport> {
+export async function lintCluster(stored: Lab): Promise<LintReport> {
+  const missed: string[] = [];
+  const lab = await withPresentSettings(stored).catch((thrown: unknown) => {
+    missed.push(`whether timers and etcd servers have changed since they were stored: ${firstLine(thrown)}`);
+    return stored;
+  });
+  const report = await lintLab(lab);
+  return { ...report, notChecked: [...report.notChecked, ...missed] };
+}
+
+/** Somebody may have followed a remedy. Which host has which program stays as stored, so that one that is gone is missed. */
+async function withPresentSettings(lab: Lab): Promise<Lab> {
+  const { descriptor } = lab;
+  const { cluster: stored } = descriptor.topology;
+  const { timers, etcd, vip, balancer } = await surveyCluster(lab);
+  const cluster = {
+    ...{ ...stored, timers, etcd: { ...stored.etcd, servers: etcd.servers } },
+    vip: { ...stored.vip, ...(vip.lease && { lease: vip.lease }) },
+    ...(balancer && { balancer }),
+  };
+  return { ...lab, descriptor: { ...descriptor, topology: { ...descriptor.topology, cluster } } };
+}
+
+async function lintLab(lab: Lab): Promise<LintReport> {
   const { topology } = lab.descriptor;
   const lease = topology.cluster.vip.lease;
   const inspection = (coverage: Coverage): Promise<Inspection> =>

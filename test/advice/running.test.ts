@@ -8,7 +8,7 @@ import { CATALOGUE } from '../defects/catalogue.ts';
 import { ROOT } from '../support/manual.ts';
 import { OF_HAPROXY, OF_KEEPALIVED } from './remedies.ts';
 import { CAUSE_REMEDIES } from './running/causes.ts';
-import { NOT_HERE, REMEDY_ROUNDS, TO_MEMBER } from './running/findings.ts';
+import { NOT_HERE, REMEDY_ROUNDS } from './running/findings.ts';
 import { OF_CLUSTERS, OF_KUBE_VIP } from './yaml-remedies.ts';
 
 function rulesIn(folder: string, names = /\.ts$/): readonly string[] {
@@ -21,7 +21,7 @@ function rulesIn(folder: string, names = /\.ts$/): readonly string[] {
 const TRIED = [
   ...[...OF_HAPROXY, ...OF_KEEPALIVED, ...OF_KUBE_VIP, ...OF_CLUSTERS].map(({ id }) => id),
   ...Object.values(CATALOGUE).map(({ finding: [id] }) => id),
-  ...[...REMEDY_ROUNDS.flat(), TO_MEMBER].flatMap(({ ids }) => ids),
+  ...REMEDY_ROUNDS.flat().flatMap(({ ids }) => ids),
 ];
 
 test('the remedy of every finding on a running cluster is followed, or the reason is known', () => {

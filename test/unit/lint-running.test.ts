@@ -166,6 +166,7 @@ describe('on the hosts of a cluster', () => {
       'keepalived',
       'webhooks',
       'workloads',
+      'whether timers and etcd servers have changed since they were stored',
     ]);
     const found = findings.map(({ id, where }) => `${id} ${where}`);
     expect(found).toContain(`etcd-alarm ${OTHER}`);

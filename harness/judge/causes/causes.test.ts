@@ -182,7 +182,7 @@ describe('etcd', () => {
     const { causes = [] } = judgeRun(recorded('v1.34.3-stacked-etcd'));
     const remedy = causes.find(({ name }) => name === 'lost-own-etcd-member')?.remedy;
     expect(remedy).toBe(
-      'List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to 10.0 s instead of 18.7 s, and the VIP stays.',
+      'List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to 10.0 s instead of 18.7 s, and the VIP stays. In return, some requests hang for up to 40 s when the host of another member goes silent.',
     );
   });
 

@@ -33,6 +33,9 @@ const USE_ALL_MEMBERS: CauseRemedy = {
 };
 
 export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
+  // First, because etcd takes minutes to restart without it.
+  'own-apiserver-without-etcd': USE_ALL_MEMBERS,
+  'lost-own-etcd-member': USE_ALL_MEMBERS,
   'kube-vip-keeps-lease': {
     says: 'status.hostIP',
     shownBy: ['v1.34.3-kube-vip-daemon-set'],
@@ -50,7 +53,10 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
       `${flags('etcd', 'election-timeout 1000', 'heartbeat-interval 100')}; eventually ask_etcd endpoint health`,
     ),
   },
-  'kube-vip-asks-lost-member': { says: 'only the etcd member of its own host', like: 'pinned-to-one-member' },
+  'kube-vip-asks-lost-member': {
+    says: 'only the etcd member of its own host',
+    nothingToSet: 'the test cluster begins so',
+  },
   'vip-waits-for-lease': {
     says: 'Let keepalived manage the VIP',
     nothingToSet: 'it does so on the test cluster',
@@ -61,8 +67,6 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     like: 'etcd-tolerates-nothing',
   },
   'etcd-elects-no-leader': { says: 'reach each other on the peer port', like: 'path-between-members' },
-  'lost-own-etcd-member': USE_ALL_MEMBERS,
-  'own-apiserver-without-etcd': USE_ALL_MEMBERS,
   'ready-without-etcd': {
     says: 'request /livez',
     shownBy: ['v1.36.2-etcd-member-down'],

@@ -81,9 +81,9 @@ const IN_OBJECTS = [
     `kubectl -n kube-system patch pdb dns -p 'spec: {maxUnavailable: 1}'
       kubectl -n kube-system wait pdb dns --for jsonpath={.status.disruptionsAllowed}=1 --timeout 90s`,
   ]),
-  on('cp-a', 'lease-shorter-than-failover', 'its lease to 45 s', [
+  on('cp-a', 'lease-shorter-than-failover', 'its lease to 132 s', [
     'apply "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: operator}, spec: {holderIdentity: one, leaseDurationSeconds: 4, renewTime: \\"$(date -u +%FT%T.%6NZ)\\"}}"',
-    "kubectl patch lease operator -p 'spec: {leaseDurationSeconds: 45}'",
+    "kubectl patch lease operator -p 'spec: {leaseDurationSeconds: 132}'",
   ]),
   on('cp-a', 'etcd-member-missing', 'etcdctl member remove', [
     'ask_etcd member add spare --learner --peer-urls https://$(at worker-2):2380',
@@ -94,8 +94,8 @@ const IN_OBJECTS = [
 const SHARED_KEYS = `add pki/secrets.yaml "${ENCRYPTION}"; flag kube-apiserver encryption-provider-config $PWD/pki/secrets.yaml`;
 
 const IN_PROGRAMS: readonly FollowedRemedy[] = [
-  ofCatalogue('pinned-etcd', 'only its own', {
-    'cp-b': 'edit manifests/kube-apiserver.yaml "s|$(at cp-a):2379|127.0.0.1:2379|"',
+  ofCatalogue('pinned-etcd', 'list all members', {
+    'cp-b': `flag kube-apiserver etcd-servers ${ALL_MEMBERS}`,
   }),
   {
     ...ofCatalogue('encryption', 'all keys that any of them has', {
@@ -144,9 +144,13 @@ const LOGIN = on('cp-b', 'login-rejected', 'flags and files for authentication',
   'flag kube-apiserver client-ca-file $PWD/pki/ca.crt',
 ]);
 
-/** Those of a round do not hide each other. Each round starts where the last one ended. */
+/** Those of a round do not hide each other. Each round starts where the last one ended, and the first after the remedies of the causes. */
 export const REMEDY_ROUNDS: readonly (readonly FollowedRemedy[])[] = [
-  [...IN_FILES, ...IN_OBJECTS],
+  [
+    ...IN_FILES,
+    ...IN_OBJECTS,
+    on('cp-c', 'path-to-etcd', 'check firewalls', [rule('-I', 2379), rule('-D', 2379)]),
+  ],
   IN_PROGRAMS,
   [
     NEARLY_FULL,
@@ -155,9 +159,6 @@ export const REMEDY_ROUNDS: readonly (readonly FollowedRemedy[])[] = [
   ],
   [FULL],
 ];
-
-/** Once the apiservers use all members. */
-export const TO_MEMBER = on('cp-c', 'path-to-etcd', 'check firewalls', [rule('-I', 2379), rule('-D', 2379)]);
 
 /** Finding → where else its remedy is followed, or why it needs no trial. */
 export const NOT_HERE = {

@@ -10,7 +10,7 @@ import { User } from '../../distributions/as-a-user.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { problemsIn } from '../../support/verdicts.ts';
 import { CAUSE_REMEDIES, RESTART } from './causes.ts';
-import { type FollowedRemedy, REMEDY_ROUNDS, type Scripts, TO_MEMBER } from './findings.ts';
+import { type FollowedRemedy, REMEDY_ROUNDS, type Scripts } from './findings.ts';
 
 const FAILOVER = 'kill-apiserver-on-vip-holder';
 
@@ -74,14 +74,13 @@ process.exitCode = await runLabProgram(() => ({
     const user = new User(cluster, folder, where.signal);
     await user.attach();
     const trial = new Trial(cluster.lab, user, (await user.lint()).findings);
-    for (const round of REMEDY_ROUNDS) await trial.tryRemedies(round);
     const causes = Object.entries(CAUSE_REMEDIES).filter(([, { follow }]) => follow);
     const scripts = new Set(causes.map(([, { follow = {} }]) => follow));
     await trial.follow(
       causes.map(([name]) => name),
       [...scripts, RESTART],
     );
-    await trial.tryRemedies([TO_MEMBER]);
+    for (const round of REMEDY_ROUNDS) await trial.tryRemedies(round);
     await user.run(FAILOVER);
     const problems = [
       ...trial.problems,

@@ -68,5 +68,5 @@ export function faultThatEndedLease(record: ScenarioRecord, takenMs: number): In
 export function priceOfAllMembers(topology: Description): string {
   return topology.cluster.vip.lease
     ? ' In return, kube-vip can lose its lease when the host of another member goes silent.'
-    : '';
+    : ' In return, some requests hang for up to 40 s when the host of another member goes silent.';
 }
