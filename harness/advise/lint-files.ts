@@ -12,7 +12,8 @@ import {
 } from '../config/keepalived/keepalived-scripts.ts';
 import type { HostLoss } from '../judge/defects/losses.ts';
 import { IS_HEALTH_PUBLIC, type Known, knownFrom, knownOf } from '../judge/lint/known.ts';
-import { lintHaproxyFiles, lintLastLine } from '../judge/lint/lint-haproxy.ts';
+import { lintSyntax } from '../judge/lint/lint-haproxy-syntax.ts';
+import { lintHaproxyFiles } from '../judge/lint/lint-haproxy.ts';
 import { lintK0s } from '../judge/lint/lint-k0s.ts';
 import { type ConfFile, confsByHost, lintConfFiles } from '../judge/lint/lint-keepalived.ts';
 import { lintLease } from '../judge/lint/lint-kube-vip-lease.ts';
@@ -71,7 +72,7 @@ export function lint(names: readonly string[]): LintReport[] {
         { findings: lintConfFiles(confs, known) },
         ...confs.map((conf) => readingOf(conf, scripts, known)),
         lintHaproxyFiles(haproxy, confs, known),
-        { findings: haproxy.flatMap(lintLastLine) },
+        { findings: haproxy.flatMap(lintSyntax) },
         beside,
       ],
     ),

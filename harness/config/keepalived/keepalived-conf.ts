@@ -8,7 +8,7 @@ import { markedLine, WHOLE_LINES, withoutPlaceholders } from './keepalived-place
 import { fail, type Remark, Settings, valueOf } from './keepalived-settings.ts';
 import { withSyncGroups } from './keepalived-sync-groups.ts';
 import { type ConfBlocks, type ConfNode, parseBlocks } from './keepalived-syntax.ts';
-import { readAddresses, readAuthentication, readState } from './keepalived-values.ts';
+import { readAddresses, readAuthentication, readPeers, readState } from './keepalived-values.ts';
 import { balances, remarkOnRealServers } from './keepalived-virtual-servers.ts';
 
 export interface ConfSource {
@@ -203,7 +203,7 @@ function readOptions(instance: VrrpInstance, own: Settings, globals: Settings): 
   const hasDelay = delayS > 0 && preempt && !isStrict && state === 'BACKUP';
   const authentication =
     version === 2 && !isStrict ? readAuthentication(own.in('authentication')) : undefined;
-  const unicastPeers = own.in('unicast_peer').nodes.map(({ keyword }) => keyword);
+  const unicastPeers = readPeers(own.in('unicast_peer'));
   const device = own.word('interface');
   const source = own.word('unicast_src_ip') ?? own.word('mcast_src_ip');
   return {

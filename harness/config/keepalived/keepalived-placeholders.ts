@@ -5,9 +5,9 @@ import type { ConfNode } from './keepalived-syntax.ts';
 /** Or a quoted command, whose variables are those of its shell. */
 const PLACEHOLDER =
   /\$?\{\{.*?\}\}|\$\{(?:[^{}]|\{[^{}]*\})*\}|\$\([^()]*\)|\{\w[\w .-]*\}|<[^<>]+>|"[^"]*"/g;
-/** As people name what sed replaces: K8S_VIP, __priority__, %VIP%, [VIP]. */
+/** As people name what sed replaces: K8S_VIP, __priority__, %VIP%, [VIP], 10.x.x.x. */
 const FOR_SED =
-  /^(?!(MASTER|BACKUP|SLAVE|PASS|AH)$)([A-Z][A-Z\d_-]{2,}|[_%@[]+[A-Za-z][\w-]*[_%@\]]+)(\/\d+)?$/;
+  /^(?!(MASTER|BACKUP|SLAVE|PASS|AH)$)([A-Z][A-Z\d_-]{2,}|[\d.]*[xX][\dxX.]*|[_%@[]+[A-Za-z][\w-]*[_%@\]]+)(\/\d+)?$/;
 
 /** Values with which no rule objects. Without one, the setting is left out. */
 const HARMLESS: Readonly<Record<string, string | undefined>> = {
@@ -49,7 +49,7 @@ export function withoutPlaceholders(
     const isJudged = harmless !== undefined || LEFT_OUT.test(keyword) || keyword === block;
     const isOpen = isJudged
       ? isUnknown(value) || FOR_SED.test(value)
-      : keyword === 'auth_pass' && isUnknown(value);
+      : keyword === 'auth_pass' && (isUnknown(value) || (value.includes('_') && FOR_SED.test(value)));
     if (!isOpen) return [{ ...node, children: withoutPlaceholders(node.children, open, keyword) }];
     open.add(keyword);
     return harmless === undefined ? [] : [{ ...node, words: [harmless] }];

@@ -30,6 +30,19 @@ export function readAddresses(block: Settings): readonly string[] {
   });
 }
 
+export function readPeers({ nodes, remark }: Settings): readonly string[] {
+  for (const node of nodes.filter(({ words: [next = ''] }) => /[.:]/.test(next) && ipaddr.isValid(next))) {
+    remark(node, {
+      id: 'peers-on-one-line',
+      severity: 'mistake',
+      what: 'a line of unicast_peer has several addresses',
+      consequence: 'only the first gets adverts, so the others take the VIP too',
+      remedy: 'put each on a line of its own',
+    });
+  }
+  return nodes.map(({ keyword }) => keyword);
+}
+
 /** RFC 2338 section 5.3.6.2 */
 const AUTH_PASS_BYTES = 8;
 

@@ -68,19 +68,6 @@ export function lintHaproxyFiles(
   return { files: read, findings, checked, notChecked };
 }
 
-/** Only a note, because a copy often loses what the original has. */
-export function lintLastLine({ file, text }: CfgFile): readonly LintFinding[] {
-  if (text.endsWith('\n') || controlLineIn(text) !== undefined) return [];
-  return [
-    {
-      ...{ id: 'balancer-file-unfinished', severity: 'note', where: `${file}:${text.split('\n').length}` },
-      what: 'the last line has no line break',
-      consequence: 'HAProxy 2.3 and newer take the file for truncated, and do not start',
-      remedy: 'end the file with a line break',
-    },
-  ];
-}
-
 type Finding = Omit<LintFinding, 'where'>;
 
 /** @param isPartial some lines of the file were not read */

@@ -98,7 +98,8 @@ const PLAIN_HTTP: Refusal = {
   id: 'balancer-check-without-tls',
   what: 'do not use TLS',
   why: 'an apiserver refuses them',
-  remedy: 'add check-ssl verify none to the servers, and request GET /readyz',
+  remedy:
+    'add check-ssl verify none to the servers (and ssl to any http-check connect), and request GET /readyz',
 };
 
 /** How an apiserver with default settings refuses this request. */

@@ -23,7 +23,12 @@ export function lintScript(script: TrackScript, instance: VrrpInstance, known: K
   const { name, intervalS, timeoutS, weight, reverse = false } = script;
   const requests = requestsOf(script);
   const asksForHealth = requests.some((request) => HEALTH_REQUEST.test(request));
-  const findings = [...lintRequests(script, known), ...lintDepth(script, known), ...lintSpeed(script)];
+  const findings = [
+    ...lintShellSyntax(script),
+    ...lintRequests(script, known),
+    ...lintDepth(script, known),
+    ...lintSpeed(script),
+  ];
   const found = (finding: Finding): number => findings.push(finding);
   if (asksForHealth && requests.some((request) => /(127\.0\.0\.1|localhost):8080\b/.test(request))) {
     found({
@@ -91,6 +96,23 @@ function lintDepth({ name, command, content = '' }: TrackScript, known: Known): 
         CURL_CERTIFICATE,
         known,
       ),
+    },
+  ];
+}
+
+/** keepalived starts a program without a shell (lib/notify.c). */
+function lintShellSyntax({ name, command }: TrackScript): Finding[] {
+  const unquoted = command.replaceAll(/'[^']*'/g, '');
+  const [operator] = /(?<=\s)(&&|\|\|?|[\d&]?>)/.exec(unquoted) ?? [];
+  if (operator === undefined || !/^[\w/]/.test(command) || /\.sh\b|sh -c/.test(unquoted)) return [];
+  return [
+    {
+      id: 'check-without-shell',
+      severity: 'mistake',
+      what: `the command of vrrp_script ${name} has ${operator}`,
+      consequence:
+        'keepalived 2 passes that to the program as an argument, so the result says nothing about the host',
+      remedy: "wrap it in /bin/sh -c '…', once you have seen it succeed on a healthy host",
     },
   ];
 }
@@ -167,11 +189,13 @@ export function lintIgnoredChecks(instance: VrrpInstance, where: string): LintFi
 }
 
 /** Whether the holder's failing check makes another host take over. */
-export function lintWeights(peers: readonly VrrpInstance[], placeOf: PlaceOf): LintFinding[] {
+export function lintWeights(given: readonly VrrpInstance[], placeOf: PlaceOf): LintFinding[] {
+  // nopreempt has its own finding, whose remedy must not uncover this one.
+  const peers = given.map((one): VrrpInstance => ({ ...one, preempt: true }));
   const best = electMaster(peers);
   if (!best || best.priority === PRIORITY_OF_OWNER) return [];
   const hosts = new Set(peers.map(({ host }) => host));
-  if (hosts.size < 2 || hosts.size < peers.length || !peers.every(({ preempt }) => preempt)) return [];
+  if (hosts.size < 2 || hosts.size < peers.length) return [];
   const { trackScripts, otherChecks = [] } = best;
   const others = otherChecks.filter(({ kind }) => kind !== 'file');
   return [...trackScripts, ...others].flatMap((check): LintFinding[] => {

@@ -103,14 +103,15 @@ function alsoOnWorkers(finding: LintFinding): LintFinding {
   return {
     ...finding,
     consequence: `${finding.consequence}; without nodeSelector and affinity, a worker can take it too`,
-    remedy: `give it a nodeSelector for the control-plane nodes, and ${finding.remedy}`,
+    remedy: `give it a nodeSelector for the control-plane nodes (addresses of Services then stay there too), and ${finding.remedy}`,
   };
 }
 
 function lintAnnouncement(manifest: KubeVipManifest, where: string, known: Known): readonly LintFinding[] {
   const { [`${CHECK}_address`]: url, [`${CHECK}_ca_path`]: ca, port } = manifest.settings;
   if (manifest.unread.length > 0) return [];
-  if (url === undefined) return [unchecked(where, known, Number(port) || API_PORT)];
+  if (url === undefined || isKubeVipFrom(manifest.image, '1.2') === false)
+    return [unchecked(where, known, Number(port) || API_PORT)];
   const hasCa =
     ca !== undefined &&
     (!manifest.mounts ||
@@ -143,7 +144,7 @@ function unchecked(where: string, { isHealthPublic }: Known, port: number): Lint
     : `first make sure that /livez answers without credentials, which it does not in ${CLOSED_NAMES}; then, `;
   return {
     ...{ id: 'kube-vip-announces-unchecked', severity: 'weakness', where },
-    what: `kube-vip announces the VIP by BGP without checking the apiserver (${CHECK}_address is not set)`,
+    what: `kube-vip announces the VIP by BGP without checking the apiserver (${CHECK}_address is not set, or this version lacks it)`,
     consequence: 'routers send a part of all clients to an apiserver that has failed or is still starting',
     remedy: `${first}with kube-vip v1.2 or newer (which needs vip_subnet beside vip_address) and the host alias kubernetes for 127.0.0.1, set ${CHECK}_address=https://kubernetes:${port}/livez, and ${MOUNT_CA}`,
   };

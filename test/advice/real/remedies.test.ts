@@ -32,7 +32,7 @@ async function problemWith(files: Files): Promise<string | undefined> {
 
 /** Findings that say that nothing works. */
 const FATAL =
-  /^(balancer-(check-|does-not|speaks|sends)|check-(refused|insecure)|kube-vip-(does-not|without|needs))/;
+  /^(balancer-(check-|does-not|outdated|file-|speaks|sends)|check-(refused|insecure|without-shell)|kube-vip-(does-not|without|needs))/;
 
 function tryAll(remedies: readonly Remedy[]): void {
   const results = new Map(remedies.map((one) => [Object.values(one.after)[0], one]));
@@ -41,8 +41,9 @@ function tryAll(remedies: readonly Remedy[]): void {
   });
   test.each(remedies.filter(({ id }) => FATAL.test(id)))(
     'does not work with $id, before: $says',
-    async ({ before }) => {
-      expect(findingsIn(before)[0]?.severity).toBe('mistake');
+    async ({ id, before }) => {
+      // Older versions of HAProxy accept these.
+      expect(findingsIn(before)[0]?.severity === 'mistake').toBe(!/outdated|unfinished/.test(id));
       expect(await problemWith(before)).toBeDefined();
     },
   );
