@@ -60,6 +60,32 @@ export const AFTER_BOOT: Readonly<Record<string, CatalogueEntry>> = {
     },
     finding: ['file-not-kept', /kubelet on worker-1/],
   },
+  'writable-check': {
+    what: 'everybody may write to the check of keepalived on cp-b',
+    put: { 'cp-b': 'check=/etc/keepalived/check_apiserver.sh; chmod 777 $check; undo chmod 755 $check' },
+    finding: ['would-not-start', /keepalived on cp-b/],
+    ...BOOT,
+  },
+  'peer-certificate': {
+    what: 'the new peer certificate of etcd on cp-c lacks its address',
+    put: { 'cp-c': 'certificate etcd/peer etcd/ca /CN=cp-c IP:127.0.0.1' },
+    finding: ['would-not-start', /etcd on cp-c .*peer.crt/],
+    ...BOOT,
+  },
+  'saved-firewall': {
+    what: 'the firewall of cp-c was only flushed by hand',
+    put: {
+      'cp-c': `mkdir -p /etc/iptables; add /etc/iptables/rules.v4 '*filter\n:INPUT DROP [0:0]\nCOMMIT'
+      add /etc/systemd/system/rules.service '[Service]\nExecStart=iptables-restore /etc/iptables/rules.v4\n[Install]\nWantedBy=multi-user.target'
+      systemctl enable rules; undo systemctl disable rules`,
+    },
+    finding: ['firewall-returns', /cp-c/],
+  },
+  'changed-unit': {
+    what: 'a route of worker-2 is no longer in its unit',
+    put: { 'worker-2': 'edit /etc/systemd/system/pod-routes.service "/via $(at worker-1)$/d"' },
+    finding: ['file-changed', /pod-routes.service on worker-2/],
+  },
   'deleted-key': {
     what: 'sa.key was deleted on cp-c',
     put: { 'cp-c': 'keep pki/sa.key; rm pki/sa.key' },

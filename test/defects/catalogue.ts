@@ -268,6 +268,20 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
     finding: ['path-to-apiserver', /^pods .* on cp-b/],
     ...FAILOVER,
   },
+  'pinned-endpoints': {
+    what: 'hand-made Endpoints of the API name only cp-a',
+    put: {
+      'cp-a':
+        'apply "{apiVersion: v1, kind: Endpoints, metadata: {name: outside}, subsets: [{addresses: [{ip: $(at cp-a)}], ports: [{port: 6443}]}]}"',
+    },
+    finding: ['pinned-to-one-apiserver', /outside depends on cp-a/],
+    ...FAILOVER,
+  },
+  'other-user': {
+    what: 'the scheduler on cp-c logs in as the controller-manager',
+    put: { 'cp-c': 'keep scheduler.conf; cp controller-manager.conf scheduler.conf' },
+    finding: ['standby-unfit', /kube-scheduler on cp-c .* its lease/],
+  },
   forwarder: {
     what: 'a proxy for the API on worker-2 knows only cp-a',
     put: {
@@ -298,10 +312,11 @@ const TOGETHER = [
   'standby-login dns pinned-etcd',
   'keepalived-unit swap sysctl disk deleted-key kubelet-flag',
   'election address standby-check zone module changed-file manifest-copy',
-  'kubelet-certificate volatile-file image hostname broken-manifest',
-  'fixed-arp fixed-route fixed-nat pinned-check pinned-admin forwarder',
+  'kubelet-certificate image hostname broken-manifest',
+  'fixed-arp fixed-route fixed-nat pinned-check pinned-admin pinned-endpoints forwarder',
   'pod-route vip-device pods-to-standby large-packets bind-address',
-  'other-key hidden-folder',
+  'other-key hidden-folder writable-check peer-certificate',
+  'volatile-file other-user saved-firewall changed-unit',
 ].map((names) => names.split(' '));
 
 export const ROUNDS: readonly (readonly string[])[] = [

@@ -1,4 +1,4 @@
-// Reads the programs of a host, the files that they name, and what its next boot would change (host.sh).
+// Reads the programs of a host, the files that they name, and what its next boot would change (host.sh, boot.sh).
 import { readFile } from 'node:fs/promises';
 import { staticPodPids } from '../../config/static-pods.ts';
 import { parseYaml } from '../../config/yaml-documents.ts';
@@ -16,7 +16,7 @@ import { programOn } from '../survey/settings.ts';
 import { certificatesIn } from './certificates.ts';
 import { versionIn } from './objects.ts';
 
-const FUNCTIONS = new URL('host.sh', import.meta.url);
+const FUNCTIONS = [new URL('host.sh', import.meta.url), new URL('boot.sh', import.meta.url)];
 const WITH_FLAGS = [...CONTROL_PLANE, 'etcd', 'kube-vip', 'kubelet'] as const;
 const NAMES_FILE = /(file|config|certificate|key|authority)$/;
 /** The program writes these, or starts without them. */
@@ -53,7 +53,7 @@ export async function inspectHost(subject: Subject): Promise<InspectedHost> {
   ];
   // In one block, so that no command reads the rest of the script.
   const stdin = [
-    await readFile(FUNCTIONS, 'utf8'),
+    ...(await Promise.all(FUNCTIONS.map((file) => readFile(file, 'utf8')))),
     MAIN_PROCESS,
     YIELD,
     '{',
@@ -117,7 +117,22 @@ function programCalls({ host, survey }: Subject, name: ProcessName, flags: Progr
       .map((pair) => pair.flatMap((flag) => flags[flag] ?? []))
       .filter((paths) => paths.length === 2)
       .map((paths) => shellQuote(['key_pair', ...paths])),
+    ...purposeCalls(flags),
   ];
+}
+
+function purposeCalls(flags: ProgramFacts['flags']): string[] {
+  const [, peer = ''] = /^https:\/\/([\d.]+):/.exec(flags['initial-advertise-peer-urls'] ?? '') ?? [];
+  const isPeerChecked = flags['peer-client-cert-auth'] === 'true';
+  const purposes = [
+    [flags['etcd-certfile'], 'client'],
+    [flags['cert-file'], 'server'],
+    [flags['peer-cert-file'], 'server', peer],
+    [isPeerChecked ? (flags['peer-client-cert-file'] ?? flags['peer-cert-file']) : undefined, 'client'],
+  ] as const;
+  return purposes.flatMap(([path, ...words]) =>
+    path === undefined ? [] : shellQuote(['serves', path, ...words]),
+  );
 }
 
 /** Programs without flags of interest. */
@@ -172,6 +187,7 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
       ...(data === undefined ? [] : [data]),
     ],
     ['host_name'],
+    ['saved_firewall'],
     ...(survey.units.includes('containerd') && topology.cluster.runtime === 'containerd'
       ? [['images', ...survey.pods.flatMap(({ images }) => images)]]
       : []),

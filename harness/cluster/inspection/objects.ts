@@ -3,6 +3,7 @@ import type * as k8s from '@kubernetes/client-node';
 import { call, listPods, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
+import { inUrl } from '../../model/facts.ts';
 import type { Apiserver, ApiUser, ProgramFacts } from '../../model/inspection.ts';
 import { count } from '../../util/text.ts';
 import { isPodReady } from '../state/readiness.ts';
@@ -80,6 +81,7 @@ export async function apiUsers(api: Api, coverage: Coverage): Promise<readonly A
     `the address of the API in ${count(workloads.length, 'workload')} and ${count(maps.length, 'ConfigMap')}`,
   );
   return [
+    ...(await handMadeEndpoints(api, coverage)),
     ...maps.map(({ metadata, data = {} }) =>
       userOf(
         'ConfigMap',
@@ -92,6 +94,23 @@ export async function apiUsers(api: Api, coverage: Coverage): Promise<readonly A
       host: pod?.nodeName,
     })),
   ];
+}
+
+/** No controller would replace their addresses. */
+async function handMadeEndpoints(api: Api, coverage: Coverage): Promise<readonly ApiUser[]> {
+  const found = await coverage.part(
+    'the address of the API in Endpoints',
+    () => call(api, ({ core }) => core.listEndpointsForAllNamespaces({ limit: MOST })).catch(unless(404)),
+    'list endpoints',
+  );
+  return (found?.items ?? []).flatMap(({ metadata, subsets = [] }) => {
+    const servers = subsets.flatMap(({ addresses = [], ports = [] }) =>
+      addresses
+        .filter(({ targetRef }) => !targetRef)
+        .flatMap(({ ip }) => ports.map(({ port }) => `${inUrl(ip)}:${port}`)),
+    );
+    return metadata?.name === 'kubernetes' ? [] : userOf('Endpoints', metadata, servers);
+  });
 }
 
 async function readWorkloads(api: Api, coverage: Coverage): Promise<readonly Workload[]> {

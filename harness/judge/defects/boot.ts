@@ -42,6 +42,14 @@ const MEANINGS: Readonly<
     remedy: `allow the ports of the cluster in ${unit} and start it, or disable it`,
     doubt: 'weakness',
   }),
+  'saved-rules': (host, file, rule) => ({
+    id: 'firewall-returns',
+    what: `the firewall of ${host} is stricter after its next boot`,
+    consequence: 'the next boot may close ports of the cluster',
+    proof: `${file} and the present rules differ in ${rule}`,
+    remedy: `bring the rules for INPUT in ${file} in line with the present ones`,
+    doubt: 'weakness',
+  }),
   swap: (host, source, refuses) => ({
     id: 'swap-returns',
     what: `swap is off on ${host} only until its next boot`,

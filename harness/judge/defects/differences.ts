@@ -127,7 +127,15 @@ export function differenceDefects(
   inspected: Inspected,
   differences: readonly Difference[],
 ): readonly Defect[] {
-  return [...versionDefects(inspected), ...differences.map((one) => defectOf(inspected, one))];
+  // Several flags may name one file.
+  const alike = groupedBy(
+    differences.map((one) => defectOf(inspected, one)),
+    ({ what }) => what,
+  );
+  return [
+    ...versionDefects(inspected),
+    ...[...alike.values()].flatMap((same) => same.find(({ shows }) => shows) ?? same.slice(0, 1)),
+  ];
 }
 
 function defectOf(inspected: Inspected, difference: Difference): Defect {

@@ -1,0 +1,144 @@
+#!/bin/sh
+# Continues host.sh: what the next boot of a host would change.
+# shellcheck disable=SC2034 # name and started are those of host.sh
+
+is_started_by_another() {
+  for other in $(property "$1" WantedBy,RequiredBy,BoundBy,TriggeredBy); do
+    case $other in *.target) ;; *) [ "$(systemctl is-enabled "$other")" != enabled ] || return 0 ;; esac
+  done
+  return 1
+}
+
+# unit NAME: one that is active.
+unit() {
+  state=$(systemctl is-enabled "$1")
+  case $state in disabled | enabled-runtime) is_started_by_another "$1" || fact unit "$1" "$state" ;; masked) fact unit "$1" masked ;; esac
+  main=$(property "$1" MainPID)
+  [ "${main:-0}" != 0 ] || return 0
+  program "$1" "$main" > /dev/null
+  command=$(property "$1" ExecStart | sed -n 's|^{ path=\(/[^ ]*\).*|\1|p' | head -n 1)
+  [ -z "$command" ] || [ -x "$command" ] || fact refused "$1" "$command" 'it is missing, or not executable'
+  for file in $command $(property "$1" EnvironmentFiles,DropInPaths,FragmentPath); do [ ! -f "$file" ] || volatile "$file"; done
+  for file in $({ property "$1" EnvironmentFiles && systemctl cat "$1" | sed -n 's|^# /|/|p'; } | grep -oE '^/(etc|var)/[^ ]*'); do
+    unknown=
+    if [ "$1" = kubelet ] && is_changed "$file" && known=$("/proc/$main/exe" --help); then
+      for flag in $(content "$file" | grep -v '^ExecSt[a-z]*P' | grep -oE -- '--[a-z][a-z0-9-]+'); do
+        { echo "$known" && tr '\0' ' ' < "/proc/$main/cmdline"; } | grep -qE -- "${flag}[ =]" || unknown=$flag
+      done
+    fi
+    if [ -n "$unknown" ]; then fact refused "$1" "$file" "kubelet has no flag $unknown"; else own_file "$file"; fi
+  done
+}
+
+other_units() {
+  for file in /etc/systemd/system/*.service; do
+    other_unit=$(basename "$file" .service)
+    case " $* " in *" $other_unit "*) continue ;; esac
+    if grep -qE '^Exec.*[/= ](ip|iptables|nft|mount|modprobe|sysctl|swapoff) ' "$file" && systemctl is-active --quiet "$other_unit"; then
+      name=$other_unit && started=$(date -d "$(property "$other_unit" ActiveEnterTimestamp)" +%s) && own_file "$file"
+    fi
+    [ ! -L "$file" ] && [ "$(systemctl is-enabled "$other_unit")" = disabled ] && systemctl is-active --quiet "$other_unit" &&
+      ! is_started_by_another "$other_unit" && fact own-unit "$other_unit"
+  done
+  for firewall in firewalld nftables netfilter-persistent iptables; do
+    [ "$(systemctl is-enabled $firewall)" != enabled ] || systemctl is-active --quiet $firewall || fact firewall $firewall
+  done
+}
+
+# The rules for incoming packets that a boot restores: a ban that is not in force, or a permission that is not saved.
+saved_firewall() {
+  for file in /etc/iptables/rules.v4 /etc/sysconfig/iptables; do
+    [ -f $file ] || continue
+    grep -qsE "$file|netfilter-persistent|iptables.init" /etc/systemd/system/*.wants/* || continue
+    now=$(iptables -w 2 -S INPUT) || continue
+    saved=$(sed -nE 's/^:INPUT DROP.*/-P INPUT DROP/p; s/ +$//; /^-A INPUT /p' $file)
+    bans=$(echo "$saved" | grep -E ' (DROP|REJECT)') || continue
+    rule=$({ echo "$bans" | grep -vxF -e "$now"; echo "$now" | grep -E '(dport|-p (112|vrrp)).* ACCEPT' | grep -vxF -e "$saved"; } | head -n 1)
+    [ -z "$rule" ] || fact saved-rules $file "$rule"
+  done
+}
+
+# images NAME…: those of static pods.
+images() {
+  stored=$(timeout 5 ctr --namespace k8s.io images list --quiet) && [ -n "$stored" ] || return 0
+  for image; do echo "$stored" | grep -qF "${image#*@}" || fact image "$image"; done
+}
+
+host_name() {
+  written=$(content /etc/hostname) && now=$(uname -n) || return 0
+  case ${written%%.*} in '' | localhost | "${now%%.*}") ;; *) fact hostname "$written" ;; esac
+}
+
+# fstab FOLDER…: those with data of the cluster.
+fstab() {
+  content /etc/fstab | while read -r source target type options _; do
+    case ,$options, in *,noauto,*) continue ;; esac
+    if [ "$type" = swap ]; then
+      [ "$(wc -l < /proc/swaps)" -gt 1 ] || [ "$(systemctl is-enabled swap.target)" = masked ] || fact swap "$source"
+      continue
+    fi
+    ! mountpoint -q "$target" || continue
+    for folder; do
+      case $folder/ in "${target%/}"/*) [ -z "$(ls -A "$folder")" ] || fact hidden "$folder" "$source" ;; esac
+    done
+    case ,$options, in *,nofail,* | *,_netdev,* | *automount,*) continue ;; esac
+    case $source in /[!/]*) [ -e "$source" ] ;; *=*) findfs "$(echo "$source" | tr -d '"')" > /dev/null ;; esac || fact disk "$source" "$target"
+  done
+}
+
+# data_folder PATH: that of etcd.
+data_folder() {
+  findmnt -n -o TARGET,FSTYPE -T "$1" | tail -n 1 | while read -r target type; do
+    if [ "$type" = tmpfs ]; then
+      fact data "$1" "$target is a tmpfs"
+    elif [ "${target#/*/}" != "$target" ] && ! content /etc/fstab | grep -qE "[[:space:]]$target/?[[:space:]]" &&
+      [ -z "$(property "$target" FragmentPath)" ] && [ "$type" != zfs ] && [ "$type" != btrfs ]; then
+      fact data "$1" "$target is mounted, but neither in /etc/fstab nor by a unit"
+    fi
+  done
+}
+
+# As in sysctl.d(5): ordered by name, and /etc hides a file of the same name.
+sysctls() {
+  files=$(printf '%s\n' /etc/sysctl.d/*.conf /usr/lib/sysctl.d/*.conf /etc/sysctl.conf | awk -F / '!seen[$NF]++ { print $NF, $0 }' | LC_ALL=C sort | cut -d ' ' -f 2)
+  for key; do
+    [ "$(cat "/proc/sys/$(echo "$key" | tr . /)")" = 1 ] || continue
+    # shellcheck disable=SC2086 # several files
+    line=$(grep -sHE "^[[:space:]]*-?${key}[[:space:]]*=" $files | tail -n 1)
+    if [ -n "$line" ]; then
+      fact kept "$key"
+      [ "$(echo "${line##*=}" | xargs)" != 0 ] || fact sysctl "$key" "${line%%:*}"
+    elif [ "$key" = net.ipv4.ip_nonlocal_bind ] || { [ "$key" = net.ipv4.ip_forward ] && ! in_container; }; then
+      fact unset "$key" /etc/sysctl.d
+    fi
+  done
+}
+
+modules() {
+  for module in br_netfilter overlay; do
+    ! grep -rqsx $module /etc/modules /etc/modules-load.d /usr/lib/modules-load.d || fact kept $module
+    [ -d /sys/module/$module ] || { [ $module = br_netfilter ] && [ -d /proc/sys/net/bridge ]; } || continue
+    file=$(grep -slE "^(blacklist +$module *$|install +$module +[a-z/]*(false|true))" /etc/modprobe.d/*.conf | head -n 1)
+    [ -z "$file" ] || fact module $module "$file"
+  done
+  in_container || ! grep -q '^br_netfilter ' /proc/modules ||
+    grep -rqsE '^br_netfilter|modprobe br_netfilter' /etc/modules* /usr/lib/modules-load.d /etc/systemd/system /usr/lib/systemd/system ||
+    fact unset br_netfilter /etc/modules-load.d
+}
+
+configured_in() {
+  grep -rslE "^([^#]*[^0-9.#])?$1([^0-9]|$)" /etc/network /etc/netplan /etc/systemd/network /run/systemd/network /etc/sysconfig/network* \
+    /etc/NetworkManager /run/NetworkManager/system-connections /etc/rc.local | head -n 1
+}
+
+# addresses VIP USED…: a container gets its first address from its engine.
+addresses() {
+  file=$([ -z "$1" ] || configured_in "$1/[0-9]+")
+  [ -z "$file" ] || fact fixed-vip "$1" "$file"
+  shift
+  for address; do
+    line=$(ip -oneline address show to "$address")
+    case $line in '' | *dynamic*) continue ;; *secondary* | *"$address/32"*) ;; *) ! in_container || continue ;; esac
+    case $line in *': e'[nt]* | *': bond'* | *': lo '*) [ -n "$(configured_in "$address")" ] || fact address "$address" ;; esac
+  done
+}
