@@ -11,3 +11,5 @@ export interface CatalogueEntry {
   /** A public report of its kind. */
   readonly seenIn?: string;
 }
+
+export const FAILOVER = { scenario: 'kill-apiserver-on-vip-holder' };

@@ -2,7 +2,7 @@
 // contain, as in Cluster API.
 import { posix } from 'node:path';
 import { ADMIN_CONF } from '../../model/distributions.ts';
-import { LocatedYaml, valueAt } from '../located-yaml.ts';
+import { type LocatedYaml, valueAt } from '../located-yaml.ts';
 import { unknownValue } from '../placeholders.ts';
 import { isMapping } from '../yaml-documents.ts';
 import { type Found, fromBase64, type Mapping, mappingsIn, mappingsOf, textOf, textsOf } from './mappings.ts';
