@@ -159,10 +159,33 @@ check_servers() {
   case $asked in *localhost* | *127.0.0.1*) ;; *) fact proxy keepalived "$script" "$asked" ;; esac
 }
 
-# vip_rules VIP PORT: they have no effect until the host has the VIP.
+# rule_for ADDRESS PORT: the first rule that decides by nothing else, or the policy. Only rules of INPUT itself are read.
+rule_for() {
+  iptables -w 2 -S INPUT | awk -v to="$1/32" -v port="$2" '
+    /^-P/ { policy = $0; next }
+    /-j (ACCEPT|DROP|REJECT)/ {
+      rule = $0; sub(/ -m comment --comment ("[^"]*"|[^ ]*)/, "")
+      for (at = 3; $at != "-j"; at += 2) {
+        not = $at == "!"; at += not; value = $(at + 1)
+        if ($at == "-d") fits = value == to
+        else if ($at ~ /^--dports?$/) fits = index("," value ",", "," port ",") > 0
+        else if ($at == "-i") fits = value != "lo"
+        else if ($at ~ /^--(ct)?state$/) fits = value ~ /NEW/
+        else if ($at == "-p") fits = value == "tcp"
+        else if ($at == "-m") fits = 1
+        else next
+        if (fits == not) next
+      }
+      policy = rule; exit
+    }
+    END { print policy }'
+}
+
+# vip_rules VIP PORT ADDRESS: those that treat the VIP worse than the own address have no effect until the host has the VIP.
 vip_rules() {
-  iptables -w 2 -S INPUT | grep -E "^-A INPUT -d $1/32 (-p tcp (-m tcp --dport $2 )?)?-j (ACCEPT|DROP|REJECT)" | head -n 1 | grep -v ACCEPT |
-    while read -r rule; do fact vip-rule "$rule"; done
+  rule=$(rule_for "$1" "$2")
+  case $rule in *DROP* | *REJECT*) ;; *) return 0 ;; esac
+  [ "$rule" = "$(rule_for "$3" "$2")" ] || iptables -w 2 -S | grep -qE "[^!] -d $1/32 .*ACCEPT" || fact vip-rule "$rule"
 }
 
 # vip_device CONF INTERFACE VIP: on a standby, the route to the VIP shows on which network its clients are.

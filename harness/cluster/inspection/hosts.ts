@@ -147,7 +147,9 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
     ...(instance?.trackScripts ?? []).map(({ command }) => shellQuote(['check_servers', command])),
     shellQuote(['vip_device', keepalivedConf(topology), instance?.interface ?? '', topology.vip.address]),
     hasVipHolder(topology) ? shellQuote(['way_to_vip', topology.vip.address]) : '',
-    mayHoldVip ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology))]) : '',
+    mayHoldVip
+      ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology)), host.address])
+      : '',
     // A reload starts a new process.
     `program haproxy "$(pgrep -nx haproxy)"; proxy_servers ${HAPROXY}; own_file ${HAPROXY} haproxy -c -f ${HAPROXY}`,
     'program nginx "$(pgrep -nx nginx)"; proxy_servers /etc/nginx/nginx.conf',

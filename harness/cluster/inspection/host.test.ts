@@ -1,0 +1,20 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+
+const FUNCTIONS = readFileSync(new URL('host.sh', import.meta.url), 'utf8');
+const [VIP, OWN, PORT] = ['-d 192.0.2.10/32', '-d 192.0.2.11/32', '-p tcp -m tcp --dport 6443'];
+
+test.each([
+  [true, 'ACCEPT', [`${VIP} ${PORT} -j DROP`]],
+  [true, 'ACCEPT', [`! ${OWN} ! -i lo ${PORT} -j REJECT --reject-with tcp-reset`]],
+  [true, 'DROP', ['-i lo -j ACCEPT', `${OWN} ${PORT} -m comment --comment "the API" -j ACCEPT`]],
+  [false, 'DROP', ['-j ufw-before-input']],
+  [false, 'DROP', ['-p tcp -m multiport --dports 22,6443 -j ACCEPT']],
+  [false, 'DROP', [`${OWN} -j ACCEPT`, `-s 192.0.2.0/24 ${VIP} -j ACCEPT`]],
+  [false, 'ACCEPT', [`${VIP} -p tcp -m tcp --dport 22 -j DROP`]],
+])('the VIP is blocked: %s, with the policy %s and %j', (isBlocked, policy, rules) => {
+  const listed = [`-P INPUT ${policy}`, ...rules.map((rule) => `-A INPUT ${rule}`)].join('\n');
+  const input = `${FUNCTIONS}\niptables() { echo '${listed}'; }\nvip_rules 192.0.2.10 6443 192.0.2.11`;
+  expect(execFileSync('sh', { input, encoding: 'utf8' }).startsWith('vip-rule')).toBe(isBlocked);
+});
