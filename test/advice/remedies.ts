@@ -167,6 +167,8 @@ export const OF_KEEPALIVED = [
       unicast(HOST, '192.0.2.13 192.0.2.14'),
       unicast(HOST, '192.0.2.13\n192.0.2.14'),
     ],
+    ['check-refused', 'over HTTPS', 'https', 'http'],
+    ['no-check', 'checks what serves', `curl ${CURL}`, 'echo hello'],
     ['check-may-hang', 'add -m 1', '-m 1', ''],
     ['check-without-weight', 'set a negative weight', 'weight -20', ''],
     ['check-ignored', 'in front of', KEEPALIVED, `${INSTANCE}${SCRIPT}`],

@@ -40,6 +40,13 @@ export const OF_KUBE_VIP = [
     [START, 'without a unit', '"18"', '"18s"'],
     [START, '"true" or "false"', '"true"', '"yes"'],
     [START, 'set cp_enable', variable('cp_enable', 'true'), ''],
+    [
+      'kube-vip-on-loopback',
+      'set vip_interface',
+      ARP,
+      `${ARP}${variable('vip_interface', 'lo')}`,
+      `${ARP}${variable('vip_interface', 'eth0')}`,
+    ],
     [START, 'set vip_arp', ARP, ''],
     [
       START,

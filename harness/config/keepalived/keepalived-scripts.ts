@@ -11,7 +11,7 @@ export const MOST_SCRIPT_BYTES = 20_000;
 /** "/usr/bin/timeout 1.9 bash /etc/keepalived/check.sh 6443" runs /etc/keepalived/check.sh. */
 export function programOf(command: string): string {
   const [path = ''] = command
-    .replace(/^["']?(\S*\btimeout +[\d.]+s? +)?((\S*\/)?(ba|da)?sh +(?=[^-]))?/, '')
+    .replace(/^["']?(\S*\bsudo +)?(\S*\btimeout +[\d.]+s? +)?((\S*\/)?(ba|da)?sh +(?=[^-]))?/, '')
     .split(/[\s"']/);
   return path;
 }
@@ -19,7 +19,7 @@ export function programOf(command: string): string {
 /** Whether the command says by itself what it checks. */
 export function isPlainCommand(command: string): boolean {
   return (
-    /^(curl|wget|nc|ncat|killall|pidof|pgrep|pkill|systemctl|(ba|da)?sh)$/.test(
+    /^(curl|wget|nc|ncat|killall|pidof|pgrep|pkill|lsof|ss|netstat|echo|true|systemctl|(ba|da)?sh)$/.test(
       basename(programOf(command)),
     ) || command.includes('/dev/tcp/')
   );

@@ -140,14 +140,14 @@ function ofValues({ value, path, object }: Found, dataOf: DataOf): readonly Desc
   return [{ ...one, unread, ...((isGeneral || hasMore) && { mounts: undefined }) }];
 }
 
-/** The static pod that "kube-vip manifest pod" prints, as cloud-init and Cluster API run it. */
+/** What "kube-vip manifest" prints, as cloud-init and Cluster API run it. */
 function ofCommands({ value }: Found): readonly Described[] {
   const script = Object.values(value)
     .flat()
     .map(textOf)
     .join('\n')
     .replaceAll(/\\\n|\$\([^()\n]*\)/g, (one) => (one === '\\\n' ? ' ' : unknownValue('command')));
-  const [, flags] = /^[^#\n]*kube-vip\S* manifest pod ([^|>;&\n]*)/m.exec(script) ?? [];
+  const [, kind, flags] = /^[^#\n]*kube-vip\S* manifest (pod|daemonset) ([^|>;&\n]*)/m.exec(script) ?? [];
   if (flags === undefined) return [];
   const { k8s_config_file: conf = ADMIN_CONF, ...settings } = kubeVipSettings(
     flags.replaceAll(/["']/g, '').split(/\s+/),
@@ -157,10 +157,10 @@ function ofCommands({ value }: Found): readonly Described[] {
     {
       ...{ image: /kube-vip:[\w.-]+/.exec(script)?.[0] ?? 'kube-vip', settings, unread: [], unquoted: [] },
       ...{
-        mounts: { [ADMIN_CONF]: conf },
+        mounts: flags.includes('--inCluster') ? {} : { [ADMIN_CONF]: conf },
         aliases: { kubernetes: '127.0.0.1' },
-        isStatic: true,
-        isOnEveryNode: false,
+        isStatic: kind === 'pod',
+        isOnEveryNode: kind !== 'pod' && !flags.includes('--taint'),
       },
     },
   ];

@@ -124,7 +124,7 @@ function lintBackend(backend: Backend, known: Known): Finding[] {
     {
       id: 'balancer-without-check',
       severity: 'weakness',
-      what: `${name} does not check ${unchecked.join(', ')}`,
+      what: `${name} does not check ${unchecked.some((one) => one.includes('{')) ? 'its servers' : unchecked.join(', ')}`,
       consequence: 'clients are still sent there when it is down',
       remedy: withCondition(
         'use option httpchk GET /readyz, and check check-ssl verify none on-marked-down shutdown-sessions on all servers',

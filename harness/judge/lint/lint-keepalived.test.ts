@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { bySeverity } from '../../model/lint.ts';
 import { type ConfFile, lintConfFiles } from './lint-keepalived.ts';
 
-const CHECK = 'vrrp_script chk {\n  script "/bin/true"\n  weight -20\n}\n';
+const CHECK = 'vrrp_script chk {\n  script "/opt/check"\n  weight -20\n}\n';
 const TRACKED = 'track_script {\n chk\n }';
 
 /** An instance without findings but notes, except for these settings. */

@@ -7,6 +7,8 @@ import { lintIgnoredChecks, lintScript, lintWeights, type PlaceOf } from './lint
 import { lintPeers, virtualRouters } from './lint-peers.ts';
 import { CURL_CERTIFICATE, lintTarget } from './lint-requests.ts';
 
+const CANNOT_FAIL = /^(\S*\/)?(echo [\w ]*|true)$/;
+
 export interface ConfFile extends ConfSource {
   readonly text: string;
 }
@@ -106,7 +108,7 @@ function lintInstance(
     found({
       id: 'no-check',
       severity: 'weakness',
-      what: `vrrp_instance ${name} has no check script`,
+      what: `vrrp_instance ${name} has no check script${instance.trackScripts.length > 0 ? ' that can fail' : ''}`,
       consequence:
         'the VIP stays on a host whose apiserver or load balancer is down, as long as keepalived is running there',
       remedy: withCondition(
@@ -127,7 +129,7 @@ function isChecked(instance: VrrpInstance, all: readonly VrrpInstance[]): boolea
   return group.some(
     ({ trackScripts, otherChecks = [], ignoredChecks = [], balances = false }) =>
       balances ||
-      trackScripts.length > 0 ||
+      trackScripts.some(({ command }) => !CANNOT_FAIL.test(command)) ||
       ignoredChecks.length > 0 ||
       otherChecks.some(({ kind }) => kind !== 'interface'),
   );

@@ -36,7 +36,8 @@ export function lintKubeVip(manifest: KubeVipManifest, given: Known): FileReadin
   const isForApi = isOn(settings['cp_enable']) && mode !== undefined;
   if (isForApi) {
     if (version === undefined) gaps.push('what only some versions refuse, because the image has no version');
-    if (mode === 'vip_arp') findings.push(...lintElection(manifest, where, known, gaps));
+    if (mode === 'vip_arp')
+      findings.push(...lintInterface(manifest, where), ...lintElection(manifest, where, known, gaps));
     else if (mode === 'bgp_enable') findings.push(...lintAnnouncement(manifest, where, known));
     else gaps.push(`the failover with ${mode}`);
   } else if (isDecided(manifest) && findings.length === 0)
@@ -48,6 +49,18 @@ export function lintKubeVip(manifest: KubeVipManifest, given: Known): FileReadin
     checked: isForApi ? [`${where}: ${name} for ${vipIn(settings) ?? 'the API'}`] : [],
     notChecked: gaps.map((text) => `${where}: ${text}`),
   };
+}
+
+function lintInterface({ settings }: KubeVipManifest, where: string): readonly LintFinding[] {
+  if (settings['vip_interface'] !== 'lo') return [];
+  return [
+    {
+      ...{ id: 'kube-vip-on-loopback', severity: 'weakness', where },
+      what: 'kube-vip announces the VIP by ARP on lo',
+      consequence: 'clients do not learn that the VIP has moved',
+      remedy: 'set vip_interface to the interface on the network of the VIP',
+    },
+  ];
 }
 
 /** @param gaps gets what could not be checked */

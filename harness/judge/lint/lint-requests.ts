@@ -24,6 +24,7 @@ export function lintRequests(script: TrackScript, known: Known): readonly Findin
     ];
   }
   return requests.filter(failsOnStatus).flatMap((request): Finding[] => {
+    if (/\bhttp:\/\/[^\s/]+:6443\b/.test(request)) return [withoutTls(script, known)];
     const { port = '', path } = targetOf(request) ?? {};
     if (path === undefined || !API_PORTS.test(port) || hasCredentials(request)) return [];
     if (isPublicPath(path) && known.isHealthPublic !== false) return [];
@@ -36,6 +37,15 @@ export function lintRequests(script: TrackScript, known: Known): readonly Findin
       },
     ];
   });
+}
+
+function withoutTls({ name }: TrackScript, known: Known): Finding {
+  return {
+    ...{ id: 'check-refused', severity: 'mistake' },
+    what: `vrrp_script ${name} sends plain HTTP to port 6443`,
+    consequence: 'an apiserver answers 400, so the check fails on every host',
+    remedy: withCondition('request /readyz over HTTPS, with -k', CURL_CERTIFICATE, known),
+  };
 }
 
 /** A check has to tell about its own host. One server in the files of several hosts is not their own. */
