@@ -170,7 +170,7 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
   'other-user': {
     what: 'the scheduler on cp-c logs in as the controller-manager',
     put: { 'cp-c': 'keep scheduler.conf; cp controller-manager.conf scheduler.conf' },
-    finding: ['standby-unfit', /kube-scheduler on cp-c .* its lease/],
+    finding: ['standby-unfit', /kube-scheduler on cp-c .* lacks the rights/],
   },
   ...AFTER_BOOT,
 };

@@ -108,7 +108,7 @@ export const PINNED: Readonly<Record<string, CatalogueEntry>> = {
     what: 'hand-made Endpoints of the API name only cp-a',
     put: {
       'cp-a':
-        'apply "{apiVersion: v1, kind: Endpoints, metadata: {name: outside}, subsets: [{addresses: [{ip: $(at cp-a)}], ports: [{port: 6443}]}]}"',
+        'apply "{apiVersion: v1, kind: Service, metadata: {name: outside}, spec: {ports: [{port: 6443}]}}"; apply "{apiVersion: v1, kind: Endpoints, metadata: {name: outside}, subsets: [{addresses: [{ip: $(at cp-a)}], ports: [{port: 6443}]}]}"',
     },
     finding: ['pinned-to-one-apiserver', /outside depends on cp-a/],
     ...FAILOVER,

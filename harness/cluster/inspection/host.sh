@@ -81,7 +81,12 @@ kubeconfig() {
   target=${server#*://} && target=${target%%[:/]*}
   fact server "$name" "$1" "$server" "$(getent ahosts "$target" | cut -d ' ' -f 1 | sort -u | xargs)"
   has curl && grep -q client-certificate "$conf" && grep -q certificate-authority "$conf" || return 0
-  case $name in kube-scheduler | kube-controller-manager) asked=apis/coordination.k8s.io/v1/namespaces/kube-system/leases/$name ;; *) asked=api ;; esac
+  # What only its own role allows; 404 is a permission too.
+  case $name in
+    kube-scheduler) asked=api/v1/namespaces/default/pods/none ;;
+    kube-controller-manager) asked=api/v1/namespaces/default/serviceaccounts/none ;;
+    *) asked=api ;;
+  esac
   status=$(
     curl -s --noproxy '*' -m 3 -o /dev/null -w '%{http_code}' --cacert /dev/fd/3 --cert /dev/fd/4 --key /dev/fd/5 "$server/$asked" 3<< CA 4<< CERT 5<< KEY
 $(pem certificate-authority)

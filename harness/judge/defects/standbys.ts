@@ -59,11 +59,11 @@ function problemsOf(inspected: Inspected, program: string): ReadonlyMap<string, 
     const [, , path, reason] =
       factsOf(inspected, 'login').find(([on, name]) => on === host && name === program) ?? [];
     if (reason !== undefined) return `it cannot log in with ${path ?? ''}, because ${reason}`;
-    // If none may read it, the lease has another name.
+    // If all lack them, this cluster has other roles.
     const forbidden = factsOf(inspected, 'forbidden').filter(([, name]) => name === program);
     const [, , conf] = forbidden.find(([on]) => on === host) ?? [];
     if (conf !== undefined && forbidden.length < running.length)
-      return `the user in ${conf} may not read its lease`;
+      return `the user in ${conf} lacks the rights of this program`;
     if (program !== 'keepalived') return undefined;
     if (instances?.every((one) => one.host !== host)) return 'its configuration does not have the VIP';
     return factsOf(inspected, 'vrrp').find(([on]) => on === host)?.[1];
