@@ -203,9 +203,11 @@ async function previewFault(
   };
 }
 
-/** One refusal for each flag, because the reasons differ only in the hosts. */
+/** One refusal for each flag, because the reasons differ only in the hosts; and one for each host that would be lost. */
 function uniqueRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
-  return [...new Map(refusals.map((refusal) => [refusal.flag ?? refusal.reason, refusal])).values()];
+  return [
+    ...new Map(refusals.map((refusal) => [refusal.host ?? refusal.flag ?? refusal.reason, refusal])).values(),
+  ];
 }
 
 export interface Selection {

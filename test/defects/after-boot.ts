@@ -61,9 +61,9 @@ export const AFTER_BOOT: Readonly<Record<string, CatalogueEntry>> = {
     finding: ['file-not-kept', /kubelet on worker-1/],
   },
   'writable-check': {
-    what: 'everybody may write to the check of keepalived on cp-c',
-    put: { 'cp-c': 'check=/etc/keepalived/check_apiserver.sh; chmod 777 $check; undo chmod 755 $check' },
-    finding: ['would-not-start', /keepalived on cp-c/],
+    what: 'everybody may write to the check of keepalived on cp-b',
+    put: { 'cp-b': 'check=/etc/keepalived/check_apiserver.sh; chmod 777 $check; undo chmod 755 $check' },
+    finding: ['would-not-start', /keepalived on cp-b/],
     ...BOOT,
   },
   'peer-certificate': {

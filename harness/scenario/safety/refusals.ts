@@ -39,6 +39,8 @@ export interface Refusal {
   readonly reason: string;
   /** The flag that allows the fault, if there is one. */
   readonly flag?: string;
+  /** The one that would not come back. */
+  readonly host?: string;
 }
 
 export function refusalText({ reason, flag }: Refusal): string {
@@ -145,6 +147,7 @@ function wouldNotComeBack(
   return (
     refusal && {
       ...refusal,
+      host: defect.where,
       reason: `${defect.where} would not come back as it is: ${found.map(({ what }) => what).join('; ')}`,
     }
   );
