@@ -149,11 +149,11 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
     finding: ['path-loses-large-packets', /worker-1 and cp-b/],
     ...FAILOVER,
   },
+  // Its check fails too, so it never takes over.
   'bind-address': {
-    what: 'the apiserver on cp-b listens only on its own address',
-    put: { 'cp-b': 'flag kube-apiserver bind-address $(at cp-b)' },
-    finding: ['apiserver-address', /cp-b does not listen/],
-    ...FAILOVER,
+    what: 'the apiserver on cp-c listens only on its own address',
+    put: { 'cp-c': 'flag kube-apiserver bind-address $(at cp-c)' },
+    finding: ['apiserver-address', /cp-c does not listen/],
   },
   'vip-device': {
     what: 'cp-b would put the VIP on another interface',
@@ -184,9 +184,9 @@ const TOGETHER = [
   'standby-login dns pinned-etcd',
   'keepalived-unit swap sysctl disk deleted-key kubelet-flag',
   'election address standby-check zone module changed-file manifest-copy',
-  'kubelet-certificate image hostname broken-manifest',
+  'bind-address kubelet-certificate image hostname broken-manifest',
   'fixed-arp fixed-route fixed-nat pinned-check pinned-admin pinned-endpoints forwarder',
-  'pod-route vip-device pods-to-standby large-packets bind-address',
+  'pod-route vip-device pods-to-standby large-packets',
   'other-key hidden-folder writable-check peer-certificate',
   'volatile-file other-user saved-firewall changed-unit',
 ].map((names) => names.split(' '));
