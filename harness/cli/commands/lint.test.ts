@@ -106,7 +106,7 @@ describe('holdfast lint', () => {
       'windows.cfg',
       `\uFEFF${CFG.trimEnd().replaceAll('\n', '\r\n')}`,
       undefined,
-      ['balancer-keeps-sessions'],
+      ['balancer-keeps-sessions', 'balancer-file-unfinished'],
     ],
     ['tabs.cfg', CFG.replaceAll('  ', '\t'), undefined, ['balancer-keeps-sessions']],
   ])('recognises %s by its content', async (name, text, code, ids) => {
