@@ -76,7 +76,7 @@ export const PARTS: readonly NightPart[] = [
   onCluster('change', 4, 'clusters/change'),
   onCluster('macos', 4, 'clusters/macos'),
   { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
-  { name: 'remedies-on-cluster', minutes: 18, argv: program('test/advice/running/main.ts') },
+  { name: 'remedies-on-cluster', minutes: 14, argv: program('test/advice/running/main.ts') },
   { name: 'defects', minutes: 45, argv: program('test/defects/main.ts') },
   ...BUGS.map(({ name, minutes }) => ({
     name: `bugs/${name}`,

@@ -94,8 +94,9 @@ const IN_OBJECTS = [
 const SHARED_KEYS = `add pki/secrets.yaml "${ENCRYPTION}"; flag kube-apiserver encryption-provider-config $PWD/pki/secrets.yaml`;
 
 const IN_PROGRAMS: readonly FollowedRemedy[] = [
+  // That apiserver becomes ready only with the keys of the next remedy.
   ofCatalogue('pinned-etcd', 'list all members', {
-    'cp-b': `flag kube-apiserver etcd-servers ${ALL_MEMBERS}`,
+    'cp-b': `set_flag kube-apiserver etcd-servers ${ALL_MEMBERS}`,
   }),
   {
     ...ofCatalogue('encryption', 'all keys that any of them has', {
