@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import Docker from 'dockerode';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { takeLease } from '../../harness/hosts/leases.ts';
 import { cgroupArguments, type EngineMachine } from '../../harness/lab/providers/engine/engine-daemon.ts';
-import { ensureEngine, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
+import { ensureEngine, hasEngineDied, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 
 const execute = promisify(execFile);
@@ -123,11 +123,36 @@ describe('an engine that holdfast starts itself', () => {
     await container.remove();
   });
 
+  test('it is left alone by a process that uses another engine', async () => {
+    vi.stubEnv('DOCKER_HOST', 'unix:///nowhere.sock');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const elsewhere = { ...machine, find: () => Promise.resolve(undefined) };
+    expect([await hasEngineDied(elsewhere), await releaseEngine(elsewhere)]).toEqual([false, false]);
+    expect(await machine.find()).toBeDefined();
+  });
+
   test('it stops with the last lease and restores the kernel state', async () => {
     expect(await releaseEngine(machine)).toBe(true);
     expect(existsSync(`/proc/${daemonPid}`)).toBe(false);
     expect(await kernel()).toBe(kernelBefore);
     expect(await releaseEngine(machine)).toBe(false);
+  });
+
+  test('a killed engine is started again, and its rules go with the new one', async () => {
+    await ensureEngine({ progress: silentProgress }, machine);
+    expect(await hasEngineDied(machine)).toBe(false);
+    const pids = ['docker.pid', 'exec/containerd/containerd.pid']
+      .map((file) => join(folder, file))
+      .filter((path) => existsSync(path))
+      .map((path) => Number(readFileSync(path, 'utf8')));
+    process.kill(pids[0] ?? NaN, 'SIGKILL');
+    await expect
+      .poll(() => pids.filter((pid) => existsSync(`/proc/${pid}`)), { timeout: 30_000 })
+      .toEqual([]);
+    expect(await hasEngineDied(machine)).toBe(true);
+    await ensureEngine({ progress: silentProgress }, machine);
+    expect(await releaseEngine(machine)).toBe(true);
+    expect(await kernel()).toBe(kernelBefore);
   });
 
   test('the kernel state is also restored after a killed engine', async () => {

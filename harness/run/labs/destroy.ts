@@ -1,7 +1,7 @@
 // Removes labs, including those of crashed runs. Attached clusters are healed and unregistered, and keep running.
 import type { Lab } from '../../hosts/provider.ts';
 import { removeBuildRemains } from '../../lab/images/index.ts';
-import { findEngine, releaseEngine } from '../../lab/providers/engine/engine.ts';
+import { ensureEngine, findEngine, hasEngineDied, releaseEngine } from '../../lab/providers/engine/engine.ts';
 import { dismantleLedger } from '../../measure/workload/ledger.ts';
 import { needsConsent } from '../../scenario/safety/policy.ts';
 import { asError } from '../../util/errors.ts';
@@ -29,6 +29,7 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
   requireOptions('destroy', CLUSTER_OPTIONS, choice);
   const { cluster, force } = choice;
   const caller = withDefaults(hooks);
+  if (await hasEngineDied()) await caller.phase('looking for labs', (progress) => ensureEngine({ progress }));
   const providers = await openProviders();
   // A cluster in whose pod holdfast runs has no other record here. Its name does not mean a lab with the same name.
   const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;

@@ -48,7 +48,8 @@ export async function startDaemon(machine: EngineMachine, signal?: AbortSignal):
   mkdirSync(folder, { recursive: true });
   // In a container, as in a job of GitLab. If it fails, so does the engine or its first container, with a better message.
   await runLocal(['sh', EMPTY_ROOT_CGROUP], { acceptExitCodes: ANY_EXIT_CODE });
-  const before = await readKernelState(machine.commandPrefix);
+  // The rules of a daemon that was killed are still in the kernel, and must go with this one.
+  const before = readState(machine)?.before ?? (await readKernelState(machine.commandPrefix));
   const logPath = join(folder, 'dockerd.log');
   const log = openSync(logPath, 'a');
   const dockerd = ['dockerd', ...cgroupArguments(), ...machine.daemonArguments];

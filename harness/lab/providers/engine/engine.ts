@@ -74,6 +74,16 @@ export async function ensureEngine(options: EnsureEngineOptions, machine = thisM
   }
 }
 
+/** Whether an engine that holdfast started has died, for example with the machine. Its labs are still on the disk. */
+export async function hasEngineDied(machine = thisMachine()): Promise<boolean> {
+  return usesOwnDaemon(machine) && !(await machine.find());
+}
+
+/** With DOCKER_HOST, the containers that holdfast sees are those of another engine. */
+function usesOwnDaemon(machine: EngineMachine): boolean {
+  return !process.env.DOCKER_HOST && hasDaemon(machine);
+}
+
 /**
  * Releases the lease. With the last lease, an engine that holdfast started is stopped, unless it has containers.
  * @returns whether it was stopped
@@ -82,7 +92,7 @@ export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
   if (!existsSync(engineFolder(machine))) return false;
   return withLock(engineFolder(machine), LOCK_TIMEOUT_MS, async () => {
     const holders = await returnLease(leaseFolder(machine));
-    if (holders.length > 0 || !hasDaemon(machine)) return false;
+    if (holders.length > 0 || !usesOwnDaemon(machine)) return false;
     return (await hasContainers(machine)) ? false : stopDaemon(machine);
   });
 }
