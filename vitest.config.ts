@@ -41,6 +41,8 @@ const TIMED_ON_HOSTS = 'test/hosts/clocks.test.ts';
 const WITHOUT_HOSTS = {
   globalSetup: ['test/compiled.mjs'],
   setupFiles: ['test/properties.ts'],
+  // Labs are found through the engine: those of this machine must be out of sight, and out of reach.
+  env: { DOCKER_HOST: 'unix:///nowhere.sock' },
   // Loading the modules again for every file would take a third of the time.
   isolate: false,
 };

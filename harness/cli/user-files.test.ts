@@ -28,7 +28,6 @@ const input = (name: string): string =>
 beforeAll(() => {
   const state = mkdtempSync(join(tmpdir(), 'holdfast-state-'));
   vi.stubEnv('HOLDFAST_STATE_DIR', state);
-  vi.stubEnv('DOCKER_HOST', `unix://${state}/no-engine`);
   return () => {
     vi.unstubAllEnvs();
     rmSync(state, { recursive: true });

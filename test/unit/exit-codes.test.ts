@@ -70,8 +70,8 @@ function start(argv: readonly string[], output: Output, env: NodeJS.ProcessEnv =
   return spawn(process.execPath, [HOLDFAST, ...argv], { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
-async function exitCode(argv: readonly string[], output: Output, env?: NodeJS.ProcessEnv): Promise<unknown> {
-  const child = start(argv, output, env);
+async function exitCode(argv: readonly string[], output: Output): Promise<unknown> {
+  const child = start(argv, output);
   for (const stream of [child.stdout, child.stderr]) {
     if (output === 'closed pipe') stream?.destroy();
     else stream?.resume();
@@ -82,10 +82,7 @@ async function exitCode(argv: readonly string[], output: Output, env?: NodeJS.Pr
 interface Example {
   readonly code: number;
   readonly argv: readonly string[];
-  readonly env?: NodeJS.ProcessEnv;
 }
-
-const NO_ENGINE = { DOCKER_HOST: 'unix:///nowhere.sock' };
 
 const EXAMPLES: readonly Example[] = [
   { code: 0, argv: ['judge', PASSED] },
@@ -98,13 +95,13 @@ const EXAMPLES: readonly Example[] = [
   { code: 3, argv: ['judge', 'never', '--reports', reports] },
   { code: 3, argv: ['run', 'power-off-vip-hodler'] },
   { code: 3, argv: ['run', '--change', 'keepalived.advertInterval=soon'] },
-  { code: 4, argv: ['run', '--reports', join(reports, 'new')], env: NO_ENGINE },
-  { code: 4, argv: ['doctor'], env: NO_ENGINE },
+  { code: 4, argv: ['run', '--reports', join(reports, 'new')] },
+  { code: 4, argv: ['doctor'] },
 ];
 
 describe.each<Output>(['terminal', 'pipe', 'closed pipe'])('with its output to a %s', (output) => {
-  it.concurrent.each(EXAMPLES)('holdfast $argv exits with $code', LIMIT, async ({ argv, code, env }) => {
-    expect(await exitCode(argv, output, env)).toBe(code);
+  it.concurrent.each(EXAMPLES)('holdfast $argv exits with $code', LIMIT, async ({ argv, code }) => {
+    expect(await exitCode(argv, output)).toBe(code);
   });
 });
 
@@ -113,7 +110,7 @@ it.each([
   ['has none with NO_COLOR', '1', false],
 ])('the report on a terminal %s', LIMIT, async (_, NO_COLOR, expected) => {
   // Node.js itself shows fewer colours if CI is set.
-  const env = { ...NO_ENGINE, NO_COLOR, CI: undefined, FORCE_COLOR: undefined, TERM: 'xterm' };
+  const env = { NO_COLOR, CI: undefined, FORCE_COLOR: undefined, TERM: 'xterm' };
   const run = start(['run', '--reports', join(reports, `colours-${expected}`)], 'terminal', env);
   const said = run.stdout === null ? '' : await text(run.stdout);
   expect(said).toContain('INVALID');

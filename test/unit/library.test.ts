@@ -71,7 +71,6 @@ console.log(JSON.stringify({ hosts: hosts.length, problems }));`,
   const env = {
     ...process.env,
     HOLDFAST_STATE_DIR: folder,
-    DOCKER_HOST: 'unix:///nowhere.sock',
     LAB_PASSWORD: PASSWORD,
   };
   const child = spawn(process.execPath, [program], { env, stdio: ['ignore', 'pipe', 'inherit'] });

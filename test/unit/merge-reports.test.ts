@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import { describe, expect, test as base, vi } from 'vitest';
+import { describe, expect, test as base } from 'vitest';
 import { parseRun } from '../../fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../harness/judge/result.ts';
 import type { JournalEvent, RunStarted } from '../../harness/record/events.ts';
@@ -161,13 +161,11 @@ describe('the merged run', () => {
 
 test('holdfast run --shard records what merge-reports needs', LIMIT, ({ folder }) => {
   // Without an engine, the run ends before its first scenario.
-  vi.stubEnv('DOCKER_HOST', 'unix:///nowhere.sock');
   const reports = ['1/2', '2/2'].map((shard, index) => {
     const path = join(folder, String(index));
     expect(holdfast('run', 'quick', '--shard', shard, '--reports', path).code).toBe(4);
     return path;
   });
-  vi.unstubAllEnvs();
   const { code, result } = merge(folder, ...reports);
   expect(code).toBe(2);
   expect(result.run.interrupted).toMatch(/^shard 1 of 2: .*\n(.*\n)*shard 2 of 2: /);
@@ -208,10 +206,8 @@ process.once('message', ({ shard, reports, scenarios }) => {
 });
 
 test('--workers does not create more clusters than the machine can run', LIMIT, () => {
-  vi.stubEnv('DOCKER_HOST', 'unix:///nowhere.sock');
   const refused = holdfast('run', 'nightly', '--workers', '99');
   const single = holdfast('run', 'nightly', '--workers', '2', '--keep');
-  vi.unstubAllEnvs();
   expect(refused).toMatchObject({
     code: 4,
     err: expect.stringContaining('--workers 99: this machine can run ') as string,

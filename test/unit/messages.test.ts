@@ -12,7 +12,7 @@ const folder = mkdtempSync(join(tmpdir(), 'messages-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function holdfast(...words: readonly string[]) {
-  const env = { ...process.env, HOLDFAST_STATE_DIR: folder, DOCKER_HOST: `unix://${folder}/nowhere.sock` };
+  const env = { ...process.env, HOLDFAST_STATE_DIR: folder };
   const argv = [join(ROOT, 'bin/holdfast.mjs'), ...words];
   return spawnSync(process.execPath, argv, { cwd: folder, env, encoding: 'utf8' });
 }

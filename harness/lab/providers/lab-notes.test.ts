@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test as base, vi } from 'vitest';
+import { expect, test as base } from 'vitest';
 import { type Ended, startHoldfast } from '../../../test/clusters/holdfast-command.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { LabNotes } from './lab-notes.ts';
@@ -25,9 +25,7 @@ const test = base.extend<{ state: string }>({
     mkdirSync(join(state, 'vagrant'));
     writeFileSync(join(state, 'vagrant/good.json'), record('good'));
     writeFileSync(join(state, 'vagrant/torn.json'), record('torn').slice(0, 100));
-    vi.stubEnv('DOCKER_HOST', 'unix:///nowhere.sock');
     await use(state);
-    vi.unstubAllEnvs();
     rmSync(state, { recursive: true });
   },
 });
