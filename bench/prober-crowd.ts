@@ -24,6 +24,8 @@ export interface Crowd {
   /** Of all samples, ascending. */
   readonly alone: readonly number[];
   readonly watching: readonly number[];
+  /** The longest time between two samples of a series beside the watch. */
+  readonly longestGapMs: number;
   /** How often the watch was opened. */
   readonly watches: number;
   /** The prober's largest resident memory. */
@@ -60,6 +62,7 @@ export async function measureCrowd({ place, note, signal }: CrowdOptions): Promi
     return {
       alone: latenessIn(alone),
       watching: latenessIn(watching),
+      longestGapMs: longestGapIn(watching),
       watches: watching.filter((one) => one.type === 'cluster.watch' && one.change === 'opened').length,
       peakMiB,
       residentMiB: Math.max(...memory),
@@ -109,6 +112,20 @@ function latenessIn(events: readonly JournalEvent[]): readonly number[] {
   return events
     .flatMap((one) => (one.type === 'sample' ? [one.lateMs] : []))
     .sort((one, other) => one - other);
+}
+
+/** Lateness cannot show a stall: the prober skips the samples that it has missed. */
+function longestGapIn(events: readonly JournalEvent[]): number {
+  const latestMs = new Map<string, number>();
+  let longestMs = 0;
+  for (const event of events) {
+    if (event.type === 'probes.stopped') latestMs.clear();
+    if (event.type !== 'sample') continue;
+    const beforeMs = latestMs.get(event.probe) ?? event.atMs;
+    longestMs = Math.max(longestMs, event.atMs - beforeMs);
+    latestMs.set(event.probe, Math.max(beforeMs, event.atMs));
+  }
+  return longestMs;
 }
 
 /** Lateness of this share of the samples with the watch, as a multiple of that without. */

@@ -120,7 +120,6 @@ export function demandsOnLoad({ lateness, cpu, memory, samples, failed, oddities
 export function demandsOnCrowd(crowd: Crowd): readonly Demand[] {
   const ratio = ratioAt(0.99, crowd);
   const { workloads, jobs } = crowd.peakMiB;
-  const late = crowd.watching.filter((lateMs) => lateMs >= FULL_PACE.intervalMs).length;
   return [
     {
       name: `lateness p99 beside a watch on ${PODS} pods`,
@@ -129,10 +128,10 @@ export function demandsOnCrowd(crowd: Crowd): readonly Demand[] {
       isMet: ratio <= CROWD_RATIO_MAX && crowd.watches > 0,
     },
     {
-      name: `samples that start an interval of the full pace late, beside ${PODS} pods`,
-      limit: 'none',
-      measured: `${late} of ${crowd.watching.length}`,
-      isMet: late === 0,
+      name: `longest gap between samples beside ${PODS} pods`,
+      limit: `${FULL_PACE.intervalMs} ms, the full pace`,
+      measured: `${crowd.longestGapMs.toFixed(0)} ms`,
+      isMet: crowd.longestGapMs > 0 && crowd.longestGapMs < FULL_PACE.intervalMs,
     },
     {
       name: `memory if ${PODS} pods can be bystanders`,
