@@ -52,7 +52,9 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
   'front-proxy': {
     what: 'the certificate of cp-b for aggregated APIs is from another authority',
     put: { 'cp-b': "certificate front-proxy-client '' /CN=front-proxy-client; restart kube-apiserver" },
-    finding: ['aggregated-api-out-of-reach', /^cp-b .*front-proxy-client.crt/],
+    finding: ['aggregated-api-out-of-reach', /cp-b .*: its front-proxy-client.crt differs/],
+    // cp-b marks the API as unavailable for all, and the others take that back. In between, only the file tells them apart.
+    orAs: 'settings-differ',
     seenIn: 'kubernetes/kubernetes#61879',
     ...FAILOVER,
   },

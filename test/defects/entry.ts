@@ -4,6 +4,8 @@ export interface CatalogueEntry {
   readonly put: Readonly<Record<string, string>>;
   /** The id of the finding, and a pattern for its text. */
   readonly finding: readonly [id: string, text: RegExp];
+  /** The id of another finding that is as right. */
+  readonly orAs?: string;
   /** One that brings it out. */
   readonly scenario?: string;
   /** That scenario would cost a host, so holdfast has to refuse it. */

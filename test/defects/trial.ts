@@ -77,7 +77,9 @@ export async function tryDefects(
     const { verdict, causes } = await bringOut(user, entries[0]);
     return entries.map((entry) => {
       const [id, text] = entry.finding;
-      const found = findings.find((one) => one.id === id && one.severity !== 'note' && text.test(one.what));
+      const found = findings.find(
+        (one) => [id, entry.orAs].includes(one.id) && one.severity !== 'note' && text.test(one.what),
+      );
       const isNamedByApi = byApi.findings.some((one) => one.id === id && one.where === found?.where);
       return {
         entry,
