@@ -25,7 +25,9 @@ test.each([
 async function machineWithDaemon(find: EngineMachine['find']): Promise<EngineMachine> {
   const stateDirectory = mkdtempSync(join(tmpdir(), 'holdfast-daemon-'));
   const daemon = spawn('sleep', ['60']);
+  vi.stubEnv('DOCKER_HOST', undefined);
   onTestFinished(() => {
+    vi.unstubAllEnvs();
     daemon.kill();
     rmSync(stateDirectory, { recursive: true });
   });
