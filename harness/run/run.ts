@@ -15,7 +15,7 @@ import type { Served } from '../report/serve.ts';
 import type { ScenarioContext } from '../scenario/context.ts';
 import { scenarioName } from '../scenario/files.ts';
 import { requireConsent } from '../scenario/safety/policy.ts';
-import { explainError, HoldfastError, UsageError } from '../util/errors.ts';
+import { asError, explainError, HoldfastError, UsageError } from '../util/errors.ts';
 import { withDefaults, type Caller } from './caller.ts';
 import { experiment, type Frame, healAtEnd, type RunOutcome } from './experiment.ts';
 import { describeHealing, healLeftovers, unreachableError } from './healing/leftovers.ts';
@@ -273,8 +273,17 @@ async function judgeScenario(
   fromByte: number,
 ): Promise<Verdict | 'done' | 'stopped'> {
   const events = readEvents(folder.journal, fromByte);
-  await healEach(lab, unhealedFaults(events), journal, clock);
-  const hasStarted = events.some(({ type }) => type === 'scenario.started');
+  const unhealed = unhealedFaults(events);
+  await healEach(lab, unhealed, journal, clock);
+  const started = events.find((event) => event.type === 'scenario.started');
+  const hasStarted = started !== undefined;
+  // An interrupted scenario is killed if its last measurements take long, and cannot record its end then.
+  const lacksOnlyEnd = unhealed.length === 0 && !events.some(({ type }) => type === 'scenario.finished');
+  if (started && signal.aborted && lacksOnlyEnd) {
+    const { iteration } = started;
+    const error = asError(signal.reason).message;
+    journal.append({ type: 'scenario.finished', atMs: clock.now(), scenario, iteration, error });
+  }
   const judged = reports.judge();
   const last = hasStarted ? judged.result.scenarios.at(-1) : undefined;
   const isFinal = last?.unavailable !== undefined || events.some(isLasting);
