@@ -32,8 +32,6 @@ export const oneHolderAfterwards = {
 
 function judgeEnd(record: ScenarioRecord, { fromMs, holders, unwatched }: VipStretch): Judgement {
   if (!record.finished) return inconclusive('The record ends before the scenario does.');
-  if (record.finished.error?.startsWith('interrupted by'))
-    return inconclusive('The scenario was interrupted before the VIP could settle.');
   if (holders.length >= 2) return fail(`${holders.join(' and ')} hold the VIP at the same time.`);
   if (unwatched.length > 0) {
     return inconclusive(`The VIP was not watched on ${unwatched.join(' and ')} at the end.`);
