@@ -74,7 +74,7 @@ export async function lintCluster(stored: Lab): Promise<LintReport> {
   return { ...report, notChecked: [...report.notChecked, ...missed] };
 }
 
-/** Somebody may have followed a remedy. Which host has which program stays as stored, so that a lost one is noticed. */
+/** Settings can change after attach. The stored list of programs is kept, to detect those that have stopped. */
 async function withPresentSettings(lab: Lab): Promise<Lab> {
   const { descriptor } = lab;
   const { cluster: stored } = descriptor.topology;

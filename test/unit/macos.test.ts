@@ -18,7 +18,7 @@ const variables = isStandIn
   : {};
 
 function holdfast(...words: readonly string[]): { readonly status: number | null; readonly text: string } {
-  // No engine answers there, so `down` finds no lab of this machine.
+  // vitest.config.ts hides the engine, so `down` finds no lab of this machine.
   const own = { HOLDFAST_STATE_DIR: join(folder, 'state') };
   const env = { ...process.env, ...variables, ...own };
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, 'bin/holdfast.mjs'), ...words], {
