@@ -115,6 +115,16 @@ export interface ApiUser {
   readonly servers: readonly string[];
 }
 
+/** One that only one node may run. */
+export interface TiedWorkload {
+  readonly name: string;
+  /** "Deployment kube-system/ingress" */
+  readonly where: string;
+  readonly node: string;
+  /** Whether it is in kube-system. */
+  readonly isAddOn: boolean;
+}
+
 /** A line of inspection/host.sh: its kind, and its fields. */
 export type HostFact = readonly [kind: string, ...fields: string[]];
 

@@ -8,7 +8,7 @@ import { defectsIn } from '../judge/defects/index.ts';
 import { listNodes } from '../kube/calls.ts';
 import { type Api, clientOn } from '../kube/client.ts';
 import { type Description, hostsWithRole } from '../model/description.ts';
-import { endpointUrl, hasVipHolder, rowOf } from '../model/facts.ts';
+import { endpointUrl, hasVipHolder, rowOf, serverNameOf } from '../model/facts.ts';
 import type { Defect } from '../model/finding.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -16,8 +16,9 @@ import { surveyHost } from '../cluster/survey/host-survey.ts';
 import { type ApiserverAccess, askApiservers } from '../cluster/inspection/apiservers.ts';
 import { Coverage, sampleInWords, sampleOf } from '../cluster/inspection/coverage.ts';
 import { inspectHost } from '../cluster/inspection/hosts.ts';
-import { apiUsers, dnsNodes, mirroredPrograms } from '../cluster/inspection/objects.ts';
+import { apiUsers, dnsNodes, mirroredPrograms, readWorkloads } from '../cluster/inspection/objects.ts';
 import { etcdPeers, tryPaths } from '../cluster/inspection/paths.ts';
+import { tiedWorkloads } from '../cluster/inspection/placement.ts';
 import { tryVrrp } from '../cluster/inspection/vrrp-paths.ts';
 import { count } from '../util/text.ts';
 import { withCluster } from './labs/labs.ts';
@@ -29,7 +30,7 @@ export interface Inspection extends Inspected {
   readonly defects: readonly Defect[];
 }
 
-type ThroughApi = Pick<Inspected, 'apiservers' | 'programs' | 'users' | 'dnsNodes' | 'nodes'>;
+type ThroughApi = Pick<Inspected, 'apiservers' | 'programs' | 'users' | 'tied' | 'dnsNodes' | 'nodes'>;
 
 export async function readNodes(api: Api, coverage: Coverage): Promise<readonly k8s.V1Node[]> {
   return (await coverage.part('kubelets and zones', () => listNodes(api), 'list nodes')) ?? [];
@@ -41,12 +42,15 @@ export async function inspectThroughApi(
   coverage: Coverage,
 ): Promise<ThroughApi> {
   const { api } = access;
-  const [apiservers, programs = [], users = [], dns = []] = await Promise.all([
+  const [apiservers, programs = [], { users = [], tied = [] } = {}, dns = []] = await Promise.all([
     access.apiservers.length > 1
       ? askApiservers(access, nodes, coverage)
       : access.apiservers.map((one) => ({ ...one, version: undefined, answers: [] })),
     coverage.part('the pods of the control plane', () => mirroredPrograms(api), 'list pods in kube-system'),
-    coverage.part('the address of the API in add-ons', () => apiUsers(api, coverage)),
+    coverage.part('the address of the API in add-ons', async () => {
+      const workloads = await readWorkloads(api, coverage);
+      return { users: await apiUsers(api, workloads, coverage), tied: tiedWorkloads(workloads, nodes) };
+    }),
     coverage.part('the pods of DNS', () => dnsNodes(api), 'list pods in kube-system'),
   ]);
   const { checked, needsAccess } = answerCoverage(apiservers);
@@ -58,7 +62,26 @@ export async function inspectThroughApi(
     zone: metadata?.labels?.[ZONE],
     addresses: status?.addresses?.map(({ address }) => address) ?? [],
   }));
-  return { apiservers, programs, users, dnsNodes: dns, nodes: described };
+  return { apiservers, programs, users, tied, dnsNodes: dns, nodes: described };
+}
+
+/** The short timeout of a cluster's requests suits polling. An inspection opens dozens of connections at once, and asks only once. */
+export function patient(cluster: Cluster): Api {
+  const { topology, credentials, lab, masters } = cluster;
+  const way = { from: lab.observer, serverName: serverNameOf(topology) };
+  return {
+    request: (...asked) =>
+      cluster.request(...asked).catch((thrown: unknown) => {
+        const clients = masters.map(({ address }) =>
+          clientOn({ address, port: topology.cluster.apiPort }, credentials, way),
+        );
+        return Promise.any(
+          clients.map((client) => client.request(...asked).finally(() => client.close())),
+        ).catch(() => {
+          throw thrown;
+        });
+      }),
+  };
 }
 
 /** Of a lab or an attached cluster. @param mostWorkers whose hosts are read */
@@ -70,14 +93,14 @@ export async function findDefects(
   const { topology, credentials, lab } = cluster;
   const { apiPort: port, endpointName = topology.vip.address } = topology.cluster;
   const access: ApiserverAccess = {
-    api: cluster,
+    api: patient(cluster),
     apiservers: cluster.masters.map(({ name: host, address }) => ({ host, address, port })),
     endpointNames: [endpointName],
     clientOf: (server, how) => clientOn(server, credentials, { from: lab.observer, ...how }),
   };
   const instances = await coverage.part('keepalived', () => cluster.vrrpInstances());
   const [throughApi, onHosts, holders] = await Promise.all([
-    readNodes(cluster, coverage).then((nodes) => inspectThroughApi(access, nodes, coverage)),
+    readNodes(access.api, coverage).then((nodes) => inspectThroughApi(access, nodes, coverage)),
     inspectHosts(cluster, instances ?? [], coverage, mostWorkers),
     hasVipHolder(topology) ? cluster.vipHolders() : [],
   ]);

@@ -10,6 +10,21 @@ export const AFTER_BOOT: Readonly<Record<string, CatalogueEntry>> = {
     finding: ['unit-not-enabled', /keepalived runs on cp-c/],
     ...BOOT,
   },
+  'environment-file': {
+    what: 'the unit of kubelet on cp-c requires a file that was deleted',
+    put: {
+      'cp-c': `folder=/etc/systemd/system/kubelet.service.d; mkdir -p $folder; undo systemctl daemon-reload
+      add $folder/proxy.conf $'[Service]\\nEnvironmentFile=/etc/proxy.env'; touch -d yesterday $folder/proxy.conf; systemctl daemon-reload`,
+    },
+    finding: ['would-not-start', /kubelet on cp-c .*proxy.env/],
+    ...BOOT,
+  },
+  'static-pods': {
+    what: 'the configuration of kubelet on cp-b has lost staticPodPath',
+    put: { 'cp-b': 'edit /var/lib/kubelet/config.yaml /^staticPodPath/d' },
+    finding: ['would-not-start', /kubelet on cp-b .*config.yaml/],
+    ...BOOT,
+  },
   swap: {
     what: 'swap is still in /etc/fstab of cp-c',
     put: {

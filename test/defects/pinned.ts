@@ -1,9 +1,9 @@
 // The defects of the catalogue that tie something to one host or zone.
 import { type CatalogueEntry, FAILOVER } from './entry.ts';
 
-function deployment(name: string, pod: string, env = ''): string {
+function deployment(name: string, pod: string, container = ''): string {
   const labels = `{k8s-app: ${name}}`;
-  const containers = `[{name: main, image: holdfast/logapi:v1, env: [${env}]}]`;
+  const containers = `[{name: main, image: holdfast/logapi:v1, ${container}}]`;
   return `apply "{apiVersion: apps/v1, kind: Deployment, metadata: {name: ${name}, namespace: kube-system}, spec: {replicas: 2, selector: {matchLabels: ${labels}}, template: {metadata: {labels: ${labels}}, spec: {${pod}, terminationGracePeriodSeconds: 1, containers: ${containers}}}}}"
     kubectl -n kube-system rollout status deployment ${name}`;
 }
@@ -43,11 +43,32 @@ export const PINNED: Readonly<Record<string, CatalogueEntry>> = {
       'cp-a': deployment(
         'network',
         'restartPolicy: Always',
-        '{name: KUBERNETES_SERVICE_HOST, value: $(at cp-a)}',
+        'env: [{name: KUBERNETES_SERVICE_HOST, value: $(at cp-a)}]',
       ),
     },
     finding: ['pinned-to-one-apiserver', /network depends on cp-a/],
     ...FAILOVER,
+  },
+  'pinned-secret': {
+    what: 'an add-on has a kubeconfig in a Secret that names cp-a',
+    put: {
+      'cp-a': `config=$(kubectl config view | sed "s/$VIP/$(at cp-a)/" | base64 -w 0)
+      apply "{apiVersion: v1, kind: Secret, metadata: {name: access, namespace: kube-system}, data: {config: $config}}"
+      ${deployment('scaler', 'volumes: [{name: access, secret: {secretName: access}}]', 'volumeMounts: [{name: access, mountPath: /access}]')}`,
+    },
+    finding: ['pinned-to-one-apiserver', /Secret of scaler-.* depends on cp-a/],
+    ...FAILOVER,
+  },
+  'tied-add-on': {
+    what: 'an add-on selects only cp-a',
+    put: {
+      'cp-a': deployment(
+        'ingress',
+        'nodeSelector: {kubernetes.io/hostname: cp-a}, tolerations: [{operator: Exists}]',
+      ),
+    },
+    finding: ['pinned-to-one-node', /ingress may run on cp-a alone/],
+    scenario: 'isolate-vip-holder',
   },
   'pinned-etcd': {
     what: 'the apiserver on cp-b uses only the etcd member on cp-a',

@@ -139,10 +139,12 @@ async function confirmed(
   { server, serverName }: Greeted,
   { questions, own, all }: Round,
 ): Promise<readonly Answer[]> {
+  // Then a silent kubelet may be due to the way to the apiserver.
+  const isSlow = own.some(({ kind, outcome }) => kind !== 'kubelet' && outcome === 'silent');
   const doubtful = questions.filter(({ nodes }, index) => {
     const { outcome = 'ok' } = own[index] ?? {};
     const isAnswered = all.some((answers) => answers[index]?.outcome === 'ok');
-    return outcome !== 'ok' && (isAnswered || (outcome === 'silent' && !nodes));
+    return outcome !== 'ok' && (isAnswered || (outcome === 'silent' && (isSlow || !nodes)));
   });
   const client = clientOf(server, { serverName, timeoutMs: PATIENT_MS, sockets: SOCKETS });
   const again = await askAll(client, doubtful).finally(() => client.close());

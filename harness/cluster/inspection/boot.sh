@@ -18,6 +18,13 @@ unit() {
   program "$1" "$main" > /dev/null
   command=$(property "$1" ExecStart | sed -n 's|^{ path=\(/[^ ]*\).*|\1|p' | head -n 1)
   [ -z "$command" ] || [ -x "$command" ] || fact refused "$1" "$command" 'it is missing, or not executable'
+  for file in $(property "$1" EnvironmentFiles,ExecStartPre | sed -nE 's/^(\{ path=)?(\/[^ ]*) .*ignore_errors=no.*/\2/p'); do
+    [ -e "$file" ] || fact refused "$1" "$file" 'its unit requires it, but it does not exist'
+  done
+  for needed in $(property "$1" Requires,BindsTo); do
+    case $needed in *.service) ;; *) continue ;; esac
+    case $(property "$needed" LoadState) in not-found | masked) fact refused "$1" "$needed" 'its unit requires it, but it is missing or masked' ;; esac
+  done
   for file in $command $(property "$1" EnvironmentFiles,DropInPaths,FragmentPath); do [ ! -f "$file" ] || volatile "$file"; done
   for file in $({ property "$1" EnvironmentFiles && systemctl cat "$1" | sed -n 's|^# /|/|p'; } | grep -oE '^/(etc|var)/[^ ]*'); do
     unknown=

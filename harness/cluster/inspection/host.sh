@@ -73,13 +73,29 @@ pem() {
   case $path in /*) cat "$path" || cat "$root$path" ;; ?*) cat "${conf%/*}/$path" ;; esac
 }
 
-# kubeconfig PATH FILE: its server, and whether its login works. A standby may never have needed it.
-kubeconfig() {
+# server_in PATH FILE: fails unless that kubeconfig has exactly one.
+server_in() {
   conf=$2
-  [ "$(grep -c '^ *server:' "$conf")" = 1 ] || return 0
+  [ "$(grep -c '^ *server:' "$conf")" = 1 ] || return 1
   server=$(setting server)
   target=${server#*://} && target=${target%%[:/]*}
   fact server "$name" "$1" "$server" "$(getent ahosts "$target" | cut -d ' ' -f 1 | sort -u | xargs)"
+}
+
+# Kubeconfigs that the API does not show: those of network plugins, and those in the Secrets of pods. Their logins are not used.
+other_kubeconfigs() {
+  find /etc/cni/net.d /var/lib/kubelet/pods/*/volumes/kubernetes.io~secret -type f -size -64k -exec grep -l '^clusters:' {} + | head -n 20 | while read -r file; do
+    case $file in
+      /etc/*) name='the network plugin' ;;
+      *) name=$(find /var/log/pods -maxdepth 1 -name "*_$(echo "$file" | cut -d / -f 6)" | cut -d _ -f 2) && name="a Secret of ${name:-a pod}" ;;
+    esac
+    server_in "$file" "$file"
+  done
+}
+
+# kubeconfig PATH FILE: its server, and whether its login works. A standby may never have needed it.
+kubeconfig() {
+  server_in "$1" "$2" || return 0
   has curl && grep -q client-certificate "$conf" && grep -q certificate-authority "$conf" || return 0
   # What only its own role allows; 404 is a permission too.
   case $name in

@@ -74,7 +74,7 @@ export async function inspectHost(subject: Subject): Promise<InspectedHost> {
       isRunning: !pod || name in survey.programs,
     };
   });
-  const more = [...doubleManifests(survey), ...(await kubeletFacts(host, programs, facts))];
+  const more = [...doubleManifests(survey), ...(await kubeletFacts(subject, programs, facts))];
   return { host: host.name, programs, facts: [...facts.filter(([kind]) => kind !== 'file'), ...more] };
 }
 
@@ -158,7 +158,7 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
       : '',
     'forwarders; gateways',
     about('kube-proxy'),
-    'own_kubeconfig',
+    'own_kubeconfig; other_kubeconfigs',
     `program kubectl ''; kubeconfig ${ADMIN_CONF} ${ADMIN_CONF}`,
     ...Object.keys(rowOf(topology).units ?? {})
       .filter((unit) => survey.units.includes(unit))
@@ -222,7 +222,7 @@ function doubleManifests({ pods }: HostSurvey): HostFact[] {
 
 /** Its configuration is only read if something depends on it. */
 async function kubeletFacts(
-  host: Host,
+  { host, survey }: Subject,
   programs: readonly ProgramFacts[],
   facts: readonly HostFact[],
 ): Promise<HostFact[]> {
@@ -230,8 +230,15 @@ async function kubeletFacts(
   const file = kubelet?.files?.find(({ flag, state }) => flag === 'config' && state !== 'missing');
   if (!file || (file.state === 'read' && !facts.some(([kind]) => kind === 'swap'))) return [];
   const [document] = parseYaml((await host.download(file.path)).toString(), true).documents;
-  const { kind, failSwapOn = true } = (document?.value ?? {}) as { kind?: string; failSwapOn?: boolean };
+  const {
+    kind,
+    staticPodPath,
+    failSwapOn = true,
+  } = (document?.value ?? {}) as { kind?: string; staticPodPath?: string; failSwapOn?: boolean };
   if (kind !== 'KubeletConfiguration')
     return [['refused', 'kubelet', file.path, 'it is no valid KubeletConfiguration']];
+  const manifests = staticPodPath ?? kubelet?.flags['pod-manifest-path'] ?? kubelet?.flags['config-dir'];
+  if (file.state === 'changed' && survey.pods.length > 0 && !manifests)
+    return [['refused', 'kubelet', file.path, 'without staticPodPath it starts no static pod']];
   return (kubelet?.flags['fail-swap-on'] ?? String(failSwapOn)) === 'true' ? [['refuses-swap']] : [];
 }

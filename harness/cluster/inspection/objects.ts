@@ -68,14 +68,18 @@ export async function dnsNodes(api: Api): Promise<readonly string[]> {
     .flatMap(({ spec }) => spec?.nodeName ?? []);
 }
 
-interface Workload {
+export interface Workload {
   readonly kind: string;
+  readonly replicas?: number | undefined;
   readonly metadata?: k8s.V1ObjectMeta | undefined;
   readonly pod: k8s.V1PodSpec | undefined;
 }
 
-export async function apiUsers(api: Api, coverage: Coverage): Promise<readonly ApiUser[]> {
-  const workloads = await readWorkloads(api, coverage);
+export async function apiUsers(
+  api: Api,
+  workloads: readonly Workload[],
+  coverage: Coverage,
+): Promise<readonly ApiUser[]> {
   const maps = await readConfigMaps(api, workloads, coverage);
   coverage.checked.push(
     `the address of the API in ${count(workloads.length, 'workload')} and ${count(maps.length, 'ConfigMap')}`,
@@ -113,7 +117,7 @@ async function handMadeEndpoints(api: Api, coverage: Coverage): Promise<readonly
   });
 }
 
-async function readWorkloads(api: Api, coverage: Coverage): Promise<readonly Workload[]> {
+export async function readWorkloads(api: Api, coverage: Coverage): Promise<readonly Workload[]> {
   const page = { limit: MOST };
   const lists = {
     DaemonSet: () => call(api, ({ apps }) => apps.listDaemonSetForAllNamespaces(page)),
@@ -127,7 +131,12 @@ async function readWorkloads(api: Api, coverage: Coverage): Promise<readonly Wor
       `list ${kind.toLowerCase()}s`,
     );
     if (found?.metadata?._continue) coverage.checked.push(`a sample of ${MOST} ${kind}s`);
-    return (found?.items ?? []).map(({ metadata, spec }) => ({ kind, metadata, pod: spec?.template.spec }));
+    return (found?.items ?? []).map(({ metadata, spec }) => ({
+      kind,
+      metadata,
+      pod: spec?.template.spec,
+      replicas: spec && 'replicas' in spec ? spec.replicas : undefined,
+    }));
   });
   const pods = await call(api, ({ core }) => core.listNamespacedPod({ namespace: SYSTEM, ...page })).catch(
     unless(403),

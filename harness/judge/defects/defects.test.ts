@@ -31,7 +31,7 @@ function apiservers(
 
 const HEALTHY: Inspected = {
   ...{ endpoint: 'https://10.0.0.100:6443', holder: 'a', apiservers: apiservers(), etcdHosts: HOSTS },
-  ...{ programs: [], users: [], dnsNodes: [], nodes: [], hosts: [], paths: [] },
+  ...{ programs: [], users: [], tied: [], dnsNodes: [], nodes: [], hosts: [], paths: [] },
 };
 
 const found = (change: Partial<Inspected>): string[] =>

@@ -112,10 +112,16 @@ export function valuesInWords({ flag, values }: Difference): string {
   return `${flagName(flag)}: ${groups.map(([value, hosts]) => `${value} on ${named(hosts.map(([host]) => host))}`).join('; ')}`;
 }
 
-/** "its sa.pub differs", "it lacks --token-auth-file" */
+/** "its sa.pub differs", "it lacks --token-auth-file", "it has ca.crt as --kubelet-certificate-authority" */
 export function differenceOn({ flag, values, files }: Difference, host: string): string {
   if (values.get(host) === NOT_SET) return `it lacks ${flagName(flag)}`;
-  return `its ${files.get(host)?.split('/').at(-1) ?? flagName(flag)} differs`;
+  const path = files.get(host);
+  const name = path?.split('/').at(-1);
+  const isSharedPath = [...files].some(
+    ([other, same]) => values.get(other) !== values.get(host) && same === path,
+  );
+  if (name === undefined || isSharedPath) return `its ${name ?? flagName(flag)} differs`;
+  return `it has ${name} as ${flagName(flag)}`;
 }
 
 /** kube-vip has variables. */

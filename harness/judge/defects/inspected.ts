@@ -5,6 +5,7 @@ import type {
   InspectedHost,
   NetworkPath,
   ProgramFacts,
+  TiedWorkload,
 } from '../../model/inspection.ts';
 import type { Description } from '../../model/description.ts';
 import type { VrrpInstance } from '../../model/vrrp.ts';
@@ -18,6 +19,7 @@ export interface Inspected {
   readonly etcdHosts: readonly string[];
   readonly programs: readonly ProgramFacts[];
   readonly users: readonly ApiUser[];
+  readonly tied: readonly TiedWorkload[];
   readonly dnsNodes: readonly string[];
   readonly nodes: readonly {
     readonly name: string;

@@ -33,6 +33,7 @@ export function pinnedDefects(inspected: Inspected): readonly Defect[] {
     ...ownKubeconfig(inspected),
     ...pinnedToMember(inspected),
     ...pinnedDns(inspected),
+    ...pinnedWorkloads(inspected),
     ...zones(inspected),
   ];
 }
@@ -208,6 +209,21 @@ function pinnedDns({ dnsNodes, nodes }: Inspected): Defect[] {
       shows: { when: 'loss', hosts: [node] },
     },
   ];
+}
+
+function pinnedWorkloads({ tied, apiservers }: Inspected): Defect[] {
+  // What belongs to the control plane has no other place then.
+  const onlyMaster = apiservers.length === 1 ? apiservers[0]?.host : undefined;
+  return tied
+    .filter(({ node }) => node !== onlyMaster)
+    .map(({ name, where, node, isAddOn }) => ({
+      ...{ id: 'pinned-to-one-node', severity: 'weakness', where },
+      what: `${name} may run on ${node} alone`,
+      consequence: `${name} has no pod until that node is back`,
+      proof: 'no other node fits its nodeName, nodeSelector and nodeAffinity',
+      remedy: 'select a label that several nodes have, unless it needs a disk or device of that node',
+      shows: isAddOn ? { when: 'loss', hosts: [node] } : undefined,
+    }));
 }
 
 function zones({ nodes, etcdHosts, apiservers, dnsNodes }: Inspected): Defect[] {
