@@ -112,7 +112,7 @@ export async function withKubeconfig<T>(
 
 export function awaitCalm(lab: Lab): Promise<void> {
   const script = `holds() { ip address | grep -q " $VIP/"; }; eventually holds
-    eventually kubectl -n kube-system wait --for condition=Ready --timeout 2s pods --all`;
+    eventually kubectl -n kube-system wait --for condition=Ready --timeout 0 pods --all`;
   return runScript(lab, 'cp-a', script);
 }
 
