@@ -4,7 +4,8 @@ import { call, reasonOf, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import { type Coverage, sampleInWords, sampleOf } from './coverage.ts';
 import type { Question } from './questions.ts';
-import { endpointsOf, hasRule, listWebhooks, matches, type Webhook } from './webhooks.ts';
+import { matches } from './selectors.ts';
+import { endpointsOf, hasRule, listWebhooks, type Webhook } from './webhooks.ts';
 
 /** Of each of the two kinds. */
 const MOST = 12;

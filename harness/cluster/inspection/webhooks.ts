@@ -3,9 +3,9 @@ import type * as k8s from '@kubernetes/client-node';
 import { call, listAll } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import type { RequiredWebhook } from '../../model/inspection.ts';
+import { matches } from './selectors.ts';
 
 export type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
-type Labels = Readonly<Record<string, string>>;
 
 const SYSTEM = 'kube-system';
 
@@ -100,22 +100,6 @@ async function selects(api: Api, { namespaceSelector }: Webhook, namespace: stri
   const found = await call(api, ({ core }) => core.readNamespace({ name: namespace })).catch(() => undefined);
   // Every namespace has this label, which the user may not be allowed to read.
   return matches(namespaceSelector, found?.metadata?.labels ?? { 'kubernetes.io/metadata.name': namespace });
-}
-
-/** As the API does (k8s.io/apimachinery, labels.Selector): an empty selector matches everything. */
-export function matches(selector: k8s.V1LabelSelector | undefined, labels: Labels): boolean {
-  const matchExpressions = selector?.matchExpressions ?? [];
-  const hasAll = Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value);
-  return (
-    hasAll &&
-    matchExpressions.every(({ key, operator, values = [] }) => {
-      const value = labels[key];
-      if (operator === 'Exists') return value !== undefined;
-      if (operator === 'DoesNotExist') return value === undefined;
-      const isListed = value !== undefined && values.includes(value);
-      return operator === 'In' ? isListed : !isListed;
-    })
-  );
 }
 
 /** undefined: unknown. */

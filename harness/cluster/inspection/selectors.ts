@@ -1,0 +1,41 @@
+// Selectors of labels and nodes, evaluated as Kubernetes does.
+import type * as k8s from '@kubernetes/client-node';
+
+/** An empty selector matches everything. */
+export function matches(
+  selector: k8s.V1LabelSelector | undefined,
+  labels: Readonly<Record<string, string>>,
+): boolean {
+  return (
+    Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value) &&
+    (selector?.matchExpressions ?? []).every((one) => isMet(one, labels[one.key]))
+  );
+}
+
+export function mayRunOn(
+  { nodeName, nodeSelector = {}, affinity }: k8s.V1PodSpec,
+  { metadata }: k8s.V1Node,
+): boolean {
+  const { name, labels = {} } = metadata ?? {};
+  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  const fits = ({ matchExpressions = [], matchFields = [] }: k8s.V1NodeSelectorTerm): boolean =>
+    matches({ matchExpressions }, labels) && matchFields.every((one) => isMet(one, name));
+  return (
+    (nodeName ?? name) === name &&
+    matches({ matchLabels: nodeSelector }, labels) &&
+    (terms?.some(fits) ?? true)
+  );
+}
+
+function isMet({ operator, values = [] }: k8s.V1NodeSelectorRequirement, value: string | undefined): boolean {
+  const isListed = value !== undefined && values.includes(value);
+  const results: Record<string, boolean> = {
+    In: isListed,
+    NotIn: !isListed,
+    Exists: value !== undefined,
+    DoesNotExist: value === undefined,
+    Gt: Number(value) > Number(values[0]),
+    Lt: Number(value) < Number(values[0]),
+  };
+  return results[operator] ?? true;
+}
