@@ -21,7 +21,7 @@ import { hasVrrp, keepalivedConf } from '../model/facts.ts';
 import type { LintFinding } from '../model/finding.ts';
 import type { EtcdMemberState, UsedCertificate } from '../model/inspection.ts';
 import { bySeverity, lintTopology } from '../model/lint.ts';
-import { findDefects, type Inspection, patient } from '../run/defects.ts';
+import { findDefects, type Inspection } from '../run/defects.ts';
 import { withCluster } from '../run/labs/labs.ts';
 import { EnvironmentError, explainError } from '../util/errors.ts';
 import { count } from '../util/text.ts';
@@ -108,9 +108,9 @@ async function lintLab(lab: Lab): Promise<LintReport> {
       };
     },
     ...(hostsWithRole(topology, 'etcd').length > 0 && { etcd: () => lintMembers(lab) }),
-    webhooks: () => withCluster(lab, (cluster) => lintApiWebhooks(patient(cluster))),
+    webhooks: () => withCluster(lab, (cluster) => lintApiWebhooks(cluster.patient)),
     workloads: () =>
-      withCluster(lab, async (cluster) => lintWorkloads(patient(cluster), await failoverMsOf(cluster))),
+      withCluster(lab, async (cluster) => lintWorkloads(cluster.patient, await failoverMsOf(cluster))),
     ...(lease &&
       !lease.isGuess && {
         'kube-vip': () =>

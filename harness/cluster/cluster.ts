@@ -5,7 +5,7 @@ import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Lab } from '../hosts/provider.ts';
 import { call, findAt, listAt, listNodes, listPods, sendTo, unless } from '../kube/calls.ts';
-import { type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from '../kube/client.ts';
+import { type Api, type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from '../kube/client.ts';
 import { controlPlanePods, type PodStates } from '../model/control-plane-pods.ts';
 import { type Description, hostsWithRole } from '../model/description.ts';
 import {
@@ -78,16 +78,9 @@ export class Cluster {
     this.topology = lab.descriptor.topology;
     this.credentials = credentials;
     this.#release = releaseOf(this.topology);
-    const port = this.topology.cluster.apiPort;
-    const way = {
-      from: lab.observer,
-      serverName: serverNameOf(this.topology),
-      timeoutMs: REQUEST_TIMEOUT_MS,
-    };
-    // Directly, because the VIP is under test, and through the observer, because this machine cannot reach a lab's network.
-    this.clients = this.masters.map(({ name, address }) => ({
-      host: name,
-      client: clientOn({ address, port }, credentials, way),
+    this.clients = this.masters.map((host) => ({
+      host: host.name,
+      client: this.#clientOf(host, { timeoutMs: REQUEST_TIMEOUT_MS }),
     }));
   }
 
@@ -264,6 +257,21 @@ export class Cluster {
     return this.#ask(async (client, host) => ({ ...(await client.request(method, path, body)), host }));
   }
 
+  /** For what is asked only once: if no apiserver answers within the short timeout, which suits polling, all get the usual one. */
+  get patient(): Api {
+    return {
+      request: (...asked) =>
+        this.request(...asked).catch((thrown: unknown) => {
+          const clients = this.masters.map((host) => this.#clientOf(host));
+          return Promise.any(
+            clients.map((client) => client.request(...asked).finally(() => client.close())),
+          ).catch(() => {
+            throw thrown;
+          });
+        }),
+    };
+  }
+
   /**
    * The VRRP instances of the VIP, from the current keepalived.conf of each master; none without keepalived.
    * @param hosts that have just been inspected; otherwise the files are read now
@@ -284,6 +292,12 @@ export class Cluster {
 
   close(): void {
     for (const { client } of this.clients) client.close();
+  }
+
+  /** Direct, because the VIP is under test, and through the observer, because this machine cannot reach a lab's network. */
+  #clientOf({ address }: Host, limit?: { readonly timeoutMs: number }): KubeClient {
+    const way = { from: this.lab.observer, serverName: serverNameOf(this.topology), ...limit };
+    return clientOn({ address, port: this.topology.cluster.apiPort }, this.credentials, way);
   }
 
   #find<T>(path: string): Promise<T | undefined> {

@@ -10,6 +10,7 @@ import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
 import { Cluster } from '../cluster/cluster.ts';
+import { stretched } from '../util/patience.ts';
 import { letTimePass } from '../util/wait.ts';
 import { KubeClient } from './client.ts';
 
@@ -105,6 +106,20 @@ test('a request waits for a busy apiserver as long as that asks', async () => {
   expect(await cluster.request('GET', '/busy')).toMatchObject({ status: 404 });
   expect(performance.now() - startedMs).toBeGreaterThanOrEqual(990);
   expect(requests).toEqual(['GET /busy', 'GET /busy']);
+});
+
+test('an inspection gets its answer over connections that open too slowly for polling', async () => {
+  const { cluster } = await clusterWithApi();
+  const { observer } = cluster.lab;
+  const dial = observer.dial.bind(observer);
+  observer.dial = async (address, port) => {
+    if (address === '127.0.0.1') await letTimePass(stretched(3_500));
+    return dial(address, port);
+  };
+  await Promise.all([
+    expect(cluster.request('GET', '/polled')).rejects.toThrow('no apiserver answered'),
+    expect(cluster.patient.request('GET', '/inspected')).resolves.toMatchObject({ status: 404 }),
+  ]);
 });
 
 test('a request without an answer is named in the error', async () => {

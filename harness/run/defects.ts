@@ -8,7 +8,7 @@ import { defectsIn } from '../judge/defects/index.ts';
 import { listNodes } from '../kube/calls.ts';
 import { type Api, clientOn } from '../kube/client.ts';
 import { type Description, hostsWithRole } from '../model/description.ts';
-import { endpointUrl, hasVipHolder, rowOf, serverNameOf } from '../model/facts.ts';
+import { endpointUrl, hasVipHolder, rowOf } from '../model/facts.ts';
 import type { Defect } from '../model/finding.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -65,25 +65,6 @@ export async function inspectThroughApi(
   return { apiservers, programs, users, tied, dnsNodes: dns, nodes: described };
 }
 
-/** The short timeout of a cluster's requests suits polling. An inspection opens dozens of connections at once, and asks only once. */
-export function patient(cluster: Cluster): Api {
-  const { topology, credentials, lab, masters } = cluster;
-  const way = { from: lab.observer, serverName: serverNameOf(topology) };
-  return {
-    request: (...asked) =>
-      cluster.request(...asked).catch((thrown: unknown) => {
-        const clients = masters.map(({ address }) =>
-          clientOn({ address, port: topology.cluster.apiPort }, credentials, way),
-        );
-        return Promise.any(
-          clients.map((client) => client.request(...asked).finally(() => client.close())),
-        ).catch(() => {
-          throw thrown;
-        });
-      }),
-  };
-}
-
 /** Of a lab or an attached cluster. @param mostWorkers whose hosts are read */
 export async function findDefects(
   cluster: Cluster,
@@ -93,7 +74,7 @@ export async function findDefects(
   const { topology, credentials, lab } = cluster;
   const { apiPort: port, endpointName = topology.vip.address } = topology.cluster;
   const access: ApiserverAccess = {
-    api: patient(cluster),
+    api: cluster.patient,
     apiservers: cluster.masters.map(({ name: host, address }) => ({ host, address, port })),
     endpointNames: [endpointName],
     clientOf: (server, how) => clientOn(server, credentials, { from: lab.observer, ...how }),
@@ -160,6 +141,10 @@ async function inspectHosts(
   const read = rowOf(topology).configuresEachBoot ? 'flags and files' : 'flags, files and the next boot';
   const which = `${hosts.length < chosen.length ? `${hosts.length} of ` : ''}${sampleInWords(chosen.length, topology.hosts.length, 'host')}`;
   coverage.checked.push(`${read} of ${which}; ${count(paths.length, 'path')} between them`);
+  for (const { host, facts } of hosts)
+    coverage.checked.push(
+      ...facts.flatMap(([kind, what]) => (kind === 'sampled' ? `${what} on ${host}` : [])),
+    );
   if (rowOf(topology).configuresEachBoot)
     coverage.needsAccess.push(
       `the next boot: needs the configuration that ${topology.cluster.distribution ?? ''} applies at each boot`,

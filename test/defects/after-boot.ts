@@ -25,6 +25,12 @@ export const AFTER_BOOT: Readonly<Record<string, CatalogueEntry>> = {
     finding: ['would-not-start', /kubelet on cp-b .*config.yaml/],
     ...BOOT,
   },
+  'network-plugin': {
+    what: 'the CNI plugin bridge was deleted on cp-b',
+    put: { 'cp-b': 'keep /usr/lib/cni/bridge; rm /usr/lib/cni/bridge' },
+    finding: ['network-plugin-missing', /cp-b lacks the network plugin bridge/],
+    ...BOOT,
+  },
   swap: {
     what: 'swap is still in /etc/fstab of cp-c',
     put: {

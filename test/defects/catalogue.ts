@@ -189,8 +189,8 @@ const TOGETHER = [
   'bind-address kubelet-certificate image hostname broken-manifest',
   'fixed-arp fixed-route fixed-nat pinned-check pinned-admin pinned-endpoints forwarder',
   'pod-route vip-device pods-to-standby large-packets',
-  'tied-add-on pinned-secret',
-  'environment-file static-pods',
+  'tied-add-on pinned-secret etcd-proxy',
+  'environment-file static-pods network-plugin',
   'other-key hidden-folder writable-check peer-certificate',
   'volatile-file other-user saved-firewall changed-unit',
 ].map((names) => names.split(' '));

@@ -76,6 +76,16 @@ export const PINNED: Readonly<Record<string, CatalogueEntry>> = {
     finding: ['pinned-to-one-member', /on cp-b .* on cp-a/],
     scenario: 'isolate-vip-holder',
   },
+  'etcd-proxy': {
+    what: 'the apiserver on cp-c reaches etcd through a proxy that knows only cp-a',
+    put: {
+      'cp-c': `systemd-run --collect --unit etcd-proxy socat TCP-LISTEN:23790,bind=127.0.0.1,fork,reuseaddr TCP:$(at cp-a):2379
+      undo systemctl stop etcd-proxy
+      flag kube-apiserver etcd-servers https://127.0.0.1:23790`,
+    },
+    finding: ['pinned-to-one-member', /on cp-c .* on cp-a/],
+    scenario: 'isolate-vip-holder',
+  },
   dns: {
     what: 'both pods with the label of DNS run on cp-a',
     put: { 'cp-a': deployment('coredns', 'nodeName: cp-a') },

@@ -9,6 +9,15 @@ is_started_by_another() {
   return 1
 }
 
+# required_files UNIT: a name may have spaces, or be a pattern.
+required_files() (
+  IFS=
+  property "$1" EnvironmentFiles,ExecStartPre |
+    sed -nE 's/^(\/.*) \(ignore_errors=no\)$/\1/p; s/^\{ path=(\/[^;]*) ; .* ignore_errors=no .*/\1/p' | while read -r pattern; do
+    for file in $pattern; do [ -e "$file" ] || fact refused "$1" "$file" 'its unit requires it, but it does not exist'; done
+  done
+)
+
 # unit NAME: one that is active.
 unit() {
   state=$(systemctl is-enabled "$1")
@@ -18,9 +27,7 @@ unit() {
   program "$1" "$main" > /dev/null
   command=$(property "$1" ExecStart | sed -n 's|^{ path=\(/[^ ]*\).*|\1|p' | head -n 1)
   [ -z "$command" ] || [ -x "$command" ] || fact refused "$1" "$command" 'it is missing, or not executable'
-  for file in $(property "$1" EnvironmentFiles,ExecStartPre | sed -nE 's/^(\{ path=)?(\/[^ ]*) .*ignore_errors=no.*/\2/p'); do
-    [ -e "$file" ] || fact refused "$1" "$file" 'its unit requires it, but it does not exist'
-  done
+  required_files "$1"
   for needed in $(property "$1" Requires,BindsTo); do
     case $needed in *.service) ;; *) continue ;; esac
     case $(property "$needed" LoadState) in not-found | masked) fact refused "$1" "$needed" 'its unit requires it, but it is missing or masked' ;; esac
@@ -69,6 +76,18 @@ saved_firewall() {
 images() {
   stored=$(timeout 5 ctr --namespace k8s.io images list --quiet) && [ -n "$stored" ] || return 0
   for image; do echo "$stored" | grep -qF "${image#*@}" || fact image "$image"; done
+}
+
+# Only the standard plugins: add-ons such as Calico install their own at each start.
+network_plugins() {
+  settings=$(containerd config dump | tr -d "\"',[]")
+  folders=$(echo "$settings" | sed -nE 's/^ *bin_dirs? = //p' | xargs)
+  file=$(find "$(echo "$settings" | sed -n 's/^ *conf_dir = //p')" -maxdepth 1 -name '*.conf' -o -name '*.conflist' | LC_ALL=C sort | head -n 1)
+  [ -n "$folders" ] && [ -n "$file" ] || return 0
+  grep -oE '"type" *: *"(bridge|ptp|macvlan|ipvlan|host-local|portmap|bandwidth|firewall|tuning)"' "$file" | cut -d '"' -f 4 | while read -r plugin; do
+    for folder in $folders; do [ ! -x "$folder/$plugin" ] || continue 2; done
+    fact plugin "$plugin" "$file" "$folders"
+  done
 }
 
 host_name() {

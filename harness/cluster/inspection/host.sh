@@ -84,7 +84,8 @@ server_in() {
 
 # Kubeconfigs that the API does not show: those of network plugins, and those in the Secrets of pods. Their logins are not used.
 other_kubeconfigs() {
-  find /etc/cni/net.d /var/lib/kubelet/pods/*/volumes/kubernetes.io~secret -type f -size -64k -exec grep -l '^clusters:' {} + | head -n 20 | while read -r file; do
+  find /etc/cni/net.d /var/lib/kubelet/pods/*/volumes/kubernetes.io~secret -type f -size -64k -exec grep -l '^clusters:' {} + | nl | while read -r number file; do
+    [ "$number" -le 20 ] || { fact sampled 'the first 20 kubeconfigs of pods and network plugins' && break; }
     case $file in
       /etc/*) name='the network plugin' ;;
       *) name=$(find /var/log/pods -maxdepth 1 -name "*_$(echo "$file" | cut -d / -f 6)" | cut -d _ -f 2) && name="a Secret of ${name:-a pod}" ;;

@@ -2,7 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
-const FUNCTIONS = readFileSync(new URL('host.sh', import.meta.url), 'utf8');
+const FUNCTIONS = ['host.sh', 'boot.sh']
+  .map((name) => readFileSync(new URL(name, import.meta.url), 'utf8'))
+  .join('');
 const [VIP, OWN, PORT] = ['-d 192.0.2.10/32', '-d 192.0.2.11/32', '-p tcp -m tcp --dport 6443'];
 
 test.each([
@@ -17,4 +19,19 @@ test.each([
   const listed = [`-P INPUT ${policy}`, ...rules.map((rule) => `-A INPUT ${rule}`)].join('\n');
   const input = `${FUNCTIONS}\niptables() { echo '${listed}'; }\nvip_rules 192.0.2.10 6443 192.0.2.11`;
   expect(execFileSync('sh', { input, encoding: 'utf8' }).startsWith('vip-rule')).toBe(isBlocked);
+});
+
+test.each([
+  ['$folder/my settings (ignore_errors=no)', false],
+  ['$folder/my* (ignore_errors=no)', false],
+  ['$folder/other (ignore_errors=yes)', false],
+  ['$folder/other* (ignore_errors=no)', true],
+  ['{ path=$folder/my settings ; argv[]=x ; ignore_errors=no ; pid=0 }', false],
+  ['{ path=$folder/other ; argv[]=x ; ignore_errors=no ; pid=0 }', true],
+])('a unit with %s lacks a file: %s', (shown, isMissing) => {
+  const input = `${FUNCTIONS}
+    folder=$(mktemp -d) && touch "$folder/my settings"
+    property() { echo "${shown}"; }
+    required_files kubelet; rm -r "$folder"`;
+  expect(execFileSync('sh', { input, encoding: 'utf8' }).startsWith('refused')).toBe(isMissing);
 });

@@ -191,7 +191,7 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
     ['host_name'],
     ['saved_firewall'],
     ...(survey.units.includes('containerd') && topology.cluster.runtime === 'containerd'
-      ? [['images', ...survey.pods.flatMap(({ images }) => images)]]
+      ? [['images', ...survey.pods.flatMap(({ images }) => images)], ['network_plugins']]
       : []),
     ['sysctls', ...SYSCTLS],
     ['modules'],

@@ -119,6 +119,13 @@ const MEANINGS: Readonly<
     remedy: 'pull or import it now',
     doubt: 'weakness',
   }),
+  plugin: (host, plugin, file, folders) => ({
+    id: 'network-plugin-missing',
+    what: `${host} lacks the network plugin ${plugin}`,
+    consequence: 'its pods get no network',
+    proof: `${file} names it, but it is not in ${folders}`,
+    remedy: 'install the CNI plugins again',
+  }),
   hostname: (host, name) => ({
     id: 'hostname-not-kept',
     what: `${host} gets another hostname at its next boot`,

@@ -143,3 +143,12 @@ test.each([
   ]);
   expect(defectsIn({ ...HEALTHY, paths }).map(({ what }) => what)).toEqual(expected);
 });
+
+test.each([
+  [23790, '10.0.0.1:2379 10.0.0.2:6443', ['weakness pinned-to-one-member b']],
+  [23790, '10.0.0.1:2379 10.0.0.3:2379', []],
+  [2379, '10.0.0.1:2379', []],
+])('an apiserver that finds etcd at its own port %i, beside a proxy for %s', (port, servers, expected) => {
+  const hosts = [{ host: 'b', programs: [], facts: [['proxy', 'haproxy', 'haproxy.cfg', servers] as const] }];
+  expect(found({ hosts, programs: programs(`--etcd-servers=https://127.0.0.1:${port}`) })).toEqual(expected);
+});

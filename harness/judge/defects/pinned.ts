@@ -2,6 +2,7 @@
 import type { Defect } from '../../model/finding.ts';
 import type { ApiUser } from '../../model/inspection.ts';
 import { inUrl } from '../../model/facts.ts';
+import { ETCD_PORT } from '../../model/ports.ts';
 import { quorumOf } from '../../model/quorum.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { hostOf } from '../../util/host-of-url.ts';
@@ -179,14 +180,16 @@ function pinnedToMember(inspected: Inspected): Defect[] {
   return programs.flatMap(({ name, host, flags: { 'etcd-servers': url = '' } }) => {
     if (name !== 'kube-apiserver' || etcdHosts.length < 2 || url.includes(',') || !URL.canParse(url))
       return [];
-    const member = etcdHosts.find((one) => namesOf(inspected, one).includes(hostOf(new URL(url))));
-    if (member === undefined || member === host) return [];
+    const behind = behindOwnProxy(inspected, host, new URL(url));
+    const [target = hostOf(new URL(url)), ...others] = behind;
+    const member = etcdHosts.find((one) => namesOf(inspected, one).includes(target));
+    if (member === undefined || others.length > 0 || member === host) return [];
     return {
       ...({
         id: 'pinned-to-one-member',
         severity: 'weakness',
         where: host,
-        proof: `--etcd-servers=${url}`,
+        proof: `--etcd-servers=${url}${behind.size > 0 ? `, and a proxy there knows only ${target}` : ''}`,
       } as const),
       what: `the apiserver on ${host} depends on the etcd member on ${member} alone`,
       consequence: `the apiserver on ${host} fails too`,
@@ -194,6 +197,16 @@ function pinnedToMember(inspected: Inspected): Defect[] {
       shows: { when: 'loss', hosts: [member], program: 'etcd' },
     };
   });
+}
+
+/** The hosts of etcd that proxies on this host know, if the URL leads to this host but not to a member on it. */
+function behindOwnProxy(inspected: Inspected, host: string, url: URL): ReadonlySet<string> {
+  const isLocal = ['127.0.0.1', 'localhost', ...namesOf(inspected, host)].includes(url.hostname);
+  const isMember = inspected.etcdHosts.includes(host) && Number(url.port) === ETCD_PORT;
+  const servers = factsOf(inspected, 'proxy')
+    .filter(([on]) => on === host && isLocal && !isMember)
+    .flatMap(([, , , listed = '']) => listed.split(' ').map((server) => server.split(':')));
+  return new Set(servers.flatMap(([name = '', port]) => (Number(port) === ETCD_PORT ? name : [])));
 }
 
 function pinnedDns({ dnsNodes, nodes }: Inspected): Defect[] {
