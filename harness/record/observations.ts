@@ -3,10 +3,12 @@
 import type { Pace } from '../model/pace.ts';
 import type { Stamp } from '../util/clock.ts';
 import type { Capability } from './capabilities.ts';
-
-import type { AnswersCompared, LeaseHeld, Workload, WrongAnswer } from './workloads.ts';
+import type { ClusterEvent } from './cluster-events.ts';
+import type { VipEvent } from './vip-events.ts';
 
 export type { Capability } from './capabilities.ts';
+export type * from './cluster-events.ts';
+export type * from './vip-events.ts';
 
 export interface ProbeDefinition {
   /** Name of the series, unique in a scenario: api-vip-new, apiserver-<host>, logapi-<host> … */
@@ -197,157 +199,6 @@ export interface ProbesStopped {
   readonly reason: string;
 }
 
-export interface VipAddress extends Stamp {
-  readonly type: 'vip.address';
-  readonly host: string;
-  readonly present: boolean;
-  /** snapshot: the state at the start; event: a change reported by the kernel; lost: the watch ended with its host. */
-  readonly source: 'snapshot' | 'event' | 'lost';
-}
-
-export interface PowerChanged {
-  readonly type: 'power';
-  readonly atMs: number;
-  readonly host: string;
-  readonly state: 'on' | 'off';
-}
-
-/** Link-layer addresses of the masters, to identify them in ARP packets. */
-export interface LinkAddresses {
-  readonly type: 'link.addresses';
-  readonly atMs: number;
-  /** Host → address, lower case with colons. */
-  readonly addresses: Readonly<Record<string, string>>;
-}
-
-/** The packet capture on the observer started or stopped. Nothing is known of packets at other times. */
-export interface CaptureChanged {
-  readonly type: 'capture';
-  readonly atMs: number;
-  readonly state: 'started' | 'stopped';
-  /** Packets that the kernel dropped before they were read. */
-  readonly dropped?: number;
-  readonly detail?: string | undefined;
-}
-
-/** A VRRP advert on the wire (RFC 3768 section 5, RFC 5798 section 5). */
-export interface VrrpAdvert extends Stamp {
-  readonly type: 'vrrp.advert';
-  readonly source: string;
-  /** The host with that address; absent for an unknown sender. */
-  readonly host?: string;
-  readonly virtualRouterId: number;
-  /** 0: the sender releases the address. */
-  readonly priority: number;
-  readonly advertIntervalS: number;
-}
-
-/** A gratuitous ARP for the VIP on the wire (RFC 5227 section 3). */
-export interface GratuitousArp extends Stamp {
-  readonly type: 'arp.gratuitous';
-  readonly linkAddress: string;
-  readonly host?: string;
-}
-
-/** The observer's own ARP entry for the VIP. */
-export interface ArpEntry extends Stamp {
-  readonly type: 'arp.entry';
-  /** Absent without a resolved entry. */
-  readonly linkAddress?: string;
-  readonly host?: string;
-  /** The kernel's state: REACHABLE, STALE, DELAY, PROBE, INCOMPLETE, FAILED …; absent: no entry. */
-  readonly state?: string;
-  /** snapshot: the state at the start; event: a change reported by the kernel; lost: the watch ended, so nothing is known. */
-  readonly source: 'snapshot' | 'event' | 'lost';
-}
-
-export interface NodesSeen {
-  readonly type: 'nodes';
-  readonly atMs: number;
-  readonly ready: readonly string[];
-  readonly notReady: readonly string[];
-}
-
-/** holdfast's own watch on the cluster, directly on one apiserver at a time. While it is closed, nothing is seen. */
-export interface ClusterWatch extends Stamp {
-  readonly type: 'cluster.watch';
-  /** The apiserver's host. */
-  readonly host: string;
-  readonly change: 'opened' | 'closed';
-  readonly detail?: string | undefined;
-  /** Of the apiserver, such as "v1.34.3". Only recorded by `holdfast watch`. */
-  readonly version?: string | undefined;
-}
-
-/** A node's state, at the start and after each change. */
-export interface NodeCondition extends Stamp {
-  readonly type: 'node';
-  readonly node: string;
-  readonly ready: 'True' | 'False' | 'Unknown';
-  readonly reason?: string | undefined;
-  /** It accepts no new pods. Like the following, absent in older records. */
-  readonly cordoned?: true;
-  /** Version of its kubelet. */
-  readonly kubelet?: string | undefined;
-  /** Changes when it boots. */
-  readonly boot?: string | undefined;
-  readonly deleted?: true;
-}
-
-/** A pod's state, at the start and after each change. */
-export interface PodState extends Stamp, Partial<Workload> {
-  readonly type: 'pod';
-  /** <namespace>/<name> */
-  readonly pod: string;
-  readonly node?: string | undefined;
-  readonly phase: string;
-  readonly ready: boolean;
-  /** begun: it is being deleted; gone: it is deleted. */
-  readonly deleted?: 'begun' | 'gone' | undefined;
-  /** Of static pods: the tag of its image. Absent in older records. */
-  readonly version?: string | undefined;
-  /** Of static pods: when its container started, by the clock of its node. */
-  readonly started?: string | undefined;
-}
-
-/** A leader-election lease, at the start and after each renewal. */
-export interface LeaseSeen extends Stamp {
-  readonly type: 'lease';
-  /** kube-controller-manager, kube-scheduler */
-  readonly lease: string;
-  /** The holder's host, or its identity if that contains no host. Absent without a holder. */
-  readonly holder?: string | undefined;
-  readonly transitions: number;
-  readonly durationS: number;
-}
-
-/** What an etcd member reports, at the start and after each change. */
-export interface EtcdMember extends Stamp {
-  readonly type: 'etcd.member';
-  readonly host: string;
-  readonly memberId: string;
-  /** Absent if it knows no leader. */
-  readonly leaderId?: string | undefined;
-  readonly term: number;
-}
-
-/** What each etcd member stores, compared after a scenario at one revision. */
-export interface EtcdHashes {
-  readonly type: 'etcd.hashes';
-  readonly atMs: number;
-  readonly revision: number;
-  readonly members: readonly (
-    | {
-        readonly host: string;
-        readonly hash: number;
-        /** Revision of its last compaction. Hashes of different ones cannot be compared. */
-        readonly compacted: number;
-      }
-    /** Why there is no hash. */
-    | { readonly host: string; readonly hash?: undefined; readonly unknown: string }
-  )[];
-}
-
 /** The offset of a host's clock, measured at the start, after each boot, and regularly in between. */
 export interface ClockMeasured {
   readonly type: 'clock.measured';
@@ -424,22 +275,7 @@ export type Observation =
   | MachineLoad
   | MachineAway
   | ProbesStopped
-  | VipAddress
-  | PowerChanged
-  | LinkAddresses
-  | CaptureChanged
-  | VrrpAdvert
-  | GratuitousArp
-  | ArpEntry
-  | NodesSeen
-  | ClusterWatch
-  | NodeCondition
-  | PodState
-  | LeaseSeen
-  | LeaseHeld
-  | AnswersCompared
-  | WrongAnswer
-  | EtcdMember
-  | EtcdHashes
+  | VipEvent
+  | ClusterEvent
   | ClockMeasured
   | VitalsTaken;
