@@ -37,6 +37,8 @@ export interface ScenarioContext extends Settings {
 export interface ExecuteOptions extends Settings {
   readonly name: string;
   readonly definition: ScenarioDefinition;
+  /** The scenario after this one, if it finds the cluster as this one leaves it. */
+  readonly next?: ScenarioDefinition | undefined;
   readonly lab: Lab;
   readonly recorder: JournalWriter;
   readonly measuring: Measuring;

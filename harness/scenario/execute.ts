@@ -31,7 +31,7 @@ import {
 } from './observing.ts';
 import { abortConditions } from './safety/policy.ts';
 import { awaitSteady, logapiOf, recordHosts, recordNodes } from './state.ts';
-import { Survivor } from './survivor.ts';
+import { type Questionnaire, questionnaireOf, Survivor } from './survivor.ts';
 import { resolveTargets, type Targets } from './targets.ts';
 
 const STEADY_AGAIN_MS = 180_000;
@@ -48,15 +48,21 @@ const STATE_LASTS_MS = 30_000;
 
 type State = SteadyState | FingerprintTaken | VitalsTaken | VrrpConfigured;
 
+/** What a scenario finds out at its end, so that the next need not wait for it. */
+export interface Handover {
+  readonly state: readonly State[];
+  readonly questionnaire: Questionnaire | undefined;
+}
+
 /**
  * Runs the scenario and writes the journal. Errors of the scenario are recorded, not thrown.
- * @param known state of the cluster at the end of the previous scenario; without it, the cluster is checked again
- * @returns the state at the end, unless the scenario failed
+ * @param known from the previous scenario; without it, the cluster is checked again
+ * @returns undefined if the scenario failed
  */
 export async function executeScenario(
   executed: ExecuteOptions,
-  known: readonly State[] = [],
-): Promise<readonly State[]> {
+  known?: Handover,
+): Promise<Handover | undefined> {
   const seen = { faults: false, state: new Map<State['type'], State>() };
   const recorder: JournalWriter = {
     append: (event) => {
@@ -82,7 +88,8 @@ export async function executeScenario(
   });
   const { topology } = lab.descriptor;
   const missing = missingRequirement(topology, definition.needs);
-  const failure = missing === undefined ? await attempted(options, known) : new EnvironmentError(missing);
+  const { failure, questionnaire }: Outcome =
+    missing === undefined ? await attempted(options, known) : { failure: new EnvironmentError(missing) };
   const unavailable = missing ?? (seen.faults ? undefined : whatIsLacking(failure, topology));
   recorder.append({
     type: 'scenario.finished',
@@ -92,7 +99,7 @@ export async function executeScenario(
     ...(failure && { error: explainError(failure) }),
     ...(unavailable !== undefined && { unavailable }),
   });
-  return failure || definition.setting ? [] : [...seen.state.values()];
+  return failure || definition.setting ? undefined : { state: [...seen.state.values()], questionnaire };
 }
 
 /** Makes a scenario unavailable, not invalid. A lab lacks only what its machine cannot do. */
@@ -105,15 +112,21 @@ function isState(event: JournalEvent): event is State {
   return ['steady', 'fingerprint', 'vitals', 'vrrp.configured'].includes(event.type);
 }
 
-/** Returns the error, if any. */
-async function attempted(options: ExecuteOptions, known: readonly State[]): Promise<Error | undefined> {
+interface Outcome {
+  readonly failure?: Error;
+  /** For the next scenario. */
+  readonly questionnaire?: Questionnaire | undefined;
+}
+
+async function attempted(options: ExecuteOptions, known?: Handover): Promise<Outcome> {
   const { lab, definition } = options;
   const cluster = await Cluster.attach(lab);
   try {
-    await inSetting(options, cluster, () => perform(options, cluster, definition.setting ? [] : known));
-    return undefined;
+    return await inSetting(options, cluster, () =>
+      perform(options, cluster, definition.setting ? undefined : known),
+    );
   } catch (thrown) {
-    return asError(thrown);
+    return { failure: asError(thrown) };
   } finally {
     cluster.close();
   }
@@ -123,36 +136,56 @@ async function attempted(options: ExecuteOptions, known: readonly State[]): Prom
 async function inSetting(
   { definition: { setting } }: ExecuteOptions,
   cluster: Cluster,
-  work: () => Promise<void>,
-): Promise<void> {
+  work: () => Promise<Outcome>,
+): Promise<Outcome> {
   if (!setting) return work();
   try {
     await withTimeout('preparing the setting', SETTING_TIMEOUT_MS, setting.prepare(cluster));
-    await work();
+    return await work();
   } finally {
     await withTimeout('clearing the setting', SETTING_TIMEOUT_MS, setting.clear(cluster));
   }
 }
 
-async function perform(options: ExecuteOptions, cluster: Cluster, known: readonly State[]): Promise<void> {
-  const { name, recorder, clock, signal, measuring, processes, definition, lab, safety = {} } = options;
+/** Records the state before the scenario, and opens its window. */
+async function begin(options: ExecuteOptions, cluster: Cluster, known?: Handover): Promise<Survivor> {
+  const { recorder, clock, signal, measuring, processes, definition } = options;
   const nowMs = clock.now();
-  const isRecent = known.length > 0 && known.every(({ atMs }) => atMs > nowMs - STATE_LASTS_MS);
+  const isRecent = known?.state.length && known.state.every(({ atMs }) => atMs > nowMs - STATE_LASTS_MS);
+  const recent = isRecent ? known : undefined;
   // Since the cluster was steady, the recorder has been measuring the baseline of this scenario.
-  const fromMs = isRecent ? Math.min(...known.map(({ atMs }) => atMs)) : nowMs;
-  for (const event of isRecent ? known : []) {
+  const fromMs = recent ? Math.min(...recent.state.map(({ atMs }) => atMs)) : nowMs;
+  for (const event of recent?.state ?? []) {
     const when = event.type !== 'vrrp.configured' && ({ when: 'before' } as const);
     recorder.append({ ...event, ...when, atMs: nowMs });
   }
-  const hostsBefore = isRecent ? undefined : await awaitSteady(options, cluster, 'before');
+  const hostsBefore = recent ? undefined : await awaitSteady(options, cluster, 'before');
   const isChanged = definition.setting !== undefined;
   const window = { fromMs, probes: definition.probes ?? {}, isChanged, processes };
-  const survivor = new Survivor(options, cluster);
-  await Promise.all([
-    isFaultless(definition) ? undefined : survivor.prepare(faultLimitMs(options)),
-    isRecent ? recordNodes(options, cluster) : recordHosts(options, cluster, 'before', hostsBefore),
+  const [questionnaire] = await Promise.all([
+    isFaultless(definition)
+      ? undefined
+      : (recent?.questionnaire ?? questionnaireOf(cluster, faultLimitMs(options))),
+    recent ? recordNodes(options, cluster) : recordHosts(options, cluster, 'before', hostsBefore),
     unlessAborted(signal, measuring.open(window)),
   ]);
+  for (const text of questionnaire?.notes ?? []) recorder.append({ type: 'note', atMs: clock.now(), text });
+  return new Survivor(options, cluster, questionnaire?.questions ?? []);
+}
+
+/** While the connections are still open. If anything fails, the next scenario asks again. */
+async function prepareNext(options: ExecuteOptions, cluster: Cluster): Promise<Questionnaire | undefined> {
+  const { next, signal } = options;
+  if (!next || signal.aborted) return undefined;
+  // A retry of this scenario may come first.
+  const forMs = Math.max(faultLimitMs(options), faultLimitMs({ ...options, definition: next }));
+  const found = await questionnaireOf(cluster, forMs).catch(() => undefined);
+  return found?.notes.length === 0 ? found : undefined;
+}
+
+async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handover): Promise<Outcome> {
+  const { name, recorder, clock, signal, measuring, definition, lab, safety = {} } = options;
+  const survivor = await begin(options, cluster, known);
   const conditions = abortConditions(lab.descriptor, safety, definition.losesApi && options.durationMs);
   const guard = new AbortMonitor({ live: measuring.live, recorder, clock, signal, conditions });
   const guarded = { ...options, signal: guard.signal };
@@ -176,12 +209,14 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known: readonl
   const ending = guard.signal.aborted ? options : guarded;
   const hostsAfter = signal.aborted ? undefined : await seeTheEnd(ending, cluster, injections).catch(note);
   guard.close();
-  await Promise.all([
+  const [questionnaire] = await Promise.all([
+    errors.length === 0 ? prepareNext(options, cluster) : undefined,
     measuring.close(healedMs).catch(note),
     signal.aborted ? undefined : recordHosts(options, cluster, 'after', hostsAfter).catch(note),
   ]);
   if (errors.length === 1) throw errors[0] as Error;
   if (errors.length > 1) throw new AggregateError(errors, `${errors.length} errors`);
+  return { questionnaire };
 }
 
 /** A fault lasts as long as its promise needs to be tested. */

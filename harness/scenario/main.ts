@@ -6,14 +6,11 @@ import { openJournal } from '../record/journal.ts';
 import { runClock } from '../util/clock.ts';
 import { InterruptedError } from '../util/errors.ts';
 import type { ScenarioContext } from './context.ts';
-import { executeScenario } from './execute.ts';
+import { executeScenario, type Handover } from './execute.ts';
 import { loadScenario, scenarioName } from './files.ts';
 
 const stopping = new AbortController();
-const current: { work: Promise<void>; state: Awaited<ReturnType<typeof executeScenario>> } = {
-  work: Promise.resolve(),
-  state: [],
-};
+const current: { work: Promise<void>; handover?: Handover | undefined } = { work: Promise.resolve() };
 
 process.on('message', (context: ScenarioContext) => {
   current.work = perform(context).catch((thrown: unknown) => console.error(thrown));
@@ -29,14 +26,14 @@ async function end(reason: Error): Promise<void> {
 }
 
 async function perform(context: ScenarioContext): Promise<void> {
-  const { scenario, next, recorder, lab, clock, ...settings } = context;
+  const { scenario, next: nextName, recorder, lab, clock, ...settings } = context;
   const definition = await loadScenario(scenario);
   // The next measurement begins when the cluster is as before.
-  const isLast = next === undefined || definition.setting !== undefined;
+  const next = nextName === undefined || definition.setting ? undefined : await loadScenario(nextName);
   const journal = openJournal(context.journal);
   const measuring = await connectRecorder(recorder, {
     journal: context.journal,
-    next: isLast ? undefined : ((await loadScenario(next)).probes ?? {}),
+    next: next && (next.probes ?? {}),
   });
   try {
     // The baseline begins while the steady state is checked.
@@ -46,6 +43,7 @@ async function perform(context: ScenarioContext): Promise<void> {
       ...settings,
       name: scenarioName(scenario),
       definition,
+      next,
       lab: await provider.attach(lab),
       recorder: journal,
       measuring,
@@ -53,7 +51,7 @@ async function perform(context: ScenarioContext): Promise<void> {
       signal: stopping.signal,
       processes: { holdfast: process.ppid, 'scenario worker': process.pid },
     };
-    current.state = await executeScenario(options, current.state);
+    current.handover = await executeScenario(options, current.handover);
   } finally {
     measuring.end();
     journal.close();

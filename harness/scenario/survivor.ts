@@ -28,41 +28,42 @@ const CONTROL: Question = { kind: 'ready', about: '', path: '/api/v1/nodes?limit
 /** kubelet on a control-plane node may use only the apiserver there, and that only the member there. */
 const OF_NODE = ['kubelet', 'containerd', 'kube-apiserver', 'etcd'] as const;
 
+export interface Questionnaire {
+  readonly questions: readonly Question[];
+  /** Why some are missing. */
+  readonly notes: readonly string[];
+}
+
+/** The questions that some apiserver answers without any fault. @param forMs how long tokens have to be valid */
+export async function questionnaireOf(cluster: Cluster, forMs: number): Promise<Questionnaire> {
+  const notes: string[] = [];
+  const noted = (thrown: unknown): undefined =>
+    void notes.push(`a token is not tried after the failover: ${asError(thrown).message}`);
+  const found = await Promise.all([
+    ...cluster.clients.map(
+      async ({ host, client }) => (await tokenQuestion(host, client, forMs).catch(noted)) ?? [],
+    ),
+    listNodes(cluster).then((nodes) => kubeletQuestions(nodes, MOST_KUBELETS)),
+    extensionQuestions(cluster, new Coverage()),
+  ]);
+  const all = [...found.flat(), SECRETS];
+  let open: readonly Question[] = all;
+  for (const { client } of cluster.clients)
+    open = await filterAsync(open, async (one) => (await ask(client, one)).outcome !== 'ok');
+  return { questions: all.filter((one) => !open.includes(one)), notes };
+}
+
 export class Survivor {
   readonly #options: ExecuteOptions;
   readonly #cluster: Cluster;
-  #questions: readonly Question[] = [];
+  readonly #questions: readonly Question[];
   /** The faults and holders when it was last asked. */
   #asked = '';
 
-  constructor(options: ExecuteOptions, cluster: Cluster) {
+  constructor(options: ExecuteOptions, cluster: Cluster, questions: readonly Question[]) {
+    this.#questions = questions;
     this.#options = options;
     this.#cluster = cluster;
-  }
-
-  /** Keeps the questions that some apiserver answers before any fault. @param forMs how long tokens have to be valid */
-  async prepare(forMs: number): Promise<void> {
-    const cluster = this.#cluster;
-    const { recorder, clock } = this.#options;
-    const noted = (thrown: unknown): undefined => {
-      recorder.append({
-        type: 'note',
-        atMs: clock.now(),
-        text: `a token is not tried after the failover: ${asError(thrown).message}`,
-      });
-    };
-    const found = await Promise.all([
-      ...cluster.clients.map(
-        async ({ host, client }) => (await tokenQuestion(host, client, forMs).catch(noted)) ?? [],
-      ),
-      listNodes(cluster).then((nodes) => kubeletQuestions(nodes, MOST_KUBELETS)),
-      extensionQuestions(cluster, new Coverage()),
-    ]);
-    const all = [...found.flat(), SECRETS];
-    let open: readonly Question[] = all;
-    for (const { client } of cluster.clients)
-      open = await filterAsync(open, async (one) => (await ask(client, one)).outcome !== 'ok');
-    this.#questions = all.filter((one) => !open.includes(one));
   }
 
   /** Does nothing unless another host has taken over since the last time. */

@@ -74,6 +74,10 @@ describe("a user's day", () => {
     // The standby waits for at least two more adverts, and its skew time of 0.6 s.
     const outage = powerCut?.outages.find(({ probe }) => probe === 'api-vip-new');
     expect(outage?.upperMs).toBeGreaterThan(2_000);
+    // Each failover gets its questions from the scenario before it.
+    const { events } = readRun(join(reports, 'latest/journal.jsonl'));
+    const answers = events.flatMap((event) => (event.type === 'survivor.asked' ? event.answers : []));
+    expect(answers.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['token', 'kubelet', 'secret']));
     const files = ['report.html', 'report.md', 'junit.xml', `hosts/${MASTER2}/keepalived.log`];
     expect(files.filter((file) => !existsSync(join(reports, 'latest', file)))).toEqual([]);
     await expectNothingOnHosts();
