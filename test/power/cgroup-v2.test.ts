@@ -38,9 +38,10 @@ ${measure}`;
 
 test('disk-slow limits the writes of etcd in a static pod, until it is undone', async () => {
   const pod = `${GROUPS}/kubepods/pod1/etcd`;
+  // With a word that is no flag, it would count as a proxy.
   const prepare = `mkdir -p /var/lib/etcd ${pod}
 cp /bin/sleep /run/etcd
-/run/etcd 1000 &
+/run/etcd -- 1000 &
 echo $! > ${pod}/cgroup.procs`;
   const writes = `echo $$ > ${pod}/cgroup.procs; dd if=/dev/zero of=/var/lib/etcd/log bs=4k count=40 oflag=direct status=none`;
   const milliseconds = `from=$(date +%s%3N); sh -ec '${writes}'; echo $(($(date +%s%3N) - from))`;
