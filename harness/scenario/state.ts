@@ -16,7 +16,7 @@ const STEADY_TIMEOUT_MS = 210_000;
 const STEADY_INTERVAL_MS = 2_000;
 const LOGAPI_RESTORED = 'initial state of logapi';
 
-/** Waits for steady state and records the findings, even after a timeout. */
+/** Waits for steady state and records the findings, even after a timeout. A wait that is aborted shows nothing, and records nothing. */
 export async function awaitSteady(
   options: ExecuteOptions,
   cluster: Cluster,
@@ -55,11 +55,12 @@ export async function awaitSteady(
     recorder.append({ type: 'steady', atMs: clock.now(), when, ok: true, findings, waitedMs });
     return hosts;
   } catch (thrown) {
+    signal.throwIfAborted();
     const { findings } = await inspectSteadyState(cluster);
     recorder.append({ type: 'steady', atMs: clock.now(), when, ok: false, findings, waitedMs });
     throw thrown;
   } finally {
-    await recordNodes(options, cluster);
+    if (!signal.aborted) await recordNodes(options, cluster);
   }
 }
 

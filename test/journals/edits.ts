@@ -1,4 +1,4 @@
-// Edits that take the API from its clients in a recorded scenario. None of them should pass.
+// Edits that take the API from its clients in a recorded scenario. None of them should pass. An interruption should not fail.
 import { beginningMs, eventsOfType, recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';
 import { THROUGH_VIP } from '../../harness/record/capabilities.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../harness/record/events.ts';
@@ -38,6 +38,24 @@ export function edited(record: ScenarioRecord, name: EditName): ScenarioRecord {
       event.type === 'sample' && failing.has(event) ? reset(event) : event,
     ),
   };
+}
+
+/** As if a signal had come soon after the fault, or soon after its healing: one that holdfast handles, or SIGKILL. */
+export function interrupted(record: ScenarioRecord): readonly ScenarioRecord[] {
+  const { faultMs, healedMs } = momentsOf(record);
+  return [faultMs + 2_000, faultMs + 6_000, healedMs + 500].flatMap((atMs) => {
+    const seen = record.events.filter((event) => event.atMs < atMs);
+    const healed = new Set(eventsOfType(seen, 'fault.healed').map(({ id }) => id));
+    const healing = eventsOfType(seen, 'fault.prepared')
+      .filter(({ id }) => !healed.has(id))
+      .map(({ id }): JournalEvent => ({ type: 'fault.healed', atMs, id, by: 'scenario' }));
+    const { scenario, iteration } = record.started;
+    const finished = { type: 'scenario.finished', atMs, scenario, iteration, error: 'interrupted' } as const;
+    return [
+      { ...record, events: [...seen, ...healing], finished },
+      { ...record, events: seen, finished: undefined },
+    ];
+  });
 }
 
 function momentsOf(record: ScenarioRecord): Moments {

@@ -6,7 +6,7 @@ import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { loadScenario, scenarioNames } from '../../harness/scenario/files.ts';
 import { examine } from '../support/verdicts.ts';
-import { edited, type EditName, EDITS } from './edits.ts';
+import { edited, type EditName, EDITS, interrupted } from './edits.ts';
 import { expectCovered, expectTrueFigures } from './invariants.ts';
 import { NOT_RECORDED } from './not-recorded.ts';
 import { storedRecord, storedScenarios, storedText } from './stored.ts';
@@ -39,6 +39,11 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
     expect(storedText(scenario)).not.toMatch(
       /BEGIN [A-Z ]*(KEY|CERTIFICATE)|bearer|"token":|eyJhbGci|client-key-data/i,
     );
+  });
+
+  test('does not fail if it is interrupted', () => {
+    const checks = interrupted(storedRecord(scenario)).flatMap((record) => scenarioResult(record).checks);
+    expect(checks.filter(({ verdict }) => verdict === 'fail').map((one) => one.explanation)).toEqual([]);
   });
 
   test('does not pass after any edit', () => {

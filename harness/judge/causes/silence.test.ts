@@ -22,6 +22,7 @@ const MECHANISMS: Readonly<Record<string, Readonly<Record<string, readonly strin
   'v1.34.3-long-lease': { 'scale-without-controller-manager': ['leader-lease-not-expired'] },
   'v1.34.3-restart-back-off': { 'many-failovers': ['vip-waits-for-lease', 'restart-back-off'] },
   'v1.34.3-roll-after-vip-moved': { 'roll-after-vip-moved': ['missed-changes'] },
+  'v1.34.3-interrupted': { 'power-off-vip-holder': [] },
   'v1.34.3-k0s-open-connection': { 'etcd-leader-down': ['connection-outlasts-check'] },
   'v1.34.3-kube-vip-all-etcd-members': { 'isolate-master': ['kube-vip-asks-lost-member'] },
   'v1.34.3-kube-vip-daemon-set': { 'kill-apiserver-on-vip-holder': ['kube-vip-keeps-lease'] },

@@ -8,6 +8,7 @@ import type { Expectation } from '../result.ts';
 import {
   beginningMs,
   eventsOfType,
+  faultCourses,
   type InjectedFault,
   injectedFaults,
   recordEndMs,
@@ -34,14 +35,33 @@ export interface FaultSpan extends Span {
   readonly starved: readonly Starved[];
 }
 
+/**
+ * One for each span. An injection that was cut short may have taken effect at any time since it began, and the faults before it must not be
+ * blamed for that.
+ */
+export function faultsInOrder(record: ScenarioRecord): readonly InjectedFault[] {
+  const certain = injectedFaults(record);
+  if (certain.length === 0) return [];
+  const possible = faultCourses(record)
+    .filter(({ injected }) => injected === undefined)
+    .map((course): InjectedFault => {
+      const { id, atMs: fromMs } = course.prepared;
+      const toMs = Math.max(fromMs, course.healingMs ?? recordEndMs(record));
+      return {
+        ...course,
+        beganMs: fromMs,
+        injected: { type: 'fault.injected', id, atMs: toMs, fromMs, toMs },
+      };
+    });
+  return [...certain, ...possible].toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
+}
+
 /** The spans in order, or the reason why there are no expectations. */
 export const faultSpans = memoize(spansOf, ({ events }) => events.length);
 
 function spansOf(record: ScenarioRecord): readonly FaultSpan[] | { readonly unknown: string } {
   if (record.started.changedByOthers) return { unknown: 'Others changed the cluster' };
-  const courses = injectedFaults(record).toSorted(
-    (one, other) => one.injected.fromMs - other.injected.fromMs,
-  );
+  const courses = faultsInOrder(record);
   const [first] = courses;
   if (!first) {
     return record.started.faultless === true ? withoutFault(record) : { unknown: 'No fault was injected' };

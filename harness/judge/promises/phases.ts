@@ -4,6 +4,7 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import type { Prediction } from '../expectations/expectations.ts';
 import {
   effectsOf,
+  faultsInOrder,
   faultSpans,
   healedFromMs,
   isRecovering,
@@ -12,7 +13,6 @@ import {
 import {
   eventsOfType,
   type InjectedFault,
-  injectedFaults,
   recordEndMs,
   seriesOf,
   vrrpInstancesAt,
@@ -46,7 +46,7 @@ type Start = Pick<Phase, 'kind' | 'fromMs' | 'fault'> & Partial<Pick<Phase, 'sin
 export function phasesOf(record: ScenarioRecord): readonly Phase[] {
   const spans = faultSpans(record);
   if ('unknown' in spans) return [];
-  const faults = injectedFaults(record).toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
+  const faults = faultsInOrder(record);
   const instances = vrrpInstancesAt(record, faults[0]?.injected.fromMs ?? recordEndMs(record)) ?? [];
   const injections = spans.map(({ fromMs, toMs, predictions }, index): Start => {
     const fault = faults[index];
