@@ -24,7 +24,7 @@ import { overSsh } from './over-ssh.ts';
 import { type RecordedHost, recordedLab } from './recorder.ts';
 
 const docker = new Docker();
-const MASTER1 = '10-10-102-91.master';
+const [MASTER1, MASTER2] = ['10-10-102-91.master', '10-10-102-92.master'];
 const ETCD_CONTAINER = 'docker run -d --net=host gcr.io/google_containers/etcd-amd64:2.2.5';
 
 const IMAGE_OPTIONS = {
@@ -44,6 +44,17 @@ async function provokeErrors(lab: Lab): Promise<void> {
   await Promise.all(lab.hosts.map((host) => host.run(['systemctl', 'enable', '--now', 'firewalld'])));
   const leftovers = 'mkdir -p /etc/kubernetes /var/lib/etcd/member; echo left > /etc/kubernetes/kubelet.conf';
   await lab.host(MASTER1).run(['sh', '-c', leftovers]);
+}
+
+/** What a restart of keepalived does now and then: the second master holds the VIP, and its kubelet connects from that address. */
+async function lendVip(lab: Lab): Promise<void> {
+  const vip = lab.descriptor.topology.vip.address;
+  const connect = `until ip address | grep -qF ' ${vip}/'; do sleep 0.2; done
+systemctl restart kubelet
+until ss -tnp src ${vip} | grep -q kubelet; do sleep 0.2; done`;
+  await lab.host(MASTER1).run(['systemctl', 'stop', 'keepalived']);
+  await lab.host(MASTER2).run(['sh', '-c', connect], { timeoutMs: 40_000 });
+  await lab.host(MASTER1).run(['systemctl', 'start', 'keepalived']);
 }
 
 describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
@@ -82,6 +93,7 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
     recorded = recordedLab(target, async (host, action) => {
       if (host === MASTER1 && action.includes('docker load -i $tar\ndone'))
         await lab.host(host).run(ETCD_CONTAINER.split(' '));
+      if (host === MASTER1 && action.includes('systemctl restart rsyslog')) await lendVip(lab);
     });
     cluster = await createSeedCluster({ lab: recorded.lab, plan, bundle, progress }).catch(
       (thrown: unknown) => {
@@ -110,6 +122,11 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
     const [first] = recorded.hosts;
     const without = (first?.log ?? []).filter(({ action }) => !action.startsWith('ifconfig'));
     expect(compareWithPlan(without, MASTER1, plan, { bundle, token }).deviations).not.toEqual([]);
+  });
+
+  test('no kubelet waits on a connection from a VIP that its host has lost', async () => {
+    const { address } = lab.descriptor.topology.vip;
+    expect(await shell(MASTER2, `ss -tnp src ${address}`)).not.toContain('kubelet');
   });
 
   test('every known error is reported and repaired once, as the design document describes', () => {

@@ -28,3 +28,6 @@ export const API_GROUPS: Readonly<Record<string, string>> = {
 
 /** File on the first master with the output of kubeadm init, which contains the token. */
 export const INIT_LOG = '/root/kubeadm-init.log';
+
+/** Shell: succeeds on the holder of the VIP. */
+export const HAS_VIP = "ip -4 -oneline address show | grep -qF ' {{vip}}/'";

@@ -1,4 +1,5 @@
 // Chapter 3.3.10, and the installation chapters without a number.
+import { HAS_VIP } from '../names.ts';
 import { chapter, command } from '../row.ts';
 
 const HEALTH = 'curl -k http://127.0.0.1:8080/healthz';
@@ -99,6 +100,22 @@ const LOG = chapter('keepalived日志重定向', [
       command('systemctl restart rsyslog'),
     ],
     finding: 'CentOS 7 uses rsyslog, which does not read /etc/syslog.conf and needs a restart after changes.',
+  },
+  {
+    id: 'vip-returned',
+    on: 'first master',
+    actions: [command(`for _ in $(seq 20) ; do if ${HAS_VIP} ; then break ; fi ; sleep 1 ; done`)],
+    note: 'After the restart of keepalived, another master can hold the VIP for a moment. With nopreempt it keeps it.',
+  },
+  {
+    id: 'kubelet-reconnect',
+    on: 'masters',
+    actions: [
+      command('systemctl restart kubelet', {
+        unless: `${HAS_VIP} || ! ss -tnp src {{vip}} | grep -q kubelet`,
+      }),
+    ],
+    note: 'A kubelet that connected in that moment did so from the VIP. No answer reaches it, and its node would be NotReady for minutes.',
   },
 ]);
 

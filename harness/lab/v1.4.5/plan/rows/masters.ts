@@ -1,5 +1,5 @@
 // Chapters 3.3.2 to 3.3.4: the VIP, kubeadm init and its errors, the other masters, the pod network.
-import { INIT_LOG, VERSION } from '../names.ts';
+import { HAS_VIP, INIT_LOG, VERSION } from '../names.ts';
 import { chapter, command } from '../row.ts';
 
 const INIT = `kubeadm init --api-advertise-addresses={{vip}} --external-etcd-endpoints={{etcdEndpoints}} --use-kubernetes-version ${VERSION}`;
@@ -10,7 +10,7 @@ const SUCCESS = 'Kubernetes master initialised successfully!';
 const PACKED = '/root/etc-kubernetes.tar.gz';
 
 /** Succeeds if the host has the VIP, or keepalived already manages it. */
-const HELD = "ip -4 -oneline address show | grep -qF ' {{vip}}/' || systemctl --quiet is-active keepalived";
+const HELD = `${HAS_VIP} || systemctl --quiet is-active keepalived`;
 
 const KUBE_PROXY = 'daemonset kube-proxy-amd64 -n kube-system';
 const NO_LIMIT = '--conntrack-max-per-core=0';
