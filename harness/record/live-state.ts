@@ -25,6 +25,8 @@ export const API_CLIENTS = {
 /** What clients of a series see now. */
 export interface LiveSeries {
   readonly capability: Capability;
+  /** Start of the newest request that has ended. */
+  readonly newestMs: number;
   /** Start of the first failed request since the newest good one; undefined while they do not fail. */
   readonly failingSinceMs?: number | undefined;
   /** Duration of the newest good request. */
@@ -50,6 +52,7 @@ export interface LiveFault extends FaultPrepared {
 export class LiveState {
   readonly #series = new Map<string, SeriesState>();
   #apiClient: SeriesState | undefined;
+  #newPods: ProbeDefinition | undefined;
   readonly #answeredMs = new Map<Capability, number>();
   readonly #vipHolders = new Set<string>();
   readonly #advertisedMs = new Map<string, number>();
@@ -60,6 +63,7 @@ export class LiveState {
   readonly #hurtPods = new Set<string>();
   #vipLostSinceMs: number | undefined;
   #clientFailedMs: number | undefined;
+  #healingMs = 0;
   #instances: readonly VrrpInstance[] = [];
   readonly #faults = new Map<string, LiveFault>();
 
@@ -71,6 +75,7 @@ export class LiveState {
           const series = { capability, loginExpires, isFailing: false, newestMs: 0 };
           this.#series.set(name, series);
           if (isApiClient(definition)) this.#apiClient = series;
+          if (definition.task === 'new-pod') this.#newPods = definition;
           // Silence counts from the moment at which an answer could have come.
           if (!this.#answeredMs.has(capability)) this.#answeredMs.set(capability, event.atMs);
         }
@@ -108,6 +113,7 @@ export class LiveState {
       }
       case 'fault.healed':
         this.#faults.delete(event.id);
+        this.#healingMs = event.atMs - (event.fromMs ?? event.atMs);
         return;
       default:
         return;
@@ -153,6 +159,11 @@ export class LiveState {
     return [...this.#series].filter(([, { isFailing }]) => isFailing).map(([name]) => name);
   }
 
+  /** The series that creates pods, if there is one. */
+  get newPods(): ProbeDefinition | undefined {
+    return this.#newPods;
+  }
+
   /** By name. */
   get series(): ReadonlyMap<string, LiveSeries> {
     return this.#series;
@@ -181,6 +192,11 @@ export class LiveState {
   /** Faults that are not healed yet, by id. */
   get faults(): ReadonlyMap<string, LiveFault> {
     return this.#faults;
+  }
+
+  /** How long the last healing took. */
+  get healingMs(): number {
+    return this.#healingMs;
   }
 
   /** The last good sample of any series of this capability; undefined if none measures it. */

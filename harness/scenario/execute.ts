@@ -27,6 +27,7 @@ import {
   HARM_SHOWS_MS,
   outlastFailures,
   outlastOutage,
+  outlastPendingPods,
   patienceWithWorkloads,
 } from './observing.ts';
 import { abortConditions } from './safety/policy.ts';
@@ -249,11 +250,14 @@ async function seeTheEnd(
   injections: Injections,
 ): Promise<HostStates | undefined> {
   const { clock, signal, definition, measuring } = options;
-  const untilMs = clock.now() + (isFaultless(definition) ? 0 : RETURN_MS);
+  const healedMs = clock.now();
+  const untilMs = healedMs + (isFaultless(definition) ? 0 : RETURN_MS);
   await injections.settle(signal);
   const hosts = await awaitSteady(options, cluster, 'after');
   const patienceMs = patienceWithWorkloads(options);
   await letTimePass(Math.max(patienceMs === undefined ? 0 : HARM_SHOWS_MS, untilMs - clock.now()), signal);
+  const watched = { live: measuring.live, topology: cluster.topology, signal };
+  if (!isFaultless(definition)) await outlastPendingPods(watched, healedMs, () => clock.now());
   await outlastFailures(measuring.live, signal, patienceMs);
   return hosts;
 }

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
 import type { Plan } from '../model/topology/topology.ts';
-import type { FaultEffect } from '../record/events.ts';
-import type { LiveFault } from '../record/live-state.ts';
-import { awaitVipMove, outlastOutage } from './observing.ts';
+import type { FaultEffect, ProbeDefinition } from '../record/events.ts';
+import { type LiveFault, LiveState } from '../record/live-state.ts';
+import { awaitVipMove, outlastOutage, outlastPendingPods } from './observing.ts';
 
 const lease = { name: 'plndr-cp-lock', durationS: 0.2, retryPeriodS: 0.01 };
 const KUBE_VIP: Plan = { ...STACKED, cluster: { ...FOUND, vip: { by: 'kube-vip', lease } } };
@@ -48,5 +48,41 @@ describe('a fault stays in force', () => {
 
   test('not at all if the design promises clients nothing', async () => {
     expect(await lastedMs({ hostsDown: ['cp-1', 'cp-2'] }, 15_000, Infinity)).toBe(16_000);
+  });
+});
+
+describe('a scenario that was healed at 10 s goes on', () => {
+  const pods = {
+    name: 'new-pod',
+    task: 'new-pod',
+    capability: 'scheduling',
+    intervalMs: 5_000,
+  } as ProbeDefinition;
+
+  /** @returns until when, on a clock that advances by one pod whenever it is read */
+  async function lastedMs(ran: (atMs: number) => boolean | undefined, probes = [pods]): Promise<number> {
+    const live = new LiveState();
+    live.see({ type: 'probes.started', atMs: 0, probes });
+    let atMs = 0;
+    await outlastPendingPods({ live, signal, topology: STACKED }, 10_000, () => {
+      atMs += pods.intervalMs;
+      const ok = ran(atMs);
+      if (ok !== undefined)
+        live.see({ type: 'sample', probe: pods.name, atMs, ok, lateMs: 0, durationMs: 1 });
+      return atMs;
+    });
+    return atMs;
+  }
+
+  test('while the pods since then are pending', async () => {
+    expect(await lastedMs((atMs) => atMs < 10_000 || atMs >= 25_000 || undefined)).toBe(25_000);
+  });
+
+  test('until their promise is broken, if none runs', async () => {
+    expect(await lastedMs(() => false)).toBe(95_000);
+  });
+
+  test('not at all without that probe', async () => {
+    expect(await lastedMs(() => false, [])).toBe(0);
   });
 });

@@ -1,15 +1,16 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
 import { expectationsOf } from '../judge/expectations/expectations.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
-import { etcdElectionMs } from '../judge/expectations/timers.ts';
+import { etcdElectionMs, schedulingReturnsMs } from '../judge/expectations/timers.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
 import { parseLimit } from '../judge/limits.ts';
+import { noticeMs } from '../judge/scenario-view.ts';
 import type { Description } from '../model/description.ts';
 import { holderLease } from '../model/facts.ts';
 import { BYSTANDERS } from '../record/capabilities.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
-import { waitFor } from '../util/wait.ts';
+import { letTimePass, waitFor } from '../util/wait.ts';
 import type { ExecuteOptions } from './context.ts';
 
 /** Beyond a limit: for the injection, and for clients with an open connection, which notice a move later. */
@@ -21,9 +22,10 @@ const SPREADING = { fromLimitMs: 10_000, calmMs: 3_000 };
 
 /** How long to measure on at the end while a probe still fails. */
 const TAIL_MAX_MS = 10_000;
+const LOOK_MS = 50;
 
-interface Watched {
-  readonly live: Pick<LiveState, 'clientFailedMs' | 'faults' | 'instances'>;
+interface Watched<Known extends keyof LiveState> {
+  readonly live: Pick<LiveState, Known>;
   readonly topology: Description;
   readonly signal: AbortSignal;
 }
@@ -33,7 +35,10 @@ interface Watched {
  * them nothing.
  * @param now the time of the run
  */
-export async function outlastOutage({ live, topology, signal }: Watched, now: () => number): Promise<void> {
+export async function outlastOutage(
+  { live, topology, signal }: Watched<'clientFailedMs' | 'faults' | 'instances'>,
+  now: () => number,
+): Promise<void> {
   const faults = [...live.faults.values()].filter(({ injectedMs }) => injectedMs !== undefined);
   const { injectedMs, holder } = faults.at(-1) ?? {};
   if (injectedMs === undefined) return;
@@ -45,7 +50,7 @@ export async function outlastOutage({ live, topology, signal }: Watched, now: ()
   const timeoutMs = injectedMs + limitMs + NOTICE_MS - now();
   if (limitMs === 0 || timeoutMs <= 0) return;
   const calmMs = limitMs >= SPREADING.fromLimitMs ? SPREADING.calmMs : CALM_MS;
-  await waitFor('answers to all clients', { timeoutMs, intervalMs: 50, signal }, () => {
+  await waitFor('answers to all clients', { timeoutMs, intervalMs: LOOK_MS, signal }, () => {
     // A request that hangs fails only after its timeout.
     const isCalm = now() - Math.max(injectedMs + CALM_MS, live.clientFailedMs ?? -Infinity) >= calmMs;
     return Promise.resolve(isCalm ? { done: undefined } : { missing: 'some fail' });
@@ -62,15 +67,35 @@ export async function outlastFailures(live: LiveState, signal: AbortSignal, atLe
 }
 
 /**
+ * From steady state, waits until a pod that was created after the healing has run, or one is created too late to keep the promise. A pending
+ * pod fails only after its timeout, so `outlastFailures` does not see it.
+ */
+export async function outlastPendingPods(
+  { live, topology, signal }: Watched<'newPods' | 'series' | 'healingMs'>,
+  healedMs: number,
+  now: () => number,
+): Promise<void> {
+  const { newPods } = live;
+  if (!newPods) return;
+  // The judge counts the time of the healing in the cluster's favour.
+  const dueMs = now() + live.healingMs + schedulingReturnsMs(topology) + noticeMs(newPods);
+  while (now() < dueMs + 2 * newPods.intervalMs) {
+    const { newestMs = 0, failingSinceMs } = live.series.get(newPods.name) ?? {};
+    if (newestMs >= healedMs && failingSinceMs === undefined) return;
+    await letTimePass(LOOK_MS, signal);
+  }
+}
+
+/**
  * Waits until another control-plane node holds the VIP, for `timeoutMs` or as long as kube-vip's lease may take to move.
  * @returns what is missing after that time, if anything
  */
 export async function awaitVipMove(
-  { live, topology, signal }: Omit<Watched, 'live'> & { readonly live: Pick<LiveState, 'vipHolders'> },
+  { live, topology, signal }: Watched<'vipHolders'>,
   formerHolders: readonly string[],
   timeoutMs: number,
 ): Promise<string | undefined> {
-  const limit = { timeoutMs: Math.max(timeoutMs, leaseMs(topology)), intervalMs: 50, signal };
+  const limit = { timeoutMs: Math.max(timeoutMs, leaseMs(topology)), intervalMs: LOOK_MS, signal };
   try {
     await waitFor(`move of the VIP away from ${formerHolders.join(' and ')}`, limit, () => {
       const others = live.vipHolders.filter((name) => !formerHolders.includes(name));

@@ -1,6 +1,7 @@
 // Tests that manipulations change the verdict, while a scenario runs on a real cluster. fixtures/runs/bad-runs.ts changes the
 // record of a correct one.
 import { describe, expect, test } from 'vitest';
+import { Cluster } from '../../harness/cluster/cluster.ts';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import type { Verdict } from '../../harness/judge/verdict.ts';
@@ -33,6 +34,19 @@ export function testManipulations(lab: () => Lab): void {
         'only-declared-faults': 'invalid',
       });
       expect(result.verdict).toBe('fail');
+    });
+
+    test('fails if new pods never run again, although everything else is back', async ({
+      onTestFinished,
+    }) => {
+      onTestFinished(async () => {
+        const cluster = await Cluster.attach(lab());
+        await cluster.request('DELETE', `${manipulations.QUOTAS}/no-pods`).finally(() => cluster.close());
+      });
+      const { checks } = await resultWith(manipulations.noPodsAfterwards);
+      const outcome = checks.find(({ name }) => name === 'outcome-as-expected');
+      expect(outcome?.explanation).toContain('new-pod had not recovered');
+      expect(outcome?.verdict).toBe('fail');
     });
 
     test('reports each of several manipulations', async () => {

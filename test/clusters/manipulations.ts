@@ -51,6 +51,24 @@ export const standbyStopped: Manipulation = {
   },
 };
 
+export const QUOTAS = '/api/v1/namespaces/holdfast/resourcequotas';
+
+/** From the healing on, the quota "no-pods" refuses new pods. It stays. */
+export const noPodsAfterwards: Manipulation = {
+  body:
+    () =>
+    async ({ cluster, inject, vipLeaves }) => {
+      const cut = await inject('powerCut');
+      await vipLeaves(cut.targets, 15_000);
+      await cut.heal();
+      const quota = { metadata: { name: 'no-pods' }, spec: { hard: { pods: '0' } } };
+      await cluster.request('POST', QUOTAS, quota);
+      // Its controller may have run on the lost host.
+      const status = { ...quota.spec, used: quota.spec.hard };
+      await cluster.request('PUT', `${QUOTAS}/no-pods/status`, { ...quota, status });
+    },
+};
+
 /**
  * Several manipulations at once: one series probes another host than declared, the prober is paused, a ledger record is deleted and
  * another one written twice, a second master gets the VIP, a process on a host is killed by the OOM killer, and a firewall rule of

@@ -66,6 +66,11 @@ export function leaderTakeoverMs(facts: Description): number {
   return Math.min(leaseTimes(facts).takeoverMs + 1_000, LONGEST_TAKEOVER_MS);
 }
 
+/** From steady state until new pods run: another scheduler may have to take over, and kubelets to connect again. */
+export function schedulingReturnsMs(facts: Description): number {
+  return leaderTakeoverMs(facts) + CONNECTION_GIVEN_UP_MS;
+}
+
 export const NODE_MONITOR_MS = 5_000;
 export const ENDPOINTS_ALLOWANCE_MS = 5_000;
 

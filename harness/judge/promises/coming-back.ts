@@ -4,11 +4,10 @@ import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 import { predictorAt } from '../expectations/fault-spans.ts';
 import {
-  CONNECTION_GIVEN_UP_MS,
   ENDPOINTS_ALLOWANCE_MS,
   ETCD_CHECK_MS,
   ETCD_CLIENT_GIVES_UP_MS,
-  leaderTakeoverMs,
+  schedulingReturnsMs,
   START_MS,
 } from '../expectations/timers.ts';
 import { GENEROUS_MS, limitOf } from '../expectations/worst-case.ts';
@@ -38,9 +37,8 @@ function dueAfter(subject: Subject, fault: InjectedFault, before: Promised): Due
   const backMs = Math.min(steady?.atMs ?? Infinity, healing.toMs + START_MS);
   const back = `programs must be back within ${START_MS / 1000} s, and when the cluster is steady`;
   if (task === 'new-pod') {
-    const waitMs = leaderTakeoverMs(record.run.topology) + CONNECTION_GIVEN_UP_MS;
     return [
-      backMs + waitMs,
+      backMs + schedulingReturnsMs(record.run.topology),
       `${back}; another scheduler may have to take over, and kubelets to connect again`,
     ];
   }

@@ -126,7 +126,7 @@ function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): K
     const recovery = judgeRecovery(part, outage, deadline, starved);
     // One that only happens to cross the deadline, or the end of the record, is like any later one.
     const crosses =
-      (outage.endMs ?? Infinity) > Math.min(dueMs(deadline), lastMs) &&
+      (outage.endMs ?? Infinity) > Math.min(dueMs(deadline), isEndless(part, outage) ? Infinity : lastMs) &&
       (outage.upperMs ?? Infinity) <= limits.longestMs;
     if (recovery.verdict === 'pass' || !crosses) recoveries.set(outage, recovery);
   }
@@ -208,17 +208,21 @@ function judgeLength(part: Part, outage: Outage, { longestMs }: Limits, starved:
     return { ...seen, ...cutShort(part, 'fault', phase.untilMs - phase.since.toMs, longestMs) };
   }
   const time = { fromMs: startMs, toMs: lastFailedMs };
-  const isEndless = outage === part.open && phase.endsWith === 'record' && outage.failures > 1;
   return {
     ...seen,
     verdict: unlessStarved(
-      judgeAtMost(isEndless ? { lowerMs } : { lowerMs, upperMs }, longestMs),
+      judgeAtMost(isEndless(part, outage) ? { lowerMs } : { lowerMs, upperMs }, longestMs),
       starved,
       time,
       lowerMs - longestMs,
     ),
     text: `was down for ${bounds(lowerMs, figure.upperMs)}, starting ${whenInWords(phase, startMs)} (${kindsInWords(failureKinds)}); the limit is ${ms(longestMs)}`,
   };
+}
+
+/** Whether the record ends in it, so that its length is unknown. A single failure is taken to end there. */
+function isEndless({ open, phase }: Part, outage: Outage): boolean {
+  return outage === open && phase.endsWith === 'record' && outage.failures > 1;
 }
 
 /** Empty if the limit is kept. */
