@@ -1,5 +1,6 @@
 // Faults on programs without a unit or static pod of their own: children, as of k0s, and parts of one process, as of k3s.
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
@@ -27,7 +28,10 @@ function planOf(topology: Plan, params: FaultPlan['params']): FaultPlan & { read
 
 /** A program that starts another one again and again, as k0s does. Only its children can be found. */
 function parentIn(bench: Workbench): ChildProcess {
-  const parent = spawn('sh', ['-c', 'while :; do sleep 60; done'], { stdio: 'ignore' });
+  const parent = spawn('sh', ['-c', 'while :; do sleep 60; echo $? >> endings; done'], {
+    stdio: 'ignore',
+    cwd: bench.folder,
+  });
   onTestFinished(() => {
     parent.kill('SIGKILL');
     spawnSync('sh', ['-c', `pkill -P ${parent.pid}`]);
@@ -40,10 +44,10 @@ function parentIn(bench: Workbench): ChildProcess {
 }
 
 describe('a child that its parent starts again', () => {
-  test.each<[string, Fault, FaultPlan['params']]>([
-    ['killed', killProcess, { process: 'etcd', stays: true }],
-    ['stopped', stopProcess, { process: 'etcd' }],
-  ])('stays %s until the fault is healed', async (_, fault, params) => {
+  test.each<[string, Fault, FaultPlan['params'], number]>([
+    ['killed', killProcess, { process: 'etcd', stays: true }, 137],
+    ['stopped', stopProcess, { process: 'etcd' }, 143],
+  ])('stays %s until the fault is healed', async (_, fault, params, status) => {
     const bench = workbench();
     const { pid } = parentIn(bench);
     const children = (): string =>
@@ -61,6 +65,8 @@ describe('a child that its parent starts again', () => {
     await letTimePass(500);
     expect(survivor).not.toBe('');
     expect(children()).toBe(survivor);
+    // Only the first one gets the time for a shutdown.
+    expect(readFileSync(`${bench.folder}/endings`, 'utf8')).toMatch(new RegExp(`^${status}\n(137\n)+$`));
   });
 });
 

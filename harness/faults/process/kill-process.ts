@@ -27,7 +27,7 @@ export const killProcess = processFault({
     const killed = `${remember}\n${signal('KILL', shell)}`;
     if (isChild) {
       return stays
-        ? { inject: `${killed}\n${keepEnding('KILL', shell, id)}`, undo: `${endLoop(id)}\n${forget}` }
+        ? { inject: `${killed}\n${keepEnding(shell, id)}`, undo: `${endLoop(id)}\n${forget}` }
         : { inject: killed, undo: forget };
     }
     // systemd restarts immediately, so that is prevented first. kubelet takes seconds, but without the manifest it would stop the

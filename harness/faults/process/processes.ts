@@ -77,6 +77,8 @@ export interface ProcessShell {
   /** Records the process ids before the fault, for the evidence. */
   readonly remember: string;
   readonly forget: string;
+  /** Where they are recorded. */
+  readonly file: string;
   /** All recorded process ids, for `kill`. */
   readonly recorded: string;
   /** Prints each recorded process id with its state (proc(5), stat field 3) or "gone". */
@@ -122,6 +124,7 @@ exit 1`,
     remember: `{ ${pids}; } > ${file}
 [ -s ${file} ] || { echo "no ${process} runs here" >&2; exit 1; }`,
     forget: `rm -f ${file}`,
+    file,
     recorded: `$(cat ${file})`,
     states: `while read -r pid; do echo "$pid $(awk '{ print $3 }' /proc/$pid/stat 2> /dev/null || echo gone)"; done < ${file}`,
     hasManifest,
@@ -149,7 +152,7 @@ export function pidsOf(process: ProcessName, facts: Description, host = ''): str
 }
 
 /** Shell: signals all processes at once. Ones that have ended in the meantime are ignored. */
-export function signal(name: 'KILL' | 'STOP', { recorded }: ProcessShell): string {
+export function signal(name: 'KILL' | 'STOP' | 'TERM', { recorded }: ProcessShell): string {
   return `kill -${name} ${recorded} 2> /dev/null || for pid in ${recorded}; do [ ! -e /proc/$pid ] || kill -${name} $pid; done`;
 }
 
@@ -158,9 +161,15 @@ export function startLoop(id: string, commands: string): string {
   return `systemd-run --quiet --unit=${loopUnit(id)} sh -c '${commands.replaceAll("'", `'\\''`)}'`;
 }
 
-/** Shell: ends the process again each time its parent has started it, until `endLoop`. */
-export function keepEnding(name: 'KILL' | 'TERM', { pids }: ProcessShell, id: string): string {
-  return startLoop(id, `while :; do kill -${name} $({ ${pids}; }) 2> /dev/null; sleep 0.2; done`);
+/**
+ * Shell: kills each successor of the recorded processes as soon as its parent has started it, until `endLoop`. One that is only asked to end
+ * serves while it shuts down.
+ */
+export function keepEnding({ pids, file }: ProcessShell, id: string): string {
+  return startLoop(
+    id,
+    `while :; do kill -KILL $({ ${pids}; } | grep -vxFf ${file}) 2> /dev/null; sleep 0.1; done`,
+  );
 }
 
 /** Shell, idempotent. */

@@ -1,6 +1,6 @@
 // Stops a process through its supervisor, with a clean shutdown, and keeps it down until healed.
 import { checkNoneRunning, checkSupervisor } from './process-evidence.ts';
-import { endLoop, keepEnding, PROCESS_PARAMETER, processFault, startUnit } from './processes.ts';
+import { endLoop, keepEnding, PROCESS_PARAMETER, processFault, signal, startUnit } from './processes.ts';
 
 /** kubelet notices a changed manifest after up to 20 s. */
 const GONE_WITHIN_S = 25;
@@ -16,7 +16,7 @@ export const stopProcess = processFault({
     const isRunning = isChild ? `${states} | grep -v ' gone$'` : pids;
     const stop = unit
       ? `systemctl stop ${unit}`
-      : `${isChild ? keepEnding('TERM', shell, id) : withdrawManifest}
+      : `${isChild ? `${keepEnding(shell, id)}\n${signal('TERM', shell)}` : withdrawManifest}
 for second in $(seq ${GONE_WITHIN_S}); do { ${isRunning}; } > /dev/null || break; sleep 1; done`;
     const start = unit ? startUnit(unit) : isChild ? endLoop(id) : restoreManifest;
     return { inject: `${remember}\n${stop}`, undo: `${start}\n${forget}` };
