@@ -19,6 +19,7 @@ import { rejectedCertificate } from './rejected-certificate.ts';
 import { restartBackOff } from './restart-back-off.ts';
 import type { RunCause, ScenarioCause } from './schema.ts';
 import { unreachableWebhook } from './unreachable-webhook.ts';
+import { balancerKeepsLostServer } from './vip/balancer-keeps-lost-server.ts';
 import { blindHealthCheck } from './vip/blind-health-check.ts';
 import { connectionOutlastsCheck } from './vip/connection-outlasts-check.ts';
 import { connectionsFromTheVip } from './vip/connections-from-the-vip.ts';
@@ -50,6 +51,7 @@ const CAUSES: readonly Cause[] = [
   missedGratuitousArp,
   connectionsFromTheVip,
   connectionOutlastsCheck,
+  balancerKeepsLostServer,
   missedChanges,
   podsOfADeadNode,
   leaderLeaseNotExpired,

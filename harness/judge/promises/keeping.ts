@@ -236,17 +236,20 @@ function judgeSum(
   const [first, second] = outages;
   if (!first || !second) return [];
   const toMs = outages.at(-1)?.lastFailedMs ?? first.lastFailedMs;
-  const samples = part.samples.filter(({ atMs }) => atMs >= first.startMs && atMs <= toMs);
-  const failed = samples.filter(({ ok }) => !ok);
+  const failed = part.samples.filter(({ ok, atMs }) => !ok && atMs >= first.startMs && atMs <= toMs);
   const sumOf = (some: readonly Sample[]): number => some.length * definition.intervalMs;
   if (sumOf(failed) <= totalMs) return [];
   const undisturbed = failed.filter(
     ({ atMs }) => !starved.some((busy) => overlap(busy, { fromMs: atMs, toMs: atMs })),
   );
+  // Only the late failures count, but the reader must learn when the trouble began.
+  const fromMs = (part.outages[0] ?? first).startMs;
+  const all = part.samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
+  const counted = fromMs < first.startMs ? `the ${failed.length} after it had to be back` : 'together they';
   return [
     {
       verdict: sumOf(undisturbed) > totalMs ? 'fail' : 'inconclusive',
-      text: `failed in ${failed.length} of ${samples.length} requests within ${ms(toMs - first.startMs)}, starting ${whenInWords(phase, first.startMs)}; together they stand for ${ms(sumOf(failed))}, and the limit is ${ms(totalMs)}`,
+      text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${ms(toMs - fromMs)}, starting ${whenInWords(phase, fromMs)}; ${counted} stand for ${ms(sumOf(failed))}, and the limit is ${ms(totalMs)}`,
       moment: { fromMs: first.startMs, toMs },
       figure: { lowerMs: sumOf(failed), upperMs: sumOf(failed), limitMs: totalMs, isSum: true },
     },

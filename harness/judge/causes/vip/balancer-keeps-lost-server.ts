@@ -1,0 +1,77 @@
+// A load balancer keeps sending new connections to an apiserver that does not serve. The kernel accepts connections for a program that
+// hangs, and an apiserver without etcd even answers, so a check that only connects notices neither.
+import { hasVipHolder } from '../../../model/facts.ts';
+import type { Sample, ScenarioRecord } from '../../../record/events.ts';
+import { knownFrom, SLOW_CHECK_MS, withCondition } from '../../lint/known.ts';
+import { HAPROXY_CERTIFICATE } from '../../lint/lint-health-check.ts';
+import { type InjectedFault, injectedFaults, recordEndMs, seriesOf } from '../../scenario-view.ts';
+import { overlap } from '../../timelines/span.ts';
+import {
+  type Cause,
+  clientSamples,
+  forbiddenOutages,
+  hasFailedDuring,
+  hits,
+  injection,
+  type Proof,
+  spanOf,
+} from '../cause.ts';
+
+/** The end of the fault, in which requests must still fail. If the balancer takes servers in turn, a series can miss one for seconds. */
+const END_MS = 20_000;
+/** One of seven apiservers gets more of the requests. */
+const LEAST_SHARE = 0.1;
+
+export const balancerKeepsLostServer: Cause = {
+  name: 'balancer-keeps-lost-server',
+  title: 'The load balancer keeps using an apiserver that fails',
+  explanation:
+    'A check that only connects succeeds for an apiserver that hangs or has no etcd. Its share of the requests then fails until it is repaired.',
+  prove(record, result) {
+    const { topology } = record.run;
+    const { balancer, vip } = topology.cluster;
+    if (!balancer && (hasVipHolder(topology) || vip.bgp)) return undefined;
+    const forbidden = forbiddenOutages(record, result).map(spanOf);
+    const [proof] = injectedFaults(record).flatMap((fault) => {
+      const time = { fromMs: fault.injected.toMs, toMs: fault.healingMs ?? recordEndMs(record) };
+      const matters = hasFailedDuring(result, time) || forbidden.some((span) => overlap(span, time));
+      return matters ? proofsUntil(time.toMs, record, fault) : [];
+    });
+    const remedy = withCondition(
+      'Let the load balancer request /readyz of each apiserver every few seconds (HAProxy: option httpchk GET /readyz, and check-ssl verify none)',
+      HAPROXY_CERTIFICATE,
+      knownFrom(topology),
+    );
+    return proof && { ...proof, remedy: `${remedy}.` };
+  },
+};
+
+function proofsUntil(toMs: number, record: ScenarioRecord, fault: InjectedFault): Omit<Proof, 'remedy'>[] {
+  const since = (fromMs: number): readonly Sample[] =>
+    clientSamples(record).filter(({ atMs, durationMs }) => atMs >= fromMs && atMs + durationMs < toMs);
+  const lateMs = toMs - END_MS;
+  const late = since(lateMs);
+  const failed = late.filter(({ ok }) => !ok);
+  const last = failed.at(-1);
+  if (!last || failed.length < LEAST_SHARE * late.length || failed.length === late.length) return [];
+  const down = seriesOf(record).flatMap(({ definition: { capability, host = '' }, outages }) => {
+    const own = capability === 'apiserver' ? outages : [];
+    return own
+      .filter(({ startMs, lastFailedMs }) => startMs < toMs && lastFailedMs >= lateMs)
+      .map(({ startMs, endMs = Infinity }) => ({ host, startMs, endMs }));
+  });
+  const lost = down.find(({ startMs, endMs }) => startMs < lateMs - SLOW_CHECK_MS && endMs > last.atMs);
+  const suspects = [...down.map(({ host }) => host), ...failed.flatMap(({ answeredBy }) => answeredBy ?? [])];
+  if (!lost || !suspects.every((host) => hits(fault, host))) return [];
+  const all = since(lost.startMs);
+  const share = `${all.filter(({ ok }) => !ok).length} of ${all.length}`;
+  const steps = [
+    injection(fault),
+    { atMs: lost.startMs, text: `the apiserver of ${lost.host} fails when it is asked directly` },
+    {
+      atMs: last.atMs,
+      text: `new connections still fail (${share} since then), while the other apiservers serve`,
+    },
+  ];
+  return [{ steps, effectMs: last.atMs - lost.startMs }];
+}
