@@ -1,7 +1,6 @@
 // Runs a scenario with one manipulated part: the lab, the recorder or the body.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { onTestFailed } from 'vitest';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { judgeRun } from '../../harness/judge/results/judge.ts';
@@ -17,8 +16,10 @@ import { openJournal, readRun } from '../../harness/record/journal.ts';
 import type { ScenarioDefinition, Stage } from '../../harness/scenario/definition.ts';
 import { executeScenario } from '../../harness/scenario/execute.ts';
 import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
+import { keptFolder } from '../support/kept-folder.ts';
 
 const SCENARIO_LIMIT_MS = 5 * 60_000;
+let performed = 0;
 
 export interface Manipulation {
   readonly lab?: (lab: Lab) => Lab;
@@ -39,8 +40,9 @@ export async function perform(
   definition: ScenarioDefinition,
   manipulation: Manipulation = {},
 ): Promise<JudgedScenario> {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-manipulated-'));
-  const path = join(folder, 'journal.jsonl');
+  performed += 1;
+  const path = join(keptFolder(`manipulated/${performed}`), 'journal.jsonl');
+  onTestFailed(() => console.error(`journal: ${path}`));
   const journal = openJournal(path);
   try {
     const origin = clockOriginNow();
@@ -89,6 +91,5 @@ export async function perform(
     return { record, events: record.events, result };
   } finally {
     journal.close();
-    rmSync(folder, { recursive: true, force: true });
   }
 }

@@ -69,6 +69,9 @@ export const noPodsAfterwards: Manipulation = {
     },
 };
 
+/** Revisions of the writes that were acknowledged in `severalAtOnce`. Losing any other is no failure. */
+const acknowledged = new Set<number | undefined>();
+
 /**
  * Several manipulations at once: one series probes another host than declared, the prober is paused, a ledger record is deleted and
  * another one written twice, a second master gets the VIP, a process on a host is killed by the OOM killer, and a firewall rule of
@@ -82,13 +85,19 @@ export const severalAtOnce: Manipulation = {
     const misdirect = (text: string): string => misdirectSeries(text, 'api-vip-new', vip, wrong.address);
     return { ...bound(lab), observer: withWrites(lab.observer, misdirect) };
   },
+  recorder: (journal) => ({
+    append: (event) => {
+      journal.append(event);
+      if (event.type === 'sample' && event.append?.outcome === 'acknowledged')
+        acknowledged.add(event.append.revision);
+    },
+  }),
   body: (original) => async (stage) => {
     const { cluster, observe } = stage;
     const [, , third] = cluster.masters;
     const node = cluster.lab.hosts.at(-1);
     if (!third || !node) throw new Error('no third master or no node');
     await tamperWithLedger(stage);
-    // Afterwards, because it leaves records without a clear answer, whose loss is no failure.
     await freezeProber(cluster.lab.observer);
     await runOutOfMemory(node);
     await carryVipTwice(third, cluster.topology.vip.address, observe);
@@ -108,11 +117,10 @@ async function tamperWithLedger({ cluster }: Stage): Promise<void> {
   const { items } = JSON.parse(body) as {
     items: { metadata: { name: string; labels: object; resourceVersion: string } }[];
   };
-  // The oldest records may have been written before the scenario began, and the newest is perhaps not acknowledged yet.
-  const revisionOf = ({ metadata }: (typeof items)[number]): number => Number(metadata.resourceVersion);
-  const [, first, second] = items.toSorted((one, other) => revisionOf(other) - revisionOf(one));
+  const [first, second] = items.filter(({ metadata }) => acknowledged.has(Number(metadata.resourceVersion)));
   if (!first || !second) throw new Error(`the ledger holds no two records: ${body.slice(0, 200)}`);
-  await cluster.request('DELETE', `${path}/${first.metadata.name}`);
+  const deleted = await cluster.request('DELETE', `${path}/${first.metadata.name}`);
+  if (deleted.status !== 200) throw new Error(`the record was not deleted: HTTP ${deleted.status}`);
   const { labels } = second.metadata;
   const copy = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'ledger-copy-', labels } };
   const { status } = await cluster.request('POST', path, copy);
