@@ -88,12 +88,12 @@ async function follow(child: Injecting, options: CellOptions): Promise<Cell> {
 function unreachableRecordProblems(child: Injecting): readonly string[] {
   const journal = child.journal();
   const events = journal === undefined ? [] : readRun(journal).events;
-  const interrupted = events.find((event) => event.type === 'run.interrupted');
+  const isLeft = events.some((event) => event.type === 'cleanup.failed' && event.what === 'faults');
   return [
     ...(events.some(({ type }) => type === 'fault.healed')
       ? ['recorded as healed although the hosts were unreachable']
       : []),
-    ...(interrupted === undefined ? ['no reason for the end is recorded'] : []),
+    ...(isLeft ? [] : ['the failure of the healing is not recorded']),
     ...(events.some(({ type }) => type === 'run.finished') ? [] : ['no end of the run is recorded']),
   ];
 }
