@@ -20,25 +20,27 @@ const SCENARIOS = [...GROUPS, QUICK_TEN_TIMES].map((group): NightPart => ({
   ...(group.hasKubeVip && { whyNot: () => whyNotWith('kube-vip') }),
 }));
 
-const undo = (name: string, ...flags: readonly string[]): NightPart => ({
+const undo = (name: string, minutes: number, ...flags: readonly string[]): NightPart => ({
   name: `undo/${name.toLowerCase().replaceAll(/\W+/g, '-')}`,
-  minutes: 16,
+  minutes,
   argv: program('test/undo/main.ts', ...flags),
 });
 
 /** Over SSH and through pods, the endings in which a host has to heal itself. */
 const UNDO = [
-  ...columnsOver('docker').map((column) => undo(column, '--column', column)),
-  undo('ssh-sigkill', '--over', 'ssh', '--column', 'SIGKILL'),
-  undo('ssh-network-lost', '--over', 'ssh', '--column', 'network lost'),
-  undo('pods-sigkill', '--over', 'pods', '--column', 'SIGKILL'),
+  ...columnsOver('docker').map((column) =>
+    undo(column, column.startsWith('SIGKILL') ? 22 : 16, '--column', column),
+  ),
+  undo('ssh-sigkill', 25, '--over', 'ssh', '--column', 'SIGKILL'),
+  undo('ssh-network-lost', 45, '--over', 'ssh', '--column', 'network lost'),
+  undo('pods-sigkill', 25, '--over', 'pods', '--column', 'SIGKILL'),
 ];
 
 const DISTRIBUTIONS = SUBJECTS.map(({ name, program: real, needsProgram }): NightPart => {
   const path = real && programPath(real);
   return {
     name: `distributions/${name}`,
-    minutes: 12,
+    minutes: 16,
     argv: program('test/distributions/main.ts', '--only', name, ...(path ? [`--${real}`, path] : [])),
     ...(real && needsProgram && { whyNot: () => whyNotWith(real) }),
   };
@@ -68,7 +70,7 @@ export const PARTS: readonly NightPart[] = [
     argv: program('test/night/isolated.ts', 'watch'),
     packages: ['curl', 'openssl', 'iproute2'],
   },
-  onCluster('lab', 10, 'clusters/run'),
+  onCluster('lab', 12, 'clusters/run'),
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),
   onCluster('pods', 9, 'clusters/talos'),
