@@ -1,6 +1,6 @@
 // Runs a scenario with one manipulated part: the lab, the recorder or the body.
 import { join } from 'node:path';
-import { onTestFailed } from 'vitest';
+import { expect, onTestFailed } from 'vitest';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { judgeRun } from '../../harness/judge/results/judge.ts';
@@ -19,7 +19,6 @@ import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 
 const SCENARIO_LIMIT_MS = 5 * 60_000;
-let performed = 0;
 
 export interface Manipulation {
   readonly lab?: (lab: Lab) => Lab;
@@ -40,8 +39,8 @@ export async function perform(
   definition: ScenarioDefinition,
   manipulation: Manipulation = {},
 ): Promise<JudgedScenario> {
-  performed += 1;
-  const path = join(keptFolder(`manipulated/${performed}`), 'journal.jsonl');
+  const test = expect.getState().currentTestName?.split(' > ').at(-1) ?? name;
+  const path = join(keptFolder(`manipulated/${test.replaceAll(/\W+/g, '-')}`), 'journal.jsonl');
   onTestFailed(() => console.error(`journal: ${path}`));
   const journal = openJournal(path);
   try {

@@ -50,7 +50,7 @@ export function testManipulations(lab: () => Lab): void {
     });
 
     test('reports each of several manipulations', async () => {
-      const result = await resultWith(manipulations.severalAtOnce);
+      const result = await resultWith(manipulations.severalAtOnce());
       expect(
         verdicts(
           result,

@@ -69,49 +69,53 @@ export const noPodsAfterwards: Manipulation = {
     },
 };
 
-/** Revisions of the writes that were acknowledged in `severalAtOnce`. Losing any other is no failure. */
-const acknowledged = new Set<number | undefined>();
-
 /**
  * Several manipulations at once: one series probes another host than declared, the prober is paused, a ledger record is deleted and
  * another one written twice, a second master gets the VIP, a process on a host is killed by the OOM killer, and a firewall rule of
  * holdfast remains.
  */
-export const severalAtOnce: Manipulation = {
-  lab: (lab) => {
-    const { address: vip } = lab.descriptor.topology.vip;
-    const [, , wrong] = lab.hosts;
-    if (!wrong) throw new Error('no third master');
-    const misdirect = (text: string): string => misdirectSeries(text, 'api-vip-new', vip, wrong.address);
-    return { ...bound(lab), observer: withWrites(lab.observer, misdirect) };
-  },
-  recorder: (journal) => ({
-    append: (event) => {
-      journal.append(event);
-      if (event.type === 'sample' && event.append?.outcome === 'acknowledged')
-        acknowledged.add(event.append.revision);
+export function severalAtOnce(): Manipulation {
+  /** By revision. Losing any other write is no failure. */
+  const acknowledged = new Set<number | undefined>();
+  return {
+    lab: (lab) => {
+      const { address: vip } = lab.descriptor.topology.vip;
+      const [, , wrong] = lab.hosts;
+      if (!wrong) throw new Error('no third master');
+      const misdirect = (text: string): string => misdirectSeries(text, 'api-vip-new', vip, wrong.address);
+      return { ...bound(lab), observer: withWrites(lab.observer, misdirect) };
     },
-  }),
-  body: (original) => async (stage) => {
-    const { cluster, observe } = stage;
-    const [, , third] = cluster.masters;
-    const node = cluster.lab.hosts.at(-1);
-    if (!third || !node) throw new Error('no third master or no node');
-    await tamperWithLedger(stage);
-    await freezeProber(cluster.lab.observer);
-    await runOutOfMemory(node);
-    await carryVipTwice(third, cluster.topology.vip.address, observe);
-    await third.run(['iptables', '-w', '-N', 'holdfast-left']);
-    await original(stage);
-  },
-};
+    recorder: (journal) => ({
+      append: (event) => {
+        journal.append(event);
+        if (event.type === 'sample' && event.append?.outcome === 'acknowledged')
+          acknowledged.add(event.append.revision);
+      },
+    }),
+    body: (original) => async (stage) => {
+      const { cluster, observe } = stage;
+      const [, , third] = cluster.masters;
+      const node = cluster.lab.hosts.at(-1);
+      if (!third || !node) throw new Error('no third master or no node');
+      await tamperWithLedger(stage, acknowledged);
+      await freezeProber(cluster.lab.observer);
+      await runOutOfMemory(node);
+      await carryVipTwice(third, cluster.topology.vip.address, observe);
+      await third.run(['iptables', '-w', '-N', 'holdfast-left']);
+      await original(stage);
+    },
+  };
+}
 
 async function freezeProber(observer: Host): Promise<void> {
   const script = 'pkill -STOP -f "^node .*prober.mjs"; sleep 1.5; pkill -CONT -f "^node .*prober.mjs"';
   await observer.run(['sh', '-c', script]);
 }
 
-async function tamperWithLedger({ cluster }: Stage): Promise<void> {
+async function tamperWithLedger(
+  { cluster }: Stage,
+  acknowledged: ReadonlySet<number | undefined>,
+): Promise<void> {
   const path = '/api/v1/namespaces/holdfast/configmaps';
   const { body } = await cluster.request('GET', `${path}?labelSelector=holdfast.ledger`);
   const { items } = JSON.parse(body) as {
