@@ -45,6 +45,8 @@ interface SeriesState extends LiveSeries {
 export interface LiveFault extends FaultPrepared {
   /** Absent until it is injected. */
   readonly injectedMs?: number;
+  /** How long the injection took. */
+  readonly injectionMs?: number;
   /** Of the VIP, before the fault. */
   readonly holder?: string | undefined;
 }
@@ -108,7 +110,12 @@ export class LiveState {
         return;
       case 'fault.injected': {
         const fault = this.#faults.get(event.id);
-        if (fault) this.#faults.set(event.id, { ...fault, injectedMs: event.fromMs });
+        if (fault)
+          this.#faults.set(event.id, {
+            ...fault,
+            injectedMs: event.fromMs,
+            injectionMs: event.toMs - event.fromMs,
+          });
         return;
       }
       case 'fault.healed':

@@ -25,11 +25,16 @@ test('the VIP may take as long to move as the lease of kube-vip allows', async (
 
 describe('a fault stays in force', () => {
   /** @returns until when, on a clock that advances a second whenever it is read */
-  async function lastedMs(effect: FaultEffect, fromMs: number, failingUntilMs: number): Promise<number> {
+  async function lastedMs(
+    effect: FaultEffect,
+    fromMs: number,
+    failingUntilMs: number,
+    injectionMs = 0,
+  ): Promise<number> {
     let nowMs = fromMs;
     const live = {
       instances: [],
-      faults: new Map([['fault', { effect, injectedMs: 0 } as LiveFault]]),
+      faults: new Map([['fault', { effect, injectedMs: 0, injectionMs } as LiveFault]]),
       get clientFailedMs() {
         return Math.min(nowMs, failingUntilMs);
       },
@@ -44,6 +49,10 @@ describe('a fault stays in force', () => {
 
   test('no longer than the limit', async () => {
     expect(await lastedMs({ hostsDown: ['cp-1'] }, 103_000, Infinity)).toBe(104_000);
+  });
+
+  test('longer by the time of its injection, which the judge does not count', async () => {
+    expect(await lastedMs({ hostsDown: ['cp-1'] }, 103_000, 106_000, 9_000)).toBe(109_000);
   });
 
   test('not at all if the design promises clients nothing', async () => {

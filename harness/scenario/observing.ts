@@ -13,7 +13,7 @@ import { asError } from '../util/errors.ts';
 import { letTimePass, waitFor } from '../util/wait.ts';
 import type { ExecuteOptions } from './context.ts';
 
-/** Beyond a limit: for the injection, and for clients with an open connection, which notice a move later. */
+/** Beyond a limit: for clients with an open connection, which notice a move later. */
 const NOTICE_MS = 4_000;
 /** Clients count as served after this long without a failure. */
 const CALM_MS = 1_000;
@@ -40,14 +40,14 @@ export async function outlastOutage(
   now: () => number,
 ): Promise<void> {
   const faults = [...live.faults.values()].filter(({ injectedMs }) => injectedMs !== undefined);
-  const { injectedMs, holder } = faults.at(-1) ?? {};
+  const { injectedMs, injectionMs = 0, holder } = faults.at(-1) ?? {};
   if (injectedMs === undefined) return;
   const effects = faults.flatMap(({ effect }) => effect ?? []);
   const writes = expectationsOf(topology, live.instances, effects, holder).find(
     ({ capability }) => capability === 'api-write',
   );
   const limitMs = (writes && limitOf(writes)) ?? 0;
-  const timeoutMs = injectedMs + limitMs + NOTICE_MS - now();
+  const timeoutMs = injectedMs + injectionMs + limitMs + NOTICE_MS - now();
   if (limitMs === 0 || timeoutMs <= 0) return;
   const calmMs = limitMs >= SPREADING.fromLimitMs ? SPREADING.calmMs : CALM_MS;
   await waitFor('answers to all clients', { timeoutMs, intervalMs: LOOK_MS, signal }, () => {
