@@ -29,13 +29,15 @@ add table arp filter
 add chain arp filter INPUT { type filter hook input priority filter; }
 add rule arp filter INPUT meta mark set 1`;
 
+/** /run gets some room first: it may grow meanwhile, and tmpfs refuses a size below its use. */
 const FILL_DISKS = `step=$(( $(stat -f -c '%f * %S' /var) )) offset=0
 while [ $step -ge 1024 ]; do
   if fallocate -o $offset -l $step /var/filler 2> /dev/null; then offset=$(( offset + step )); else step=$(( step / 2 )); fi
 done
 ! dd if=/dev/zero of=/var/lib/holdfast/more bs=64k count=16 2> /dev/null || exit 1
-mount -o remount,size=$(( $(stat -f -c '(%b - %f) * %S' /run) )) /run`;
-const FREE_DISKS = 'rm -f /var/filler /var/lib/holdfast/more; mount -o remount,size=1G /run';
+mount -o remount,size=$(( $(stat -f -c '(%b - %f) * %S' /run) + 33554432 )) /run
+! dd if=/dev/zero of=/run/filler bs=1M count=128 2> /dev/null`;
+const FREE_DISKS = 'rm -f /run/filler /var/filler /var/lib/holdfast/more; mount -o remount,size=1G /run';
 
 describe('a hostile host', () => {
   const runId = newRunId(new Date());
