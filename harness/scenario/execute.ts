@@ -205,14 +205,16 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handov
     note(thrown);
   }
   errors.push(...(await injections.healAll()));
-  const healedMs = awaitsEveryPod(options) ? undefined : clock.now();
+  const healedMs = clock.now();
   // After an abort, the recovery is still recorded.
   const ending = guard.signal.aborted ? options : guarded;
-  const hostsAfter = signal.aborted ? undefined : await seeTheEnd(ending, cluster, injections).catch(note);
+  const hostsAfter = signal.aborted
+    ? undefined
+    : await seeTheEnd(ending, cluster, injections, healedMs).catch(note);
   guard.close();
   const [questionnaire] = await Promise.all([
     errors.length === 0 ? prepareNext(options, cluster) : undefined,
-    measuring.close(healedMs).catch(note),
+    measuring.close(awaitsEveryPod(options) ? undefined : healedMs).catch(note),
     signal.aborted ? undefined : recordHosts(options, cluster, 'after', hostsAfter).catch(note),
   ]);
   if (errors.length === 1) throw errors[0] as Error;
@@ -248,9 +250,9 @@ async function seeTheEnd(
   options: ExecuteOptions,
   cluster: Cluster,
   injections: Injections,
+  healedMs: number,
 ): Promise<HostStates | undefined> {
   const { clock, signal, definition, measuring } = options;
-  const healedMs = clock.now();
   const untilMs = healedMs + (isFaultless(definition) ? 0 : RETURN_MS);
   await injections.settle(signal);
   const hosts = await awaitSteady(options, cluster, 'after');
