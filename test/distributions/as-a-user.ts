@@ -83,7 +83,7 @@ export class User {
     return scenarios;
   }
 
-  /** A run without names, and then the rest of the suite any-endpoint. @returns the results of that suite */
+  /** A run without names, and then the rest of the suite any-endpoint. */
   async runAll(): Promise<void> {
     const first = await this.run();
     await this.run(...SUITE.filter((name) => !first.some((one) => one.name === name)));

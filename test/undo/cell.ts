@@ -1,7 +1,4 @@
 // One cell of the table: injects a fault, ends the harness in one of the ways, and compares the lab with its previous state.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Lab } from '../../harness/hosts/provider.ts';
 import { readRun } from '../../harness/record/journal.ts';
 import { healLeftovers } from '../../harness/run/healing/leftovers.ts';
@@ -33,13 +30,14 @@ export interface CellOptions {
   readonly column: Column;
   readonly place: Place;
   readonly before: LabState;
+  /** Empty; for the journal. */
+  readonly folder: string;
   readonly signal: AbortSignal;
 }
 
 /** Reports every failure in the cell. @throws only when interrupted */
 export async function tryCell(options: CellOptions): Promise<Cell> {
-  const { subject, column, place, signal } = options;
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-undo-'));
+  const { subject, column, place, folder, signal } = options;
   const child = startInjecting({ subject, column, reached: place.reached, folder });
   try {
     return await follow(child, options);
@@ -49,7 +47,6 @@ export async function tryCell(options: CellOptions): Promise<Cell> {
   } finally {
     await place.network?.restore();
     await endChild(child);
-    rmSync(folder, { recursive: true });
   }
 }
 

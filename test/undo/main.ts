@@ -15,6 +15,7 @@ import { oneOf, unknownName } from '../../harness/util/suggest.ts';
 import { Progress } from '../../harness/util/terminal-progress.ts';
 import { formatDuration } from '../../harness/util/text.ts';
 import { SSH_WAYS, type SshWay } from '../hosts/ssh-lab.ts';
+import { keptFolder } from '../support/kept-folder.ts';
 import { type Cell, tryCell } from './cell.ts';
 import { type Column, columnNamed, columnsOver, TRANSPORTS, type Transport } from './columns.ts';
 import { atPlaces, type Place } from './place.ts';
@@ -148,7 +149,10 @@ async function tryOn(place: Place, subject: Subject, column: Column, signal: Abo
       problems: [`the lab was not steady before the fault: ${asError(thrown).message}`],
     };
   }
-  return tryCell({ subject, column, place, before, signal });
+  const name = `${nameOf(subject)} ${subject.target} ${column}`.replaceAll(/\W+/g, '-');
+  const folder = keptFolder(`undo/${place.lab.descriptor.runId}/${name}`);
+  const cell = await tryCell({ subject, column, place, before, folder, signal });
+  return cell.state === 'dirty' ? { ...cell, problems: [...cell.problems, `see ${folder}`] } : cell;
 }
 
 /** Restores the lab, so that a failure does not affect the next cell. */

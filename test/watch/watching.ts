@@ -3,7 +3,10 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type RunResultFile, runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
 import { startHoldfast } from '../clusters/holdfast-command.ts';
+import { keptFolder } from '../support/kept-folder.ts';
 import { FOLDER, stored } from './cluster.ts';
+
+const REPORTS = keptFolder('watch');
 
 interface Watched extends Pick<RunResultFile, 'pace'>, Pick<ScenarioResult, 'outages'> {
   readonly exitCode: number | null;
@@ -17,7 +20,7 @@ export async function watch(
   flags: readonly string[],
   meanwhile?: () => Promise<unknown>,
 ): Promise<Watched> {
-  const reports = mkdtempSync(`${FOLDER}/reports-`);
+  const reports = mkdtempSync(`${REPORTS}/reports-`);
   const { child, said, ended } = startHoldfast(
     `${FOLDER}/state`,
     'watch',
