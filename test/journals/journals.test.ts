@@ -1,5 +1,6 @@
 // Judges the recorded journal of every scenario: as it is, and with edits that take the API from its clients.
 import { describe, expect, test } from 'vitest';
+import { SECRET } from '../../fixtures/runs/recorded/read.ts';
 import { checkNames } from '../../harness/judge/checks/index.ts';
 import { starvedTimes } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
@@ -36,9 +37,7 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
     expect(checkNames(record.started.checks), 'the scenario has new checks: record it again').toEqual(
       expect.arrayContaining([...checkNames(checks)]),
     );
-    expect(storedText(scenario)).not.toMatch(
-      /BEGIN [A-Z ]*(KEY|CERTIFICATE)|bearer|"token":|eyJhbGci|client-key-data/i,
-    );
+    expect(storedText(scenario)).not.toMatch(SECRET);
   });
 
   test('does not fail if it is interrupted', () => {

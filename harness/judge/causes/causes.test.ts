@@ -268,6 +268,40 @@ describe('apiservers that use all members of etcd', () => {
   });
 });
 
+describe('an etcd member that returns from a partition', () => {
+  const name = 'v1.34.3-member-returns';
+
+  test('disturbs the other apiservers until it knows the leader', () => {
+    const [cause, ...others] = judgeRun(recorded(name)).causes ?? [];
+    expect([cause?.name, others]).toEqual(['member-returns-without-leader', []]);
+    expect(cause?.steps.map(({ text }) => text)).toEqual([
+      'isolate-host ends: etcd on cp-c is reachable, but has no leader',
+      'the apiserver on cp-a, which uses it, fails a health check',
+      'cp-b gives up the VIP',
+      'etcd on cp-c knows the leader',
+    ]);
+  });
+
+  test.each<[string, (event: JournalEvent) => JournalEvent]>([
+    [
+      'it knows a leader at once',
+      (event) => (event.type === 'etcd.member' ? { leaderId: event.memberId, ...event } : event),
+    ],
+    [
+      'the others have none either',
+      (event) =>
+        event.type === 'etcd.member' && event.host !== 'cp-c' ? { ...event, leaderId: undefined } : event,
+    ],
+    [
+      'no other apiserver is disturbed',
+      (event) =>
+        event.type === 'sample' && event.probe === 'apiserver-cp-a' ? { ...event, ok: true } : event,
+    ],
+  ])('is not blamed if %s', (_, change) => {
+    expect(judgeRun(runOf(recorded(name).events.map(change))).unexplained).toEqual(['isolate-vip-holder']);
+  });
+});
+
 describe('kube-vip as a DaemonSet', () => {
   const name = 'v1.34.3-kube-vip-daemon-set';
 

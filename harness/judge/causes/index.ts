@@ -8,6 +8,7 @@ import type { Cause, Proof } from './cause.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
 import { lostOwnEtcdMember } from './etcd/lost-own-etcd-member.ts';
+import { memberReturnsWithoutLeader } from './etcd/member-returns-without-leader.ts';
 import { ownApiserverWithoutEtcd } from './etcd/own-apiserver-without-etcd.ts';
 import { readyWithoutEtcd } from './etcd/ready-without-etcd.ts';
 import { hiddenDefects } from './hidden-defects.ts';
@@ -42,6 +43,7 @@ const CAUSES: readonly Cause[] = [
   etcdWithoutQuorum,
   etcdElectsNoLeader,
   lostOwnEtcdMember,
+  memberReturnsWithoutLeader,
   ownApiserverWithoutEtcd,
   readyWithoutEtcd,
   vipDoesNotMove,

@@ -57,6 +57,11 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     says: 'only the etcd member of its own host',
     nothingToSet: 'the test cluster begins so',
   },
+  'member-returns-without-leader': {
+    says: 'only the etcd member of its own host',
+    shownBy: ['v1.34.3-member-returns'],
+    nothingToSet: 'the test cluster begins so',
+  },
   'vip-waits-for-lease': {
     says: 'Let keepalived manage the VIP',
     nothingToSet: 'it does so on the test cluster',

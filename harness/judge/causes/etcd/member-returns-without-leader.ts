@@ -1,0 +1,84 @@
+// A member that was cut off disturbs the other apiservers when it returns.
+//
+// They can connect to it within a second. Its peers may need several more, and it holds their requests until it hears the leader.
+import { etcdMembersOf } from '../../../model/facts.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { healingOf } from '../../promises/coming-back.ts';
+import { eventsOfType, type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
+import { type Cause, hits, type Proof } from '../cause.ts';
+
+export const memberReturnsWithoutLeader: Cause = {
+  name: 'member-returns-without-leader',
+  title: 'Apiservers use an etcd member that is back, but has no leader yet',
+  explanation:
+    'An apiserver sends its requests to all etcd members in --etcd-servers in turn. After a partition it can reach the returning member sooner than that finds its leader. Requests that go there hang, also the renewals of leases.',
+  prove(record, { checks }) {
+    const failuresMs = checks.flatMap(({ verdict, moment }) =>
+      verdict === 'fail' && moment ? moment.fromMs : [],
+    );
+    return injectedFaults(record)
+      .map((fault) => proofAfter(record, fault, failuresMs))
+      .find((proof) => proof !== undefined);
+  },
+};
+
+/** @param failuresMs when the failures began */
+function proofAfter(
+  record: ScenarioRecord,
+  fault: InjectedFault,
+  failuresMs: readonly number[],
+): Proof | undefined {
+  const leaderless = leaderlessAfter(record, fault);
+  if (!leaderless) return undefined;
+  const { member, fromMs, toMs } = leaderless;
+  const isMeanwhile = (atMs: number): boolean => atMs >= fromMs && atMs <= toMs;
+  const usesMember = (host: string): boolean =>
+    !hits(fault, host) && etcdMembersOf(record.run.topology, host)?.includes(member) === true;
+  // Asked directly, so that the VIP has no part in it.
+  const hanging = seriesOf(record).flatMap(({ definition: { capability, host }, samples }) => {
+    if (capability !== 'apiserver' || host === undefined || !usesMember(host)) return [];
+    const failed = samples.find(({ ok, atMs }) => !ok && isMeanwhile(atMs));
+    return failed
+      ? { atMs: failed.atMs, text: `the apiserver on ${host}, which uses it, fails a health check` }
+      : [];
+  });
+  if (hanging.length === 0 || !failuresMs.some(isMeanwhile)) return undefined;
+  const releases = eventsOfType(record.events, 'vip.address')
+    .filter(
+      ({ host, present, source, atMs }) =>
+        !present && source === 'event' && usesMember(host) && isMeanwhile(atMs),
+    )
+    .map(({ host, atMs }) => ({ atMs, text: `${host} gives up the VIP` }));
+  return {
+    steps: [
+      {
+        atMs: fromMs,
+        text: `${fault.prepared.kind} ends: etcd on ${member} is reachable, but has no leader`,
+      },
+      ...[...hanging, ...releases].toSorted((one, other) => one.atMs - other.atMs),
+      { atMs: toMs, text: `etcd on ${member} knows the leader` },
+    ],
+    remedy:
+      'If every apiserver has one, list only the etcd member of its own host in --etcd-servers, as kubeadm does. In return, an apiserver fails with its own member.',
+    effectMs: toMs - fromMs,
+  };
+}
+
+/** From the healing until a member that was cut off knows the leader, which the others had all that time. */
+function leaderlessAfter(
+  { events }: ScenarioRecord,
+  fault: InjectedFault,
+): { readonly member: string; readonly fromMs: number; readonly toMs: number } | undefined {
+  if (!fault.healed || !fault.effect?.cuts) return undefined;
+  const { fromMs } = healingOf(fault);
+  const reports = eventsOfType(events, 'etcd.member');
+  const since = reports.filter(({ atMs }) => atMs >= fromMs);
+  const back = since.find(({ host }) => hits(fault, host));
+  if (!back || back.leaderId !== undefined) return undefined;
+  const led = since.find(({ host, leaderId }) => host === back.host && leaderId !== undefined);
+  if (!led) return undefined;
+  // Members are recorded when their view changes.
+  const other = reports.findLast(({ host, atMs }) => host !== back.host && atMs <= led.atMs);
+  const wasLed = other !== undefined && other.atMs < fromMs && other.leaderId === led.leaderId;
+  return wasLed ? { member: back.host, fromMs, toMs: led.atMs } : undefined;
+}
