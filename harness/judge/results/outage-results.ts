@@ -4,8 +4,8 @@ import { failureInWords } from '../../record/failures.ts';
 import { weightOf } from '../../record/folding.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import type { OutageResult, ScenarioResult, StretchResult } from '../result.ts';
-import { seriesOf } from '../scenario-view.ts';
-import { longestOf } from '../timelines/series.ts';
+import { type Series, seriesOf } from '../scenario-view.ts';
+import { longestOf, type Outage } from '../timelines/series.ts';
 
 export function outageResults(record: ScenarioRecord): OutageResult[] {
   return seriesOf(record).flatMap(({ definition, samples, outages }) => {
@@ -37,22 +37,29 @@ function causeOf(kinds: ReadonlyMap<FailureKind, number>): string {
 }
 
 export function stretchResults(record: ScenarioRecord): StretchResult[] {
-  return seriesOf(record).flatMap(({ definition, samples, outages, stretches }) =>
-    stretches
+  return seriesOf(record).flatMap((series) =>
+    series.stretches
       .filter(
-        (stretch) => !outages.some((one) => one.startMs === stretch.startMs && one.endMs === stretch.endMs),
+        ({ startMs, endMs }) => !series.outages.some((one) => one.startMs === startMs && one.endMs === endMs),
       )
-      .map(({ startMs, lastFailedMs, endMs, lowerMs, failures }) => ({
-        probe: definition.name,
-        startMs,
-        endMs,
-        lengthMs: lowerMs,
-        samples: samples
-          .filter(({ atMs }) => atMs >= startMs && atMs <= lastFailedMs)
-          .reduce((sum, sample) => sum + weightOf(sample), 0),
-        failures,
-      })),
+      .map((stretch) => stretchResult(series, stretch)),
   );
+}
+
+export function stretchResult(
+  { definition, samples }: Series,
+  { startMs, lastFailedMs, endMs, lowerMs, failures }: Outage,
+): StretchResult {
+  return {
+    probe: definition.name,
+    startMs,
+    endMs,
+    lengthMs: lowerMs,
+    samples: samples
+      .filter(({ atMs }) => atMs >= startMs && atMs <= lastFailedMs)
+      .reduce((sum, sample) => sum + weightOf(sample), 0),
+    failures,
+  };
 }
 
 /** An outage, or a bad stretch with the bounds of its longest outage. */

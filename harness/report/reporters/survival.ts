@@ -97,7 +97,7 @@ function byNews(one: Survival, other: Survival): number {
 }
 
 function byCost(one: Wait, other: Wait): number {
-  const longestMs = ({ lowerMs, upperMs = lowerMs }: Wait): number => upperMs;
+  const longestMs = ({ lowerMs, upperMs = lowerMs, stretch }: Wait): number => stretch?.lengthMs ?? upperMs;
   return byOutcome(one, other) || longestMs(other) - longestMs(one);
 }
 

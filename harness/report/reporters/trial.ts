@@ -5,8 +5,15 @@ import { etcdQuorum } from '../../judge/expectations/quorum.ts';
 import { type Allowed, allowedBy, type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
 import { dueMs } from '../../judge/promises/promise.ts';
 import type { ScenarioResult, StretchResult } from '../../judge/result.ts';
-import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../judge/scenario-view.ts';
-import { longestOf, type Outage } from '../../judge/timelines/series.ts';
+import { stretchResult } from '../../judge/results/outage-results.ts';
+import {
+  eventsOfType,
+  type InjectedFault,
+  injectedFaults,
+  recordEndMs,
+  seriesOf,
+} from '../../judge/scenario-view.ts';
+import { longestOf, type Outage, stretchesOf } from '../../judge/timelines/series.ts';
 import { overlap, type Span } from '../../judge/timelines/span.ts';
 import { holdersAt } from '../../judge/timelines/vip-view.ts';
 import { hostsWithRole } from '../../model/description.ts';
@@ -180,23 +187,37 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
   const beginsEarly = ({ startMs }: Pick<Outage, 'startMs'>): boolean => startMs < healedMs;
   const longest = longestOf(outages.filter(beginsEarly));
   const repair = longestOf(outages.filter((one) => !beginsEarly(one) && one.lowerMs >= SHORT_MS));
-  const stretch = result.stretches?.find(
-    ({ probe, startMs, endMs = Infinity, lengthMs }) =>
-      probe === name &&
-      startMs < healedMs - STRETCH_MS &&
-      endMs > healedMs - SHORT_MS &&
-      lengthMs > STRETCH_MS + (longest?.lowerMs ?? 0),
-  );
+  const stretch = raggedTime(name, longest?.lowerMs ?? 0, seen);
+  const isImpaired = stretch !== undefined && (stretch.endMs ?? Infinity) > healedMs - SHORT_MS;
   // A takeover may have been due only after the repair.
   const deadline = last?.promised.kind === 'limits' ? last.promised.deadline : undefined;
   const isTooShort = !longest && deadline?.after === 'fault' && dueMs(deadline) > healedMs;
   return {
-    outcome: stretch ? 'impaired' : isTooShort ? 'unclear' : 'survived',
+    outcome: isImpaired ? 'impaired' : isTooShort ? 'unclear' : 'survived',
     lowerMs: longest?.lowerMs ?? 0,
     upperMs: longest ? longest.upperMs : 0,
     stretch,
     repair: repair && { client: '', lowerMs: repair.lowerMs, upperMs: repair.upperMs },
   };
+}
+
+/** From the first to the last bad stretch that is much longer than any outage, as behind a balancer that still uses a lost server. */
+function raggedTime(name: string | undefined, longestMs: number, seen: Seen): StretchResult | undefined {
+  const { record, result, time, healedMs } = seen;
+  const [first, ...later] = (result.stretches ?? []).filter(
+    ({ probe, startMs, endMs = Infinity, lengthMs }) =>
+      probe === name &&
+      startMs < Math.min(healedMs - STRETCH_MS, time.toMs) &&
+      endMs > time.fromMs &&
+      lengthMs > STRETCH_MS + longestMs,
+  );
+  const last = later.at(-1);
+  const series = seriesOf(record).find(({ definition }) => definition.name === name);
+  if (!first || !last || !series) return first;
+  const samples = series.samples.filter(
+    ({ atMs }) => atMs >= first.startMs && atMs <= (last.endMs ?? Infinity),
+  );
+  return stretchesOf(samples, Infinity).map((whole) => stretchResult(series, whole))[0];
 }
 
 /** New connections stand for the API. Reads and writes count if they alone failed, or for much longer. */
@@ -213,7 +234,7 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
   const [api] = ofApi;
   const chosen =
     ofApi.find(({ outcome }) => outcome === 'impaired') ??
-    (api && api.lowerMs > 0 ? api : undefined) ??
+    (api && (api.lowerMs > 0 || api.stretch) ? api : undefined) ??
     ofApi.find(({ outcome, lowerMs }) => outcome === 'unclear' && lowerMs > 0) ??
     ofApi.find(({ lowerMs }) => lowerMs > 0) ??
     api;

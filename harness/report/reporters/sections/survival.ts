@@ -44,7 +44,7 @@ export function survivalBlocks(
 export const PICTURED_MAX = 4;
 
 function costRow({ answer, text, about: [one, ...others] }: Statement): CostRow {
-  const { loss, outcome, client, lowerMs, upperMs, allowed, repair } = one;
+  const { loss, outcome, client, lowerMs, upperMs, allowed, repair, stretch } = one;
   const ms = upperMs ?? lowerMs;
   const wait =
     outcome === 'lost' ? `${readableTime(lowerMs)}, until the repair` : readableBounds(lowerMs, upperMs);
@@ -56,7 +56,7 @@ function costRow({ answer, text, about: [one, ...others] }: Statement): CostRow 
     : { text: 'no promise' };
   return {
     answer,
-    event: outcome === 'survived' && !repair && others.length === 0 ? loss : text,
+    event: outcome === 'survived' && !repair && !stretch && others.length === 0 ? loss : text,
     cost: ms === 0 ? 'no outage' : `no ${client} for ${wait}`,
     ms,
     promise: others.length === 0 ? promise : undefined,
@@ -147,11 +147,12 @@ function inWords(survival: Survival): string {
 }
 
 /** Of the fault, and of its repair. */
-function costInWords({ client, lowerMs, upperMs, repair }: Survival): string {
+function costInWords({ client, lowerMs, upperMs, repair, stretch }: Survival): string {
   const ofRepair = repair
     ? `; after the repair, no ${repair.client} for ${readableBounds(repair.lowerMs, repair.upperMs)}`
     : '';
   if (upperMs === 0) return `no API outage${ofRepair}`;
+  if (stretch) return `${client}: ${stretchText(stretch, { lowerMs, upperMs })}${ofRepair}`;
   return lowerMs < 1 && upperMs !== undefined
     ? `${client} back within ${readableTime(upperMs)}${ofRepair}`
     : `${client} back after ${readableBounds(lowerMs, upperMs)}${ofRepair}`;
