@@ -2,7 +2,7 @@
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { capabilityOf, type Prediction } from '../expectations/expectations.ts';
-import { noticeMs, type Series } from '../scenario-view.ts';
+import { eventsOfType, noticeMs, type Series } from '../scenario-view.ts';
 import { MERGE_GAP_MS } from '../timelines/series.ts';
 import { deadlineOfReturn } from './coming-back.ts';
 import type { Phase } from './phases.ts';
@@ -52,7 +52,8 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
   }
   if (works === false) {
     // After the healing of another fault, it is uncertain from when.
-    const fromMs = phase.kind === 'fault' ? phase.since.toMs + transitionMs + noticeOfLoss(series) : Infinity;
+    const isCertain = phase.kind === 'fault' && !wasHangEnded(subject);
+    const fromMs = isCertain ? phase.since.toMs + transitionMs + noticeOfLoss(series) : Infinity;
     return { kind: 'loss', fromMs, because };
   }
   if (works === undefined && !atWorst)
@@ -73,6 +74,20 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
       : undefined;
   const allowances = [...allowancesOfFault(subject), ...allowancesOfReturn(subject)];
   return limitsOf(subject, [...earlier, own], allowances, phase.kind === 'fault' ? because : undefined);
+}
+
+/**
+ * Whether a paused process was replaced. A liveness probe does that, and the new one answers while the fault is still in force
+ * (fixtures/runs/cases/hanging-apiserver-restarted.jsonl.gz).
+ */
+function wasHangEnded({ record, phase }: Subject): boolean {
+  const vitals = eventsOfType(record.events, 'vitals');
+  return phase.inForce
+    .flatMap(({ effect }) => effect?.processesDown ?? [])
+    .filter(({ how }) => how === 'paused')
+    .some(
+      ({ host, process }) => new Set(vitals.flatMap(({ lives }) => lives[host]?.[process] ?? [])).size > 1,
+    );
 }
 
 /**
