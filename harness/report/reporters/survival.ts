@@ -97,7 +97,8 @@ function byNews(one: Survival, other: Survival): number {
 }
 
 function byCost(one: Wait, other: Wait): number {
-  const longestMs = ({ lowerMs, upperMs = lowerMs, stretch }: Wait): number => stretch?.lengthMs ?? upperMs;
+  const longestMs = ({ outcome, lowerMs, upperMs = lowerMs, stretch }: Wait): number =>
+    outcome === 'survived' && stretch ? stretch.lengthMs : upperMs;
   return byOutcome(one, other) || longestMs(other) - longestMs(one);
 }
 
