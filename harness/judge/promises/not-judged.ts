@@ -55,7 +55,9 @@ function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudge
     // The loss of writes leaves nothing to watch, and is judged itself.
     const isIdle =
       capability === 'api-watch' && phase.inForce.some(({ effect }) => effect?.etcdRefusesWrites);
-    return failedMs > timeoutMs && !isIdle ? [{ what, why: text, limit }] : [];
+    // A single pod that fails has waited for a whole timeout.
+    const isNoticed = failedMs > timeoutMs || (capability === 'scheduling' && part.open !== undefined);
+    return isNoticed && !isIdle ? [{ what, why: text, limit }] : [];
   }
   const atWorst = phase.predictions.find((one) => one.capability === capabilityOf(definition))?.atWorst;
   const isGenerous = atWorst?.kind === 'unknown' && capability === 'api' && failedMs > timeoutMs;

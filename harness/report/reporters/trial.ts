@@ -2,6 +2,7 @@
 // verdicts on the promises, so that it cannot contradict the verdict of the scenario.
 import { damageBy } from '../../judge/expectations/damage.ts';
 import { etcdQuorum } from '../../judge/expectations/quorum.ts';
+import { schedulingReturnsMs } from '../../judge/expectations/timers.ts';
 import { type Allowed, allowedBy, type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
 import { dueMs } from '../../judge/promises/promise.ts';
 import type { ScenarioResult, StretchResult } from '../../judge/result.ts';
@@ -173,11 +174,7 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
     return { outcome: 'lost', lowerMs: mended.lowerMs, upperMs: undefined, because };
   }
   if (last && downMs >= SHORT_MS && (last.verdict !== 'pass' || last.promised.kind === 'loss')) {
-    const { promised, verdict } = last;
-    // One that began late may have been about to end by itself.
-    const isLost =
-      promised.kind !== 'limits' ||
-      (verdict === 'fail' && downMs >= (promised.deadline?.withinMs ?? 0) - SHORT_MS);
+    const isLost = neededRepair(last, downMs, record);
     const moreMs = (whole?.lowerMs ?? 0) - downMs;
     const repair = moreMs < SHORT_MS ? undefined : { client: '', lowerMs: moreMs, upperMs: undefined };
     return { outcome: isLost ? 'lost' : 'unclear', lowerMs: downMs, upperMs: undefined, repair };
@@ -199,6 +196,18 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
     stretch,
     repair: repair && { client: '', lowerMs: repair.lowerMs, upperMs: repair.upperMs },
   };
+}
+
+/** Whether an outage that the repair ended had lasted too long to end by itself. */
+function neededRepair(
+  { promised, verdict, part }: JudgedPromise,
+  downMs: number,
+  { run }: ScenarioRecord,
+): boolean {
+  if (promised.kind === 'limits')
+    return verdict === 'fail' && downMs >= (promised.deadline?.withinMs ?? 0) - SHORT_MS;
+  if (promised.kind === 'loss' || part.definition.task !== 'new-pod') return true;
+  return damageBy(...part.phase.inForce).refusesPods || downMs >= schedulingReturnsMs(run.topology);
 }
 
 /** From the first to the last bad stretch that is much longer than any outage, as behind a balancer that still uses a lost server. */
