@@ -8,9 +8,7 @@ import { damageBy } from '../../expectations/damage.ts';
 import { ETCD_CLIENT_GIVES_UP_MS } from '../../expectations/timers.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { type Cause, hasFailedDuring, hits, injection, logged } from '../cause.ts';
-
-/** Between its line in the log and the removal of the address. */
-const RELEASE_MS = 1_000;
+import { RELEASE_MS } from './kube-vip-settings.ts';
 
 export const kubeVipAsksLostMember: Cause = {
   name: 'kube-vip-asks-lost-member',

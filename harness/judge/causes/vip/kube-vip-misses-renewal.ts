@@ -10,7 +10,13 @@ import type { ScenarioResult } from '../../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, clientOutages, hasFailedDuring, hits, injection } from '../cause.ts';
-import { betterLease, ELECTION_MS, releasedWithinMs, SHORT_ELECTION } from './kube-vip-settings.ts';
+import {
+  betterLease,
+  ELECTION_MS,
+  RELEASE_MS,
+  releasedWithinMs,
+  SHORT_ELECTION,
+} from './kube-vip-settings.ts';
 
 export const kubeVipMissesRenewal: Cause = {
   name: 'kube-vip-misses-renewal',
@@ -64,13 +70,14 @@ function lossesIn(record: ScenarioRecord): Loss[] {
     // If another host has taken the VIP meanwhile, that one may have ended the lease, unless the fault is more recent than a whole lease.
     const isReplaced = holdersAt(record, event.atMs - 1).length > 1;
     const sinceMs =
-      event.atMs - (isReplaced ? 1000 * (lease.durationS + lease.retryPeriodS) : releasedWithinMs(lease));
+      event.atMs -
+      (isReplaced ? 1000 * (lease.durationS + lease.retryPeriodS) : releasedWithinMs(lease) + RELEASE_MS);
     const recent = faults.filter(
       ({ injected, healed }) => injected.fromMs < event.atMs && (healed?.atMs ?? Infinity) > sinceMs,
     );
     if (recent.some((fault) => disables(record, fault, event.host))) return [];
     const elections = recent
-      .filter(({ injected }) => injected.fromMs > sinceMs)
+      .filter(({ injected }) => injected.toMs > sinceMs)
       .flatMap((fault) => electionAfter(record, fault, event.atMs + etcdElectionMs(record.run.topology)));
     const last = elections.at(-1);
     return last ? [{ ...last, released: event }] : [];

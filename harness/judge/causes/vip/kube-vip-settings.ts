@@ -15,6 +15,9 @@ export const ELECTION_MS = 1_000;
 /** etcd does not start with a timeout below five heartbeats, and those who raise one raise both. */
 export const SHORT_ELECTION = [`--election-timeout=${ELECTION_MS}`, '--heartbeat-interval=100'];
 
+/** From when the holder gives up until the address is gone. */
+export const RELEASE_MS = 1_000;
+
 const RETRY_S = 1;
 
 /** The renewal outlasts a write that etcd gives up, and the lease outlasts a renewal, its release and a retry. */
