@@ -1,6 +1,6 @@
 // A cause is a known mechanism that makes scenarios fail. Its rule proves it with events of the journal, or stays silent.
 import { THROUGH_VIP } from '../../record/capabilities.ts';
-import type { Capability, LogLine, Sample, ScenarioRecord } from '../../record/events.ts';
+import type { Capability, LogLine, Sample, ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
 import { parseLimit } from '../limits.ts';
@@ -44,11 +44,20 @@ export function hasFailed({ checks }: ScenarioResult, name: CheckName): boolean 
 }
 
 /** Whether a check failed because of something at that time. */
-export function hasFailedDuring({ checks }: ScenarioResult, span: Span): boolean {
-  return checks.some(({ verdict, moment }) => {
-    if (verdict !== 'fail' || !moment) return false;
-    return overlap(span, { fromMs: moment.fromMs, toMs: moment.toMs ?? Infinity });
-  });
+export function hasFailedDuring(result: ScenarioResult, span: Span): boolean {
+  return failureTimes(result).some((time) => overlap(span, time));
+}
+
+/** Of each failed check that names one. */
+export function failureTimes({ checks }: ScenarioResult): readonly Span[] {
+  return checks
+    .flatMap(({ verdict, moment }) => (verdict === 'fail' && moment ? moment : []))
+    .map(({ fromMs, toMs = Infinity }) => ({ fromMs, toMs }));
+}
+
+/** Whenever a host gave up the VIP. */
+export function vipReleases({ events }: ScenarioRecord): readonly VipAddress[] {
+  return eventsOfType(events, 'vip.address').filter(({ present, source }) => !present && source === 'event');
 }
 
 /** Of API clients. */

@@ -4,7 +4,7 @@ import { groupedBy } from '../../util/grouped.ts';
 import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
 import { overlap, type Span } from '../timelines/span.ts';
 import { busyMachine } from './busy-machine.ts';
-import type { Cause, Proof } from './cause.ts';
+import { type Cause, failureTimes, type Proof } from './cause.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
 import { lostOwnEtcdMember } from './etcd/lost-own-etcd-member.ts';
@@ -82,7 +82,7 @@ function provenBy(
     const proof = cause.prove(record, result);
     return proof ? [{ cause, proof }] : [];
   });
-  const first = firstFailure(result);
+  const [first] = failureTimes(result).toSorted((one, other) => one.fromMs - other.fromMs);
   // If it is unknown why that went wrong, everything later may be its consequence.
   if (first && !proven.some(({ proof }) => overlap(timeOf(proof), first))) return [];
   const isConsequence = (name: string): boolean =>
@@ -92,13 +92,6 @@ function provenBy(
   return proven
     .filter(({ cause }) => cause.wasThereBefore ?? !isConsequence(cause.name))
     .map(({ cause: { name, title, explanation }, proof }) => ({ name, title, explanation, ...proof }));
-}
-
-function firstFailure({ checks }: ScenarioResult): Span | undefined {
-  return checks
-    .flatMap(({ verdict, moment }) => (verdict === 'fail' && moment ? moment : []))
-    .map(({ fromMs, toMs = Infinity }) => ({ fromMs, toMs }))
-    .toSorted((one, other) => one.fromMs - other.fromMs)[0];
 }
 
 /** From its first step until its effect has ended. */

@@ -5,17 +5,15 @@ import { etcdMembersOf } from '../../../model/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { healingOf } from '../../promises/coming-back.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
-import { type Cause, hits, type Proof } from '../cause.ts';
+import { type Cause, failureTimes, hits, type Proof, vipReleases } from '../cause.ts';
 
 export const memberReturnsWithoutLeader: Cause = {
   name: 'member-returns-without-leader',
   title: 'Apiservers use an etcd member that is back, but has no leader yet',
   explanation:
     'An apiserver sends its requests to all etcd members in --etcd-servers in turn. After a partition it can reach the returning member sooner than that finds its leader. Requests that go there hang, also the renewals of leases.',
-  prove(record, { checks }) {
-    const failuresMs = checks.flatMap(({ verdict, moment }) =>
-      verdict === 'fail' && moment ? moment.fromMs : [],
-    );
+  prove(record, result) {
+    const failuresMs = failureTimes(result).map(({ fromMs }) => fromMs);
     return injectedFaults(record)
       .map((fault) => proofAfter(record, fault, failuresMs))
       .find((proof) => proof !== undefined);
@@ -43,11 +41,8 @@ function proofAfter(
       : [];
   });
   if (hanging.length === 0 || !failuresMs.some(isMeanwhile)) return undefined;
-  const releases = eventsOfType(record.events, 'vip.address')
-    .filter(
-      ({ host, present, source, atMs }) =>
-        !present && source === 'event' && usesMember(host) && isMeanwhile(atMs),
-    )
+  const releases = vipReleases(record)
+    .filter(({ host, atMs }) => usesMember(host) && isMeanwhile(atMs))
     .map(({ host, atMs }) => ({ atMs, text: `${host} gives up the VIP` }));
   return {
     steps: [

@@ -7,7 +7,7 @@ import type { LogLine, ScenarioRecord, VipAddress } from '../../../record/events
 import { damageBy } from '../../expectations/damage.ts';
 import { ETCD_CLIENT_GIVES_UP_MS } from '../../expectations/timers.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
-import { type Cause, hasFailedDuring, hits, injection, logged } from '../cause.ts';
+import { type Cause, hasFailedDuring, hits, injection, logged, vipReleases } from '../cause.ts';
 import { RELEASE_MS } from './kube-vip-settings.ts';
 
 export const kubeVipAsksLostMember: Cause = {
@@ -17,15 +17,13 @@ export const kubeVipAsksLostMember: Cause = {
     'An apiserver sends its requests to all etcd members in --etcd-servers in turn, and notices a silent one only after 40 s. When the renewal of kube-vip’s lease goes there, the holder removes the VIP and restarts.',
   prove(record, result) {
     const addresses = eventsOfType(record.events, 'vip.address');
-    const losses = addresses
-      .filter(({ present, source }) => !present && source === 'event')
-      .flatMap((released) => {
-        const taken = addresses.find(({ present, atMs }) => present && atMs > released.atMs);
-        const span = { fromMs: released.atMs, toMs: taken?.atMs ?? recordEndMs(record) };
-        return hasFailedDuring(result, span)
-          ? lossAt(record, released).map((loss) => ({ ...loss, ...span }))
-          : [];
-      });
+    const losses = vipReleases(record).flatMap((released) => {
+      const taken = addresses.find(({ present, atMs }) => present && atMs > released.atMs);
+      const span = { fromMs: released.atMs, toMs: taken?.atMs ?? recordEndMs(record) };
+      return hasFailedDuring(result, span)
+        ? lossAt(record, released).map((loss) => ({ ...loss, ...span }))
+        : [];
+    });
     if (losses.length === 0) return undefined;
     return {
       steps: losses.flatMap(({ fault, line, fromMs }) => [

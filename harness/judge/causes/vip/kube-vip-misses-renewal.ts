@@ -9,7 +9,7 @@ import { etcdElectionMs, etcdRequestMs } from '../../expectations/timers.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, clientOutages, hasFailedDuring, hits, injection } from '../cause.ts';
+import { type Cause, clientOutages, hasFailedDuring, hits, injection, vipReleases } from '../cause.ts';
 import {
   betterLease,
   ELECTION_MS,
@@ -63,10 +63,7 @@ function lossesIn(record: ScenarioRecord): Loss[] {
   const lease = record.run.topology.cluster.vip.lease;
   if (!lease) return [];
   const faults = injectedFaults(record);
-  const released = eventsOfType(record.events, 'vip.address').filter(
-    ({ present, source }) => !present && source === 'event',
-  );
-  return released.flatMap((event): Loss[] => {
+  return vipReleases(record).flatMap((event): Loss[] => {
     // If another host has taken the VIP meanwhile, that one may have ended the lease, unless the fault is more recent than a whole lease.
     const isReplaced = holdersAt(record, event.atMs - 1).length > 1;
     const sinceMs =
