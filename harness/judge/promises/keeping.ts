@@ -84,11 +84,11 @@ function figureOf({ open }: Part, outage: Outage, limitMs?: number, most?: Bound
 }
 
 /** A response that should be impossible means that the probe, the fault or the expectation is wrong. */
-function judgeLoss({ definition, samples, phase }: Part, { fromMs, because }: Loss): Comparison {
+function judgeLoss({ definition, samples, phase }: Part, { fromMs, untilMs, because }: Loss): Comparison {
   const { name } = definition;
   const judged = samples.filter(
     ({ atMs, durationMs, uncertaintyMs = 0 }) =>
-      atMs - uncertaintyMs >= fromMs && atMs + durationMs + uncertaintyMs <= phase.untilMs,
+      atMs - uncertaintyMs >= fromMs && atMs + durationMs + uncertaintyMs <= untilMs,
   );
   if (judged.length === 0 && definition.from === undefined) {
     return { verdict: undefined, text: `${name} has no samples from when it had to fail` };

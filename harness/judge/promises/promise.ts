@@ -21,6 +21,7 @@ export interface Limits {
 export interface Loss {
   readonly kind: 'loss';
   readonly fromMs: number;
+  readonly untilMs: number;
   readonly because: string;
 }
 

@@ -2,9 +2,10 @@
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { capabilityOf, type Prediction } from '../expectations/expectations.ts';
-import { eventsOfType, noticeMs, type Series } from '../scenario-view.ts';
+import { noticeMs, type Series } from '../scenario-view.ts';
 import { MERGE_GAP_MS } from '../timelines/series.ts';
 import { deadlineOfReturn } from './coming-back.ts';
+import { lostUntilMs } from './end-of-hang.ts';
 import type { Phase } from './phases.ts';
 import { type Allowance, type Deadline, dueMs, type Limits, type Promised, type Subject } from './promise.ts';
 import { allowancesOfReturn, handovers, returnsOfVip } from './return-costs.ts';
@@ -52,9 +53,8 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
   }
   if (works === false) {
     // After the healing of another fault, it is uncertain from when.
-    const isCertain = phase.kind === 'fault' && !wasHangEnded(subject);
-    const fromMs = isCertain ? phase.since.toMs + transitionMs + noticeOfLoss(series) : Infinity;
-    return { kind: 'loss', fromMs, because };
+    const fromMs = phase.kind === 'fault' ? phase.since.toMs + transitionMs + noticeOfLoss(series) : Infinity;
+    return { kind: 'loss', fromMs, untilMs: lostUntilMs(subject), because };
   }
   if (works === undefined && !atWorst)
     return { kind: 'not judged', because: `the design promises nothing: ${because}` };
@@ -74,20 +74,6 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
       : undefined;
   const allowances = [...allowancesOfFault(subject), ...allowancesOfReturn(subject)];
   return limitsOf(subject, [...earlier, own], allowances, phase.kind === 'fault' ? because : undefined);
-}
-
-/**
- * Whether a paused process was replaced. A liveness probe does that, and the new one answers while the fault is still in force
- * (fixtures/runs/cases/hanging-apiserver-restarted.jsonl.gz).
- */
-function wasHangEnded({ record, phase }: Subject): boolean {
-  const vitals = eventsOfType(record.events, 'vitals');
-  return phase.inForce
-    .flatMap(({ effect }) => effect?.processesDown ?? [])
-    .filter(({ how }) => how === 'paused')
-    .some(
-      ({ host, process }) => new Set(vitals.flatMap(({ lives }) => lives[host]?.[process] ?? [])).size > 1,
-    );
 }
 
 /**
