@@ -13,7 +13,7 @@ import type { ScenarioCause } from './schema.ts';
 
 export type Proof = Pick<ScenarioCause, 'steps' | 'remedy' | 'effectMs'>;
 
-type Step = Proof['steps'][number];
+export type Step = Proof['steps'][number];
 
 export interface Cause extends Pick<ScenarioCause, 'name' | 'title' | 'explanation'> {
   /** Causes that follow from this one. They are not reported beside it. */

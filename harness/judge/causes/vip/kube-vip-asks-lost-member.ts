@@ -3,11 +3,11 @@
 // The apiserver sends its requests to all members in turn, and notices a silent one only after 40 s. kube-vip waits for such a request
 // until its renew deadline has passed. No election is needed for this.
 import { etcdMembersOf } from '../../../model/facts.ts';
-import type { LogLine, ScenarioRecord, VipAddress } from '../../../record/events.ts';
+import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { damageBy } from '../../expectations/damage.ts';
 import { ETCD_CLIENT_GIVES_UP_MS } from '../../expectations/timers.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
-import { type Cause, hasFailedDuring, hits, injection, logged, vipReleases } from '../cause.ts';
+import { type Cause, hasFailedDuring, hits, injection, logged, type Step, vipReleases } from '../cause.ts';
 import { RELEASE_MS } from './kube-vip-settings.ts';
 
 export const kubeVipAsksLostMember: Cause = {
@@ -26,10 +26,10 @@ export const kubeVipAsksLostMember: Cause = {
     });
     if (losses.length === 0) return undefined;
     return {
-      steps: losses.flatMap(({ fault, line, fromMs }) => [
-        injection(fault, `the apiserver on ${line.host} still uses this etcd member`),
-        logged(line),
-        { atMs: fromMs, text: `${line.host} gives up the VIP, although no fault affects it` },
+      steps: losses.flatMap(({ fault, sign, host, fromMs }) => [
+        injection(fault, `the apiserver on ${host} still uses this etcd member`),
+        sign,
+        { atMs: fromMs, text: `${host} gives up the VIP, although no fault affects it` },
       ]),
       remedy:
         'List only the etcd member of its own host in --etcd-servers of each apiserver, as kubeadm does: renewals then never go to a lost host. In return, an apiserver fails with its own member.',
@@ -40,15 +40,9 @@ export const kubeVipAsksLostMember: Cause = {
 
 function lossAt(
   record: ScenarioRecord,
-  { host, atMs }: VipAddress,
-): { readonly fault: InjectedFault; readonly line: LogLine }[] {
-  const line = record.logs?.lines.find(
-    (one) =>
-      one.host === host &&
-      one.program === 'kube-vip' &&
-      Math.abs(one.atMs - atMs) < RELEASE_MS &&
-      /failed to renew lease.*deadline exceeded/i.test(one.text),
-  );
+  released: VipAddress,
+): { readonly fault: InjectedFault; readonly host: string; readonly sign: Step }[] {
+  const { host, atMs } = released;
   const inForce = injectedFaults(record).filter(
     ({ injected, healed }) => injected.fromMs < atMs && atMs < (healed?.atMs ?? Infinity),
   );
@@ -58,5 +52,34 @@ function lossAt(
       atMs - one.injected.fromMs < ETCD_CLIENT_GIVES_UP_MS &&
       members.filter((member) => member !== host && !damageBy(one).linked(host, member)).length === 1,
   );
-  return line && fault && !inForce.some((one) => hits(one, host)) ? [{ fault, line }] : [];
+  const sign = fault && signOfWaiting(record, fault, released);
+  return sign && !inForce.some((one) => hits(one, host)) ? [{ fault, host, sign }] : [];
+}
+
+/** What kube-vip logged. After a second restart kubelet has deleted that log; then the probes' requests to the same apiserver stand for it. */
+function signOfWaiting(
+  { logs, events }: ScenarioRecord,
+  { injected }: InjectedFault,
+  { host, atMs }: VipAddress,
+): Step | undefined {
+  const lines = (logs?.lines ?? []).filter(
+    (one) => one.host === host && one.program === 'kube-vip' && Math.abs(one.atMs - atMs) < RELEASE_MS,
+  );
+  if (lines.length > 0 || !logs?.missing.some((text) => text.startsWith(`${host}, kube-vip`))) {
+    const line = lines.find(({ text }) => /failed to renew lease.*deadline exceeded/i.test(text));
+    return line && logged(line);
+  }
+  const writes = eventsOfType(events, 'sample').filter(
+    (one) =>
+      one.append && one.answeredBy === host && one.atMs > injected.toMs && one.atMs + one.durationMs < atMs,
+  );
+  const hung = writes.filter(({ failure }) => failure === 'timeout');
+  const [first] = hung;
+  // If none succeeds, more than one member is the reason.
+  return first && writes.some((one) => one.ok && one.atMs > first.atMs)
+    ? {
+        atMs: first.atMs,
+        text: `${hung.length} of ${writes.length} writes through the apiserver on ${host} hang`,
+      }
+    : undefined;
 }
