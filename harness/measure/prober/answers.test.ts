@@ -82,6 +82,29 @@ describe.each(PROTOCOLS)('a sample over HTTP/%s', (version, protocol) => {
     expect(bench.samples().every(({ ok }) => ok)).toBe(true);
   });
 
+  it('learns a new certificate from the apiserver itself', async () => {
+    const bench = await ProbeBench.make();
+    const [behindVip, direct] = [
+      await bench.server(bench.certificate, options),
+      await bench.server(bench.certificate),
+    ];
+    const kept = { ...secure, timeoutMs: 5_000, connection: 'reused' } as const;
+    const probes = await bench.start(
+      [
+        series('vip', behindVip, kept),
+        series('direct', direct, {
+          kind: 'https',
+          timeoutMs: 5_000,
+          capability: 'apiserver',
+          host: 'a.master',
+        }),
+      ],
+      { servers: { '00': 'a.master' } },
+    );
+    await expect.poll(() => bench.samples('vip').at(-1)?.answeredBy, { timeout: 10_000 }).toBe('a.master');
+    await probes.stop();
+  });
+
   it('identifies no host without a configuration for it', async () => {
     const bench = await ProbeBench.make();
     const probes = await bench.start([series('new', await bench.server(bench.certificate, options), secure)]);

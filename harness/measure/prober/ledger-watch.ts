@@ -3,6 +3,7 @@ import { LEDGER_LABEL, RECORD_LABEL } from '../probes/protocol.ts';
 import type { LedgerBook } from './ledger-book.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
 import { msBetween, msSince } from './transport/exchange.ts';
+import type { Answerer } from './transport/tls-material.ts';
 import type { WatchEvent } from './watch-lines.ts';
 import { followWatch } from './watch-stream.ts';
 
@@ -36,7 +37,7 @@ export class LedgerWatch implements SeriesProgram {
   #stream: AbortController | undefined;
   #openedNs: bigint | undefined;
   #version: string | undefined;
-  #answeredBy: string | undefined;
+  #answerer: Answerer | undefined;
   #blindSince = process.hrtime.bigint();
   #attempts = 0;
   #lastFailure: string | undefined;
@@ -114,8 +115,8 @@ export class LedgerWatch implements SeriesProgram {
         tls,
         path: `${this.#path}${version}`,
         signal: stream.signal,
-        onOpened: (answeredBy) => {
-          this.#onOpened(answeredBy);
+        onOpened: (answerer) => {
+          this.#onOpened(answerer);
           resolve();
         },
         onEvent: (event) => this.#onEvent(event),
@@ -126,12 +127,12 @@ export class LedgerWatch implements SeriesProgram {
     });
   }
 
-  #onOpened(answeredBy: string | undefined): void {
+  #onOpened(answerer: Answerer | undefined): void {
     const gapMs = Math.round(msSince(this.#blindSince));
     const failure = this.#lastFailure === undefined ? '' : `, last error: ${this.#lastFailure}`;
     const detail = `after a gap of ${gapMs} ms; attempts: ${this.#attempts}${failure}`;
     this.#openedNs = process.hrtime.bigint();
-    this.#answeredBy = answeredBy;
+    this.#answerer = answerer;
     this.#attempts = 0;
     this.#lastFailure = undefined;
     this.#say('opened', detail);
@@ -153,7 +154,7 @@ export class LedgerWatch implements SeriesProgram {
       if (waiting.startNs > beganNs) continue;
       const durationMs = msBetween(waiting.startNs, nowNs);
       const firstByteMs = msBetween(beganNs, nowNs);
-      this.#settle(waiting, { durationMs, firstByteMs, answeredBy: this.#answeredBy });
+      this.#settle(waiting, { durationMs, firstByteMs, answeredBy: this.#answerer?.() });
     }
   }
 
@@ -187,7 +188,7 @@ export class LedgerWatch implements SeriesProgram {
 
   #say(change: 'opened' | 'closed', detail: string): void {
     const { definition, say } = this.#setting;
-    const answeredBy = this.#answeredBy;
+    const answeredBy = this.#answerer?.();
     say({
       type: 'watch',
       probe: definition.name,

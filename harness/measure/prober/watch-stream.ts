@@ -7,7 +7,7 @@ import type { ProbeDefinition } from '../../record/events.ts';
 import { retryAfterMs } from '../../util/back-off.ts';
 import { asError } from '../../util/errors.ts';
 import { opener } from './transport/target.ts';
-import type { TlsMaterial } from './transport/tls-material.ts';
+import type { Answerer, TlsMaterial } from './transport/tls-material.ts';
 import { type WatchEvent, WatchLines } from './watch-lines.ts';
 
 /** Makes the new owner of an address reset connections to the previous one, so that they do not hang. */
@@ -21,7 +21,7 @@ export interface WatchStreamOptions {
   readonly path: string;
   readonly signal: AbortSignal;
   /** Called before the first event. */
-  readonly onOpened: (answeredBy: string | undefined) => void;
+  readonly onOpened: (answerer: Answerer | undefined) => void;
   readonly onEvent: (event: WatchEvent) => void;
 }
 

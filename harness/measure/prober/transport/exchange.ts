@@ -5,6 +5,7 @@ import type { FailureKind } from '../../../record/events.ts';
 import { asError } from '../../../util/errors.ts';
 import type { Reading } from '../series.ts';
 import { bodyOf, readResponse, reasonIn } from './response.ts';
+import type { Answerer } from './tls-material.ts';
 
 /** The request of a series and its destination. */
 export interface RequestTarget {
@@ -21,13 +22,13 @@ export interface RequestTarget {
   readonly repeats?: boolean;
   /** Return the response body for any status. */
   readonly keepsBody?: true;
-  answererOf(socket: TLSSocket): string | undefined;
+  answererOf(socket: TLSSocket): Answerer | undefined;
 }
 
 export interface Connection {
   readonly socket: Socket;
   /** Set after the handshake. */
-  answeredBy?: string | undefined;
+  answerer?: Answerer | undefined;
   /** The client's certificate. */
   readonly certPem?: string | undefined;
 }
@@ -93,7 +94,7 @@ class Exchange {
   readonly #onSecure = (): void => {
     this.#securedNs = process.hrtime.bigint();
     if (this.#socket instanceof TLSSocket) {
-      this.#connection.answeredBy = this.#target.answererOf(this.#socket);
+      this.#connection.answerer = this.#target.answererOf(this.#socket);
     }
     this.#send();
   };
@@ -157,7 +158,7 @@ class Exchange {
       connectMs: phaseMs(this.#startNs, this.#connectedNs),
       tlsMs: phaseMs(this.#connectedNs, this.#securedNs),
       firstByteMs: phaseMs(this.#sentNs, this.#firstByteNs),
-      answeredBy: this.#connection.answeredBy,
+      answeredBy: this.#connection.answerer?.(),
       ...rest,
     });
   }

@@ -5,6 +5,7 @@ import { TLSSocket } from 'node:tls';
 import type { Reading, SeriesSetting } from '../series.ts';
 import { describeFailure, leftMs, msSince, phaseMs, statusFailure } from './exchange.ts';
 import { opener } from './target.ts';
+import type { Answerer } from './tls-material.ts';
 
 interface Http2Target {
   open(): Socket;
@@ -13,7 +14,7 @@ interface Http2Target {
   /** The client's certificate. */
   readonly certPem: string | undefined;
   readonly timeoutMs: number;
-  answererOf(socket: TLSSocket): string | undefined;
+  answererOf(socket: TLSSocket): Answerer | undefined;
 }
 
 type Ending = Pick<Reading, 'failure' | 'detail' | 'status'>;
@@ -75,7 +76,7 @@ class Http2Connection {
   #session: ClientHttp2Session | undefined;
   #connectedNs: bigint | undefined;
   #securedNs: bigint | undefined;
-  #answeredBy: string | undefined;
+  #answerer: Answerer | undefined;
   #heardNs = 0n;
   #ended = false;
 
@@ -109,7 +110,7 @@ class Http2Connection {
       ...outcome,
       connectMs: isFirst ? phaseMs(startNs, this.#connectedNs) : undefined,
       tlsMs: isFirst ? phaseMs(this.#connectedNs, this.#securedNs) : undefined,
-      answeredBy: this.#answeredBy,
+      answeredBy: this.#answerer?.(),
     };
   }
 
@@ -134,7 +135,7 @@ class Http2Connection {
     const socket = this.#socket;
     if (this.#ended || !(socket instanceof TLSSocket)) return;
     this.#securedNs = process.hrtime.bigint();
-    this.#answeredBy = this.#target.answererOf(socket);
+    this.#answerer = this.#target.answererOf(socket);
     if (socket.alpnProtocol !== 'h2') {
       this.end({ failure: 'tls', detail: 'the server did not agree to HTTP/2 (ALPN)' });
       return;

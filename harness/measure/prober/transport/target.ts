@@ -13,6 +13,7 @@ import type { TlsMaterial } from './tls-material.ts';
 export function targetOf({ definition, tls }: Pick<SeriesSetting, 'definition' | 'tls'>): RequestTarget {
   const { pathname, search } = new URL(definition.url);
   const openSocket = opener(definition, tls);
+  const owner = definition.capability === 'apiserver' ? definition.host : undefined;
   return {
     // With latin1, each character is one byte.
     open: () => ({ socket: openSocket().setEncoding('latin1'), certPem: tls.client.certPem }),
@@ -24,7 +25,7 @@ export function targetOf({ definition, tls }: Pick<SeriesSetting, 'definition' |
     repeats: definition.loginExpires === true,
     ...(definition.expect !== undefined && { expects: definition.expect }),
     // The certificate of an etcd member does not identify an apiserver.
-    answererOf: (socket) => (definition.capability === 'etcd' ? undefined : tls.answererOf(socket)),
+    answererOf: (socket) => (definition.capability === 'etcd' ? undefined : tls.answererOf(socket, owner)),
   };
 }
 

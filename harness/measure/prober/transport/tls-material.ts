@@ -3,6 +3,9 @@ import { createSecureContext, rootCertificates, type SecureContext, type TLSSock
 import type { ApiConnect, ClientIdentity } from '../../../kube/client.ts';
 import type { ProberConfig } from '../../probes/protocol.ts';
 
+/** The host with the certificate of a connection, or "unknown" for as long as no host is known to have it. */
+export type Answerer = () => string;
+
 /** The certificates of the configuration, parsed once because that is slow. */
 export interface TlsMaterial {
   /**
@@ -12,10 +15,10 @@ export interface TlsMaterial {
    */
   contextFor(as: 'anonymous' | 'client' | 'etcd' | 'own', ca?: string): SecureContext;
   /**
-   * Returns the host with the peer's certificate, or "unknown"; undefined if the configuration names no servers. Call it once per
-   * connection, after the handshake.
+   * Call it once per connection, after the handshake. undefined if the configuration names no servers.
+   * @param owner the host whose apiserver was dialled directly. A new certificate is then known as its own: k0s makes one at every boot.
    */
-  answererOf(socket: TLSSocket): string | undefined;
+  answererOf(socket: TLSSocket, owner?: string): Answerer | undefined;
   /** Of authenticated requests. */
   readonly client: ClientIdentity;
   /** Replaces the identity of later requests. Connections with the former certificate are outdated. */
@@ -57,9 +60,11 @@ export function tlsMaterial({ caPem, client, etcd, servers, connect = {} }: Prob
       if (!withClient) throw new Error('authenticated probes require credentials');
       return withClient;
     },
-    answererOf: (socket) => {
+    answererOf: (socket, owner) => {
       if (!hosts) return undefined;
-      return hosts.get(socket.getPeerX509Certificate()?.fingerprint256 ?? '') ?? 'unknown';
+      const fingerprint = socket.getPeerX509Certificate()?.fingerprint256 ?? '';
+      if (owner !== undefined && fingerprint !== '' && !hosts.has(fingerprint)) hosts.set(fingerprint, owner);
+      return () => hosts.get(fingerprint) ?? 'unknown';
     },
   };
 }
