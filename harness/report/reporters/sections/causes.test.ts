@@ -11,6 +11,7 @@ import { junitXml } from '../junit.ts';
 import { reportMd } from '../markdown.ts';
 import { blocksText, renderTerminal } from '../terminal.ts';
 import { causesSection } from './causes.ts';
+import { logExcerpts } from './logs.ts';
 
 const FILE = new URL(
   '../../../../fixtures/runs/recorded/v1.34.3-kube-vip-failures.jsonl.gz',
@@ -49,6 +50,23 @@ test('an unexplained failure shows what the cluster logged, but not on the termi
     'lost leader 500\nNot collected: cp-b',
   );
   expect(renderTerminal(unexplained)).not.toContain('lost leader');
+});
+
+test('a shortened line of etcd keeps its message', () => {
+  const [scenario] = reportOf(goodRun()).scenarios;
+  if (!scenario) throw new Error('no scenario');
+  const text = JSON.stringify({
+    level: 'warn',
+    caller: 'a'.repeat(99),
+    msg: 'lost "b"',
+    id: 'c'.repeat(200),
+  });
+  const lines: LogLine[] = [{ atMs: MOMENTS.faultFromMs, host: 'cp-a', program: 'etcd', text }];
+  const logs = { type: 'logs.collected' as const, atMs: 0, lines, missing: [] };
+  const blocks = logExcerpts([{ ...scenario, logs }]).flatMap((one) => one.blocks);
+  expect(blocks).toMatchObject([
+    { text: expect.stringContaining('etcd: warn: lost \\"b\\" "id":"ccc') as string },
+  ]);
 });
 
 test('a step can be a log line', () => {

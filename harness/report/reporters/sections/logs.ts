@@ -24,9 +24,16 @@ export function logExcerpts(scenarios: readonly ScenarioReport[]): readonly Sect
   const lines = Math.max(EXCERPT_LINES_MIN, Math.floor(EXCERPT_LINES / scenarios.length));
   return scenarios.slice(0, EXCERPT_LINES / EXCERPT_LINES_MIN).map(({ logs, result }) => {
     const closest = closestLines(logs?.lines ?? [], result, { lines, bytes: Infinity });
-    const texts = closest.map((line) => shortened(lineText(line, result), EXCERPT_TEXT_MAX));
+    const texts = closest.map((line) =>
+      shortened(lineText({ ...line, text: messageFirst(line.text) }, result), EXCERPT_TEXT_MAX),
+    );
     return appendix(`What the cluster logged in ${nameOf(result)}`, code(texts.join('\n')));
   });
+}
+
+/** etcd logs JSON with the message in the middle, which is the part that a shortened line loses. */
+function messageFirst(text: string): string {
+  return text.replace(/^\{"level":"(\w+)",.*?"msg":"((?:[^"\\]|\\.)*)",?(.*?)\}?$/, '$1: $2 $3').trimEnd();
 }
 
 /** "  +3.48 s  cp-a  etcd (12 times): lost leader" */
