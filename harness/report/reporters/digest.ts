@@ -78,6 +78,26 @@ export function isRagged({ stretch, lowerMs }: Bounds & { readonly stretch?: Str
   return stretch !== undefined && stretch.lengthMs > lowerMs + 1_000;
 }
 
+/** With its longest outage. */
+interface BadStretch extends Bounds {
+  readonly stretch: StretchResult;
+  /** The time that its failed requests stand for. */
+  readonly lostMs: number;
+}
+
+/** Stretches of these probes that cost clearly more than their longest outage, the most costly first. */
+export function badStretchesOf(result: ScenarioResult, probes: readonly string[]): readonly BadStretch[] {
+  return episodesOf(result)
+    .filter((one) => probes.includes(one.probe))
+    .flatMap(({ stretch, lowerMs, upperMs }) =>
+      stretch
+        ? { stretch, lowerMs, upperMs, lostMs: (stretch.lengthMs * stretch.failures) / stretch.samples }
+        : [],
+    )
+    .filter(({ lostMs, upperMs = Infinity }) => lostMs > upperMs + 1_000)
+    .toSorted((one, other) => other.lostMs - one.lostMs);
+}
+
 /** "51 of 117 requests failed within 11.6 s (44 %), longest gap 500–700 ms" */
 export function stretchText({ failures, samples, lengthMs }: StretchResult, longest: Bounds): string {
   const share = Math.round((100 * failures) / samples);
@@ -138,7 +158,10 @@ export function takeoverOf(result: ScenarioResult): Takeover | undefined {
   if (!move) return undefined;
   const injections = result.faults.flatMap(({ injectedAtMs }) => injectedAtMs ?? []);
   const faultMs = Math.max(...injections.filter((atMs) => atMs <= move.atMs));
-  return { ms: move.atMs - faultMs, allowedMs: result.budget?.totalMs };
+  const [ms, budgetMs] = [move.atMs - faultMs, result.budget?.totalMs];
+  // The budget is that of a sudden loss. It does not bind a holder that is only slow, or that takes its time to shut down.
+  const isUnbound = result.verdict === 'pass' && ms > (budgetMs ?? Infinity);
+  return { ms, allowedMs: isUnbound ? undefined : budgetMs };
 }
 
 /** "+3.48 s" */

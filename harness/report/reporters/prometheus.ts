@@ -59,7 +59,7 @@ export function metricsText({ result: { run, verdict, noise, scenarios } }: RunR
     ofScenarios(
       'takeover_allowed_seconds',
       'Limit for the VIP takeover, from the live keepalived configuration.',
-      (one) => [[{}, seconds(takeoverOf(one)?.allowedMs)]],
+      (one) => [[{}, seconds(takeoverOf(one) && one.budget?.totalMs)]],
     ),
   ].join('');
 }

@@ -9,6 +9,7 @@ import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { readableBounds, readableTime } from '../../util/text.ts';
+import { badStretchesOf } from './digest.ts';
 import type { MarkedText } from './sections/blocks.ts';
 
 /** The columns, in order. */
@@ -89,7 +90,14 @@ function seriesCell(context: Context, isIncluded: (definition: ProbeDefinition) 
   const cell = worst
     ? promiseCell(worst, worst.phase === 'return' ? ' after healing' : '')
     : outageText(longestOf(outages));
-  return endless ? { ...cell, ...cost(`never recovered (≥ ${readableTime(endless.lowerMs)})`) } : cell;
+  if (endless) return { ...cell, ...cost(`never recovered (≥ ${readableTime(endless.lowerMs)})`) };
+  const [bad] = badStretchesOf(result, names);
+  if (!bad || worst?.outage?.isSum || bad.lostMs <= (longestOf(outages)?.upperMs ?? Infinity)) return cell;
+  const { failures, samples, lengthMs: forMs } = bad.stretch;
+  return {
+    ...cell,
+    ...cost(`${cell.text}; ${Math.round((100 * failures) / samples)} % failed for ${readableTime(forMs)}`),
+  };
 }
 
 /** @param when follows the outage */

@@ -80,12 +80,12 @@ function computeSections(exact: RunReport): ReportSections {
         ]
       : [
           changeSection(result),
-
           ...whatItSurvives(report),
           bystanderFacts(result.scenarios.filter(counts)),
           ...howItEnded(report),
           causesSection(result, scenarios),
           notJudgedFacts(result.scenarios.filter(counts)),
+          unavailableFacts(result.scenarios),
           paragraph(...sinceLastTime(nightOf(exact.result), report.earlier).texts),
           ...summary(report, shared),
         ],
@@ -100,17 +100,17 @@ function computeSections(exact: RunReport): ReportSections {
       { ...section('Measurement quality', measurementQuality(report)), isFolded: true },
       runDetails(report, watched !== undefined),
       ...clusterSections(result),
-      ...(watched
-        ? []
-        : [
-            appendix(
-              'Diagrams',
-              { kind: 'figure', title: 'Topology', diagram: topologyDiagram(topology) },
-              { kind: 'figure', title: 'Schedule', diagram: runDiagram(result) },
-            ),
-          ]),
+      ...(watched ? [] : [diagrams(report)]),
     ],
   };
+}
+
+function diagrams({ topology, result }: RunReport): Section {
+  return appendix(
+    'Diagrams',
+    { kind: 'figure', title: 'Topology', diagram: topologyDiagram(topology) },
+    { kind: 'figure', title: 'Schedule', diagram: runDiagram(result) },
+  );
 }
 
 function runDetails({ result }: RunReport, isWatch: boolean): Section {
@@ -198,6 +198,14 @@ function reservations({ scenarios }: RunReport): readonly string[] {
 function whatItSurvives({ result, scenarios, topology }: RunReport): Block[] {
   const untried = untriedOf(result.design ?? [], topology, scenarios);
   return survivalBlocks(survivalOf(scenarios), untried, result.verdict === 'fail');
+}
+
+/** They are among the scenarios of the headline, and in no other figure. */
+function unavailableFacts(results: readonly ScenarioResult[]): Block {
+  const lines = results.flatMap(({ name, unavailable }) =>
+    unavailable === undefined ? [] : `${name}: ${unavailable}`,
+  );
+  return facts(['Unavailable here', ...new Set(lines)]);
 }
 
 function summary({ result, scenarios }: RunReport, shared: readonly string[]): Block[] {

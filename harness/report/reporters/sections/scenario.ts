@@ -17,6 +17,7 @@ import {
   notJudgedText,
   relativeTime,
   sinceOrigin,
+  takeoverOf,
   takeoverSummary,
   verdictText,
 } from '../digest.ts';
@@ -111,8 +112,11 @@ function checkTable({ checks }: ScenarioResult): Block {
   );
 }
 
-function failover({ decomposition, budget }: ScenarioResult): Section[] {
-  if (!decomposition) return [];
+function failover(result: ScenarioResult): Section[] {
+  const { decomposition, budget, verdict } = result;
+  const takeover = takeoverOf(result);
+  if (!decomposition || (verdict === 'pass' && !takeover)) return [];
+  const isUnbound = budget && takeover && takeover.allowedMs === undefined;
   const { terms, overrun } = decomposition;
   const since = (time: (typeof terms)[number]['sinceFault'], otherwise: string): string =>
     time ? readableBounds(time.lowerMs, time.upperMs) : otherwise;
@@ -130,6 +134,13 @@ function failover({ decomposition, budget }: ScenarioResult): Section[] {
   return [
     section(
       'Failover step by step',
+      ...(isUnbound
+        ? [
+            paragraph(
+              'These limits are those of a sudden loss of the holder. They did not judge this takeover.',
+            ),
+          ]
+        : []),
       ...(overrun === undefined ? [] : [paragraph(`Furthest over its limit: ${overrun}.`)]),
       { kind: 'bars', bars: { measured: untilClientsRecover(decomposition), limit: budget?.terms ?? [] } },
       table(['step', 'since the fault', 'since the previous step', 'limit', ''], rows, true),

@@ -5,7 +5,7 @@ import { longestOf } from '../../../judge/timelines/series.ts';
 import { isApiClient } from '../../../record/live-state.ts';
 import { count, percent, readableBounds, readableTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
-import { nameOf, takeoverOf } from '../digest.ts';
+import { badStretchesOf, nameOf, stretchText, takeoverOf } from '../digest.ts';
 import { promiseCell } from '../tolerance.ts';
 import { type Block, facts } from './blocks.ts';
 
@@ -47,10 +47,20 @@ function worstImpact(scenarios: readonly ScenarioReport[]): string[] {
     share === undefined ? [] : [{ name: nameOf(result), share }],
   );
   const longest = longestOf(outages);
+  const [ragged] = clients
+    .flatMap(({ result, probe }) => badStretchesOf(result, [probe.name]).map((one) => ({ ...one, result })))
+    .filter(({ lostMs }) => lostMs > (longest?.upperMs ?? Infinity))
+    .toSorted((one, other) => other.lostMs - one.lostMs);
   const [lowest] = shares.toSorted((one, other) => one.share - other.share);
   return [
-    longest ? `down for ${readableBounds(longest.lowerMs, longest.upperMs)}` : 'no outage',
-    ...(longest ? [`in ${nameOf(longest.result)} (expected: ${expectedOf(longest, longest.result)})`] : []),
+    ...(ragged
+      ? [stretchText(ragged.stretch, ragged), `in ${nameOf(ragged.result)}`]
+      : longest
+        ? [
+            `down for ${readableBounds(longest.lowerMs, longest.upperMs)}`,
+            `in ${nameOf(longest.result)} (expected: ${expectedOf(longest, longest.result)})`,
+          ]
+        : ['no outage']),
     ...(lowest ? [`lowest success rate: ${percent(lowest.share)} in ${lowest.name}`] : []),
   ];
 }

@@ -1,0 +1,41 @@
+// Figures of a report must not contradict its verdict, nor look better than what clients saw.
+import { expect, test } from 'vitest';
+import { reportOfText } from '../../../../fixtures/runs/record-of.ts';
+import { storedText } from '../../../../test/journals/stored.ts';
+import type { RunReport } from '../../report.ts';
+import { reportMd } from '../markdown.ts';
+
+/** As if the recorded scenarios had been one run. */
+function reportOfAll(first: string, ...others: readonly string[]): RunReport {
+  const report = reportOfText(storedText(first));
+  const more = others.flatMap((name) => reportOfText(storedText(name)).scenarios);
+  return { ...report, scenarios: [...report.scenarios, ...more] };
+}
+
+test('a takeover that passed is not shown over a limit', () => {
+  expect(reportMd(reportOfAll('power-off-vip-holder'))).toMatch(/VIP takeover:.* after the fault \(limit /);
+  const unjudged = reportMd(reportOfAll('slow-disk-of-etcd-leader'));
+  expect(unjudged).toMatch(/VIP takeover:.* after the fault$/m);
+  expect(unjudged).toContain('They did not judge this takeover.');
+});
+
+test('a failover that was neither due nor seen has no steps', () => {
+  const report = reportOfAll('cpu-overload-on-vip-holder');
+  expect(report.scenarios[0]?.result.decomposition).toBeDefined();
+  expect(reportMd(report)).not.toContain('Failover step by step');
+});
+
+test('many short gaps weigh more than the longest of them', () => {
+  const markdown = reportMd(reportOfAll('packet-loss-on-vip-holder', 'cpu-overload-on-vip-holder'));
+  expect(markdown).toMatch(/Worst impact on API clients:\*\* \d+ of \d+ requests failed within/);
+  expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .*; \d+ % failed for /m);
+});
+
+test('the summary says why a scenario was unavailable', () => {
+  const report = reportOfAll('etcd-full');
+  const scenarios = report.scenarios.map((one) => ({
+    ...one,
+    result: { ...one.result, unavailable: 'no etcdctl' },
+  }));
+  expect(reportMd({ ...report, scenarios })).toContain('**Unavailable here:** etcd-full: no etcdctl');
+});
