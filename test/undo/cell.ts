@@ -98,7 +98,9 @@ function unreachableRecordProblems(child: Injecting): readonly string[] {
 async function withoutFault(child: Injecting): Promise<Cell> {
   const code = await child.ended;
   const stderr = child.stderr().trim();
-  if (code === EXIT_CODES.environment) return { state: 'unavailable', problems: [stderr] };
+  // A host that does not answer gives the same exit code.
+  const [refusal] = /\S+ cannot be injected here: .*/.exec(stderr) ?? [];
+  if (code === EXIT_CODES.environment && refusal) return { state: 'unavailable', problems: [refusal] };
   return { state: 'dirty', problems: [`no fault was injected; exit code ${String(code)}: ${stderr}`] };
 }
 
