@@ -28,9 +28,7 @@ const undo = (name: string, minutes: number, ...flags: readonly string[]): Night
 
 /** Over SSH and through pods, the endings in which a host has to heal itself. */
 const UNDO = [
-  ...columnsOver('docker').map((column) =>
-    undo(column, column.startsWith('SIGKILL') ? 22 : 16, '--column', column),
-  ),
+  ...columnsOver('docker').map((column) => undo(column, 24, '--column', column)),
   undo('ssh-sigkill', 25, '--over', 'ssh', '--column', 'SIGKILL'),
   undo('ssh-network-lost', 45, '--over', 'ssh', '--column', 'network lost'),
   undo('pods-sigkill', 25, '--over', 'pods', '--column', 'SIGKILL'),
@@ -88,7 +86,7 @@ export const PARTS: readonly NightPart[] = [
   ...SCENARIOS,
   ...UNDO,
   ...DISTRIBUTIONS,
-  { name: 'releases', minutes: 30, argv: program('test/compatibility/main.ts') },
+  { name: 'releases', minutes: 18, argv: program('test/compatibility/main.ts') },
   { name: 'v1.4.5', minutes: 15, argv: vitest('legacy') },
   { name: 'power', minutes: 3, argv: vitest('power'), packages: OWN_KERNEL },
   {
