@@ -8,6 +8,7 @@ import { formatDuration } from '../../util/text.ts';
 import { otherNodesLost } from '../expectations/other-nodes.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { type Cause, hasFailed, hits, injection } from './cause.ts';
+import { silentFormerHolders } from './vip/connections-from-the-vip.ts';
 
 export const nodeKeepsLostServer: Cause = {
   name: 'node-keeps-lost-server',
@@ -17,8 +18,9 @@ export const nodeKeepsLostServer: Cause = {
   prove(record, result) {
     if (!hasFailed(result, 'other-nodes-ready')) return undefined;
     const { topology } = record.run;
+    const formerHolders = silentFormerHolders(record).map(({ node }) => node);
     const lost = otherNodesLost(record)
-      .filter(({ ready, isAlone }) => ready === 'Unknown' && isAlone)
+      .filter(({ node, ready, isAlone }) => ready === 'Unknown' && isAlone && !formerHolders.includes(node))
       .toSorted((one, other) => one.atMs - other.atMs);
     const [first] = lost;
     const fault = injectedFaults(record).findLast(

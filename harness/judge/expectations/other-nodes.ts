@@ -10,7 +10,7 @@ import { damageBy } from './damage.ts';
 import { NODE_MONITOR_MS } from './timers.ts';
 
 /** kubelet renews its lease every 10 s, and waits for up to 10 s for the answer (k8s.io/kubernetes, pkg/kubelet/kubelet.go). */
-const RENEWAL_MS = 10_000 + 10_000;
+export const RENEWAL_MS = 10_000 + 10_000;
 
 export interface LostNode {
   readonly node: string;

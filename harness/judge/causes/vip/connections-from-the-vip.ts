@@ -2,9 +2,12 @@
 //
 // While a host has the VIP, connections to the VIP from the same host also come from that address (Linux chooses the destination as
 // the source of local connections). When the VIP moves, answers go to the new holder, and the client waits until its own timeout.
+import { endpointUrl } from '../../../model/facts.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { eventsOfType } from '../../scenario-view.ts';
-import { type Cause, hasFailed, sinceSteady } from '../cause.ts';
+import { otherNodesLost, RENEWAL_MS } from '../../expectations/other-nodes.ts';
+import { eventsOfType, recordEndMs } from '../../scenario-view.ts';
+import { type Cause, hasFailed, logged, sinceSteady, type Step, vipReleases } from '../cause.ts';
 
 export const connectionsFromTheVip: Cause = {
   name: 'connections-from-the-vip',
@@ -12,16 +15,60 @@ export const connectionsFromTheVip: Cause = {
   explanation:
     'While a host has the VIP, its own clients, such as kubelet, connect to the API from that address. When the VIP moves to another host, no answer reaches them any more, and they wait on a dead connection.',
   prove(record, result) {
-    const ended = sinceSteady(record, eventsOfType(record.events, 'connections.ended'));
-    if (ended.length === 0 || !hasFailed(result, 'nodes-ready-afterwards')) return undefined;
+    const ended = hasFailed(result, 'nodes-ready-afterwards')
+      ? sinceSteady(record, eventsOfType(record.events, 'connections.ended'))
+      : [];
+    // kubelet may give up its connection before holdfast ends it.
+    const silent = hasFailed(result, 'other-nodes-ready')
+      ? silentFormerHolders(record).filter(({ node }) => !ended.some(({ hosts }) => hosts.includes(node)))
+      : [];
+    const waits = [
+      ...ended.map(({ atMs, forMs, hosts }) => ({
+        forMs,
+        steps: [
+          { atMs: atMs - forMs, text: `clients on ${hosts.join(', ')} wait for answers to the VIP` },
+          { atMs, text: `holdfast ends their connections, after ${formatDuration(forMs)}` },
+        ],
+      })),
+      ...silent,
+    ];
+    if (waits.length === 0) return undefined;
     return {
-      steps: ended.flatMap(({ atMs, forMs, hosts }) => [
-        { atMs: atMs - forMs, text: `clients on ${hosts.join(', ')} wait for answers to the VIP` },
-        { atMs, text: `holdfast ends their connections, after ${formatDuration(forMs)}` },
-      ]),
+      steps: waits.flatMap(({ steps }) => steps),
       remedy:
         'On control-plane nodes, let kubelet use the address of its own host instead of the VIP (server in /etc/kubernetes/kubelet.conf; the certificate may lack 127.0.0.1): its connections then survive every move of the VIP. In return, the node becomes NotReady if its apiserver stays down.',
-      effectMs: ended.reduce((sum, { forMs }) => sum + forMs, 0),
+      effectMs: waits.reduce((sum, { forMs }) => sum + forMs, 0),
     };
   },
 };
+
+/** Nodes that fell silent when they gave up the VIP, and whose kubelet then got no answer from it. */
+export function silentFormerHolders(
+  record: ScenarioRecord,
+): readonly { readonly node: string; readonly forMs: number; readonly steps: readonly Step[] }[] {
+  const url = endpointUrl(record.run.topology);
+  return otherNodesLost(record)
+    .filter(({ isAlone }) => isAlone)
+    .flatMap(({ node, atMs, silentFromMs, readyAgainMs = recordEndMs(record) }) => {
+      const released = vipReleases(record).find(
+        (one) => one.host === node && Math.abs(one.atMs - silentFromMs) <= RENEWAL_MS,
+      );
+      if (!released) return [];
+      const line = record.logs?.lines.find(
+        (one) =>
+          one.host === node &&
+          one.program === 'kubelet' &&
+          one.atMs > released.atMs &&
+          one.atMs < atMs &&
+          one.text.includes(url) &&
+          /Timeout exceeded|deadline exceeded/.test(one.text),
+      );
+      if (!line) return [];
+      const steps = [
+        { atMs: released.atMs, text: `${node} gives up the VIP` },
+        logged(line),
+        { atMs, text: `${node} is not Ready` },
+      ];
+      return { node, forMs: readyAgainMs - released.atMs, steps };
+    });
+}
