@@ -44,7 +44,10 @@ export const nodeKeepsLostServer: Cause = {
 };
 
 function remedyFor(topology: Description, nodes: string): string {
-  return topology.cluster.distribution === 'RKE2'
+  const { distribution, kubernetesVersion } = topology.cluster;
+  if (distribution !== 'RKE2')
+    return `Let kubelet on ${nodes} use ${endpointUrl(topology)} like other clients (server in its kubeconfig), or a load balancer that checks /readyz of each apiserver and closes connections to one that fails.`;
+  return kubernetesVersion.localeCompare('v1.28.9', 'en', { numeric: true }) < 0
     ? `Upgrade RKE2 to v1.28.9 or newer: the load balancer on ${nodes} then closes its connections to a server that fails its health check.`
-    : `Let kubelet on ${nodes} use ${endpointUrl(topology)} like other clients (server in its kubeconfig), or a load balancer that checks /readyz of each apiserver and closes connections to one that fails.`;
+    : `RKE2's load balancer on ${nodes} should have left that server: see why it did not in the journal of RKE2's unit there. Restart that unit on a node that stays NotReady.`;
 }
