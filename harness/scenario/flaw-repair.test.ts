@@ -11,6 +11,8 @@ const [HOLDER, LOSER, THIRD] = ['10-10-102-91.master', '10-10-102-92.master', '1
 const LINK_OF_HOLDER = '02:42:0a:0a:66:5b';
 const LINK_OF_LOSER = '02:42:0a:0a:66:5c';
 
+const listsSockets = (argv: readonly string[]): boolean => argv.join(' ').includes('ss --no-header');
+
 function entry(link: string, state: string): string {
   return `${topology.vip.address} dev eth0 lladdr ${link} ${state}`;
 }
@@ -30,6 +32,7 @@ ${name === HOLDER ? '' : (misled[name] ?? entry(LINK_OF_HOLDER, 'REACHABLE'))}
 2: eth0    inet ${address}/23 brd 10.10.103.255 scope global eth0
 ${vip}`,
     });
+    lab.host(name).when(listsSockets, {});
   }
 }
 
@@ -46,7 +49,7 @@ test('an entry for another host than the VIP holder is outdated; a missing or fa
 
 test('an entry that stays outdated is flushed on the affected host only, and recorded', async () => {
   const lab = fakeLab(topology);
-  for (const host of lab.hosts) host.when('ip -4 neigh flush', {}).when('ss ', {});
+  for (const host of lab.hosts) host.when('ip -4 neigh flush', {});
   const events: JournalEvent[] = [];
   let nowMs = 0;
   const clock = { now: () => nowMs } as RunClock;
@@ -78,11 +81,7 @@ test('an entry that stays outdated is flushed on the affected host only, and rec
 test('a former holder that waits for answers to the VIP is recorded, and its connections are ended', async () => {
   const lab = fakeLab(topology);
   showEntries(lab, {});
-  for (const host of lab.hosts) {
-    const holds = host.name === HOLDER;
-    host.when('ss ', holds || host.name === LOSER ? { stdout: 'ESTAB' } : {});
-    host.when('ip -4 -oneline', holds ? { stdout: topology.vip.address } : {});
-  }
+  lab.host(LOSER).when(listsSockets, { stdout: 'a socket' });
   const events: JournalEvent[] = [];
   let nowMs = 0;
   const flawRepair = new FlawRepair(lab, { append: (event) => void events.push(event) }, {

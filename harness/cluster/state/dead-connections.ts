@@ -2,10 +2,11 @@
 import type { Host } from '../../hosts/host.ts';
 import type { Lab } from '../../hosts/provider.ts';
 import { hostsWithRole } from '../../model/description.ts';
+import { endpointPort } from '../../model/facts.ts';
 import { filterAsync } from '../../util/filter-async.ts';
-import { vipHolders } from './vip.ts';
 
 const TIMEOUT_MS = 10_000;
+const HOLDS_VIP = 'ip -4 -oneline address | grep -qF " $1/"';
 
 /**
  * Half-open connections stay in the kernel's connection tracking for 120 s (nf_conntrack, SYN_SENT), with their address translation.
@@ -21,26 +22,26 @@ export async function forgetHalfOpenConnections(hosts: readonly Host[], source?:
 
 /** Ends connections that a former holder of the VIP opened from that address, as old kubelets do. No answer reaches them any more. */
 export async function endConnectionsFromVip(hosts: readonly Host[], vip: string): Promise<void> {
-  const script = `ip -4 -oneline address | grep -qF " $1/" || ss --kill --tcp --numeric src "$1" > /dev/null`;
+  const script = `${HOLDS_VIP} || ss --kill --tcp --numeric src "$1" > /dev/null`;
   await Promise.all(
     hosts.map((host) => host.run(['sh', '-c', script, 'sh', vip], { timeoutMs: TIMEOUT_MS })),
   );
 }
 
-/** Masters with connections from the VIP, although another one holds it. Leaves out hosts that do not answer. */
+/**
+ * Masters with a client that waits on a connection from the VIP, although they no longer hold it. Leaves out hosts that do not answer.
+ * Every former holder has other sockets with that address for minutes: those that its server accepted, and those that clients closed.
+ */
 export async function withDeadConnections(lab: Lab): Promise<readonly string[]> {
   const { topology } = lab.descriptor;
-  const vip = topology.vip.address;
+  const script = `${HOLDS_VIP} || ss --no-header --tcp --numeric state established src "$1" dst "$1:$2"`;
+  const argv = ['sh', '-c', script, 'sh', topology.vip.address, String(endpointPort(topology))];
   const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
-  const holders = await vipHolders(masters, vip);
-  const argv = ['ss', '--no-header', '--tcp', '--numeric', 'src', vip];
-  const found = await filterAsync(
-    masters.filter(({ name }) => !holders.includes(name)),
-    (host) =>
-      host.run(argv, { timeoutMs: 5_000 }).then(
-        ({ stdout }) => stdout !== '',
-        () => false,
-      ),
+  const found = await filterAsync(masters, (host) =>
+    host.run(argv, { timeoutMs: TIMEOUT_MS }).then(
+      ({ stdout }) => stdout !== '',
+      () => false,
+    ),
   );
   return found.map(({ name }) => name);
 }

@@ -1,0 +1,43 @@
+// The sockets that a real kernel keeps when its host gives up the VIP. Only a waiting client may fail a scenario.
+import { expect, onTestFinished, test } from 'vitest';
+import { withDeadConnections } from '../../harness/cluster/state/dead-connections.ts';
+import { providerKind } from '../../harness/lab/providers/providers.ts';
+import { endpointPort } from '../../harness/model/facts.ts';
+import { newRunId } from '../../harness/record/run-folder.ts';
+import { silentProgress } from '../../harness/util/progress.ts';
+import { FOREIGN_TOPOLOGY } from '../clusters/foreign-cluster.ts';
+import { testImages } from './test-images.ts';
+
+const TOPOLOGY = { ...FOREIGN_TOPOLOGY, hosts: FOREIGN_TOPOLOGY.hosts.slice(0, 1) };
+const [HOLDER = ''] = TOPOLOGY.hosts.map(({ name }) => name);
+const VIP = TOPOLOGY.vip.address;
+const PORT = endpointPort(TOPOLOGY);
+const SOON = { timeout: 30_000, interval: 200 };
+
+test('a former holder has dead connections only while a client of its own waits', async () => {
+  const runId = newRunId(new Date());
+  const provider = await providerKind('containers').open(await testImages());
+  onTestFinished(async () => void (await provider.destroy(runId)));
+  const lab = await provider.provision({ topology: TOPOLOGY, runId, progress: silentProgress });
+  const holder = lab.host(HOLDER);
+  const shell = async (script: string): Promise<string> => (await holder.run(['sh', '-euc', script])).stdout;
+  const sockets = (): Promise<string> =>
+    shell(`ss -Hatn src ${VIP} | cut -d ' ' -f 1 | sort | xargs echo -n`);
+
+  await shell(
+    `ip address add ${VIP}/32 dev eth0; systemd-run socat TCP-LISTEN:${PORT},bind=${VIP},fork PIPE`,
+  );
+  await expect.poll(sockets, SOON).toBe('LISTEN');
+  const client = ['socat', '-u', `TCP:${VIP}:${PORT}`, '-'];
+  const [own, other] = await Promise.all([holder.stream(client), lab.observer.stream(client)]);
+  onTestFinished(() => other.close());
+  await expect.poll(sockets, SOON).toBe('ESTAB ESTAB ESTAB LISTEN');
+  expect(await withDeadConnections(lab)).toEqual([]);
+
+  await shell(`ip address del ${VIP}/32 dev eth0`);
+  expect(await withDeadConnections(lab)).toEqual([HOLDER]);
+
+  await own.close();
+  await expect.poll(sockets, SOON).toBe('ESTAB ESTAB FIN-WAIT-1 LISTEN');
+  expect(await withDeadConnections(lab)).toEqual([]);
+});
