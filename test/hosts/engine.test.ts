@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { takeLease } from '../../harness/hosts/leases.ts';
+import { familyOf } from '../../harness/hosts/processes.ts';
 import { cgroupArguments, type EngineMachine } from '../../harness/lab/providers/engine/engine-daemon.ts';
 import { ensureEngine, hasEngineDied, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
@@ -96,6 +97,15 @@ describe('an engine that holdfast starts itself', () => {
   test.skipIf(cgroupArguments().length === 0)('it puts containers into top-level cgroups', () => {
     expect(readFileSync(`/proc/${daemonPid}/cmdline`, 'utf8').split('\0')).toContain('--cgroup-parent=/');
   });
+
+  test.runIf(existsSync('/proc/self/autogroup'))(
+    'it has the CPU share of a host, unlike its caller',
+    async () => {
+      const groupOf = (pid: number): string => readFileSync(`/proc/${pid}/autogroup`, 'utf8');
+      for (const pid of await familyOf(daemonPid)) expect(groupOf(pid)).toContain('nice -6');
+      expect(groupOf(process.pid)).toContain('nice 0');
+    },
+  );
 
   test('it keeps running while another holdfast process has a lease', async () => {
     const other = spawn('sleep', ['60']);

@@ -81,9 +81,9 @@ export async function unreachableMembers(lab: Lab): Promise<readonly string[]> {
   return unreachable.map(({ name }) => name);
 }
 
-/** Returns '' when the member does not answer. */
+/** Returns '' when the member does not answer within curl's own limit. On a busy machine, curl may take longer than that to start. */
 async function fromObserver({ observer }: Lab, words: readonly string[]): Promise<string> {
-  const options = { acceptExitCodes: [0, 7, 22, 28, 52, 56], timeoutMs: 6_000 };
+  const options = { acceptExitCodes: [0, 7, 22, 28, 52, 56] };
   return (await observer.run(['curl', ...words], options)).stdout;
 }
 

@@ -1,12 +1,13 @@
 // Starts and stops dockerd on machines without systemd, and cleans up what it changed in the kernel.
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type Docker from 'dockerode';
 import { ANY_EXIT_CODE } from '../../../hosts/host.ts';
 import { runLocal } from '../../../hosts/local.ts';
-import { identityOf, isAlive, type ProcessIdentity } from '../../../hosts/processes.ts';
+import { familyOf, identityOf, isAlive, type ProcessIdentity } from '../../../hosts/processes.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { signalProcess } from '../../../util/processes/own-process.ts';
 import { waitFor } from '../../../util/wait.ts';
@@ -32,6 +33,8 @@ const EMPTY_ROOT_CGROUP = fileURLToPath(
 const START_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 60_000;
 const LOG_LINES_SHOWN = 15;
+/** Four times the default weight, like a host of a lab. */
+const ENGINE_NICE = -6;
 
 /**
  * By default all containers are in one cgroup, which has no more claim to a CPU than each program outside it. On a busy machine a whole
@@ -84,6 +87,16 @@ export async function startDaemon(machine: EngineMachine, signal?: AbortSignal):
       hint: `full log: ${logPath}`,
     });
   }
+  if (identity) await raiseCpuShare(identity.pid);
+}
+
+/**
+ * Linux schedules a session like one program (autogroup, sched(7)), and every command on a host starts in that of containerd. Beside
+ * busy hosts, commands would time out before they start. Kernels without autogroup do not need this, and containers may forbid it.
+ */
+async function raiseCpuShare(daemonPid: number): Promise<void> {
+  const pids = await familyOf(daemonPid).catch(() => [daemonPid]);
+  await Promise.allSettled(pids.map((pid) => writeFile(`/proc/${pid}/autogroup`, String(ENGINE_NICE))));
 }
 
 /** Stops a daemon that holdfast started, and restores the kernel state. Idempotent. */
