@@ -86,7 +86,7 @@ export class KubeClient implements Api {
     this.#connection = connection;
     this.#server = { host: hostOf(url), port: Number(url.port || 443) };
     this.identity = connection.client;
-    // Connections through a host are always kept, because each starts a process there.
+    // Connections through a host are always kept, because they are slow to open.
     const { sockets: maxSockets = connection.from && 2 } = connection;
     this.agent = new Agent(maxSockets === undefined ? {} : { keepAlive: true, maxSockets, timeout: IDLE_MS });
     this.agent.createConnection = (_, callback) => {

@@ -1,5 +1,6 @@
 // The docker-exec host against a real container.
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
+import type { Duplex } from 'node:stream';
 import Docker from 'dockerode';
 import { afterEach, describe, expect, test } from 'vitest';
 import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
@@ -118,10 +119,34 @@ describe('a container as a host', () => {
     await server.close();
   });
 
+  test('connections share one process, do not block each other, and work again after a power cut', async () => {
+    const { host, container } = await start();
+    const dial = (): Promise<Duplex> => host.dial('127.0.0.1', 7000);
+    const listen = async (): Promise<Duplex> => {
+      await host.stream(['socat', '-t', '60', 'TCP-LISTEN:7000,reuseaddr,fork,backlog=64', 'EXEC:cat']);
+      return waitFor('listener', { timeoutMs: 30_000 }, async () => ({ done: await dial() }));
+    };
+    const isEchoed = async (connection: Duplex): Promise<boolean> => {
+      const sent = randomBytes(300_000);
+      return sent.equals(Buffer.concat(await connection.end(sent).toArray()));
+    };
+    const unread = await listen();
+    unread.write(randomBytes(3_000_000));
+    const others = await Promise.all(Array.from({ length: 20 }, dial));
+    expect((await host.run(['pgrep', '-cx', 'node'])).stdout).toBe('1\n');
+    expect(await Promise.all(others.map(isEchoed))).not.toContain(false);
+
+    await container.kill();
+    await expect.poll(() => unread.resume().destroyed, { timeout: 30_000 }).toBe(true);
+    await expect(dial()).rejects.toThrow('host powered off');
+    await container.start();
+    expect(await isEchoed(await listen())).toBe(true);
+  });
+
   test('the error of a refused connection has address and port', async () => {
     const { host } = await start();
     await expect(host.dial('127.0.0.1', 7001)).rejects.toThrow(
-      /TCP:127\.0\.0\.1:7001.*[\s\S]*Connection refused/,
+      'connection to 127.0.0.1:7001 failed: connect ECONNREFUSED',
     );
   });
 });

@@ -1,12 +1,13 @@
 // A container as a host. Commands run through `docker exec`, independent of the lab network.
-import { Duplex, PassThrough } from 'node:stream';
+import { type Duplex, PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { asError } from '../../util/errors.ts';
 import { httpStatusOf } from '../../util/http-status.ts';
-import { letTimePass, untilAborted, waitFor, withLimit } from '../../util/wait.ts';
+import { letTimePass, waitFor, withLimit } from '../../util/wait.ts';
 import { shellQuote } from '../host.ts';
 import { SessionHost } from '../session-host.ts';
 import type { Session, SessionEnd, SessionRequest } from '../session.ts';
+import { Tunnel, TUNNEL_ARGV } from './tunnel.ts';
 
 export interface DockerExecHostOptions {
   readonly docker: Docker;
@@ -15,10 +16,7 @@ export interface DockerExecHostOptions {
   readonly container: string;
 }
 
-const DIAL_TIMEOUT_S = 5;
-/** Covers the start of socat and socat's own timeout. */
-const DIAL_LIMIT_MS = 15_000;
-const NO_CONNECTION = { reason: `no connection within ${DIAL_LIMIT_MS} ms` };
+const OPEN_LIMIT_MS = 15_000;
 
 /** Exit codes that may mean that the container was stopped: SIGKILL, or an end before the command was started. */
 const EXIT_CODES_AFTER_STOP: readonly (number | null)[] = [null, 126, 137];
@@ -28,6 +26,7 @@ const STOP_CHECK_INTERVAL_MS = 50;
 export class DockerExecHost extends SessionHost {
   readonly #docker: Docker;
   readonly #container: string;
+  #tunnel: Promise<Tunnel> | undefined;
 
   constructor(options: DockerExecHostOptions) {
     super(options.name, options.address);
@@ -37,26 +36,25 @@ export class DockerExecHost extends SessionHost {
 
   async dial(address: string, port: number): Promise<Duplex> {
     const startedAt = performance.now();
-    // -d -d makes socat log when it is connected; otherwise a refused connection looks like an early end of the stream.
-    const argv = ['socat', '-d', '-d', '-', `TCP:${address}:${port},connect-timeout=${DIAL_TIMEOUT_S}`];
-    const session = await withLimit(DIAL_LIMIT_MS, undefined, (signal) =>
-      this.open({ argv, stdin: true, signal }),
-    );
-    let log = '';
-    const connected = new Promise<void>((resolve) => {
-      session.stderr.on('data', (chunk: Buffer) => {
-        if (log.includes('starting data transfer loop')) return;
-        log += chunk.toString('utf8');
-        if (log.includes('starting data transfer loop')) resolve();
-      });
-    });
-    const first = await withLimit(DIAL_LIMIT_MS, undefined, (signal) =>
-      untilAborted(signal, Promise.race([connected, session.ended])),
-    );
-    const over = first ? first.value : NO_CONNECTION;
-    if (!over) return Duplex.from({ readable: session.stdout, writable: session.stdin });
-    session.disconnect();
-    throw this.failure(argv, startedAt, { ...over, stderr: log });
+    try {
+      const tunnel = await (this.#tunnel ??= this.#openTunnel());
+      return await tunnel.dial(address, port);
+    } catch (thrown) {
+      const reason = `connection to ${address}:${port} failed: ${stateIn(asError(thrown)) ?? asError(thrown).message}`;
+      // With this command, the user can try the same.
+      throw this.failure(['socat', '-', `TCP:${address}:${port}`], startedAt, { reason });
+    }
+  }
+
+  #openTunnel(): Promise<Tunnel> {
+    const forget = (): void => {
+      if (this.#tunnel === opened) this.#tunnel = undefined;
+    };
+    const opened = withLimit(OPEN_LIMIT_MS, undefined, (signal) =>
+      this.openSession({ argv: TUNNEL_ARGV, stdin: true, signal }),
+    ).then((session) => new Tunnel(session, forget));
+    opened.catch(forget);
+    return opened;
   }
 
   protected override async openSession(request: SessionRequest): Promise<Session> {
@@ -94,14 +92,19 @@ export class DockerExecHost extends SessionHost {
   }
 
   protected override describeOpenError(error: Error): string {
-    const status = httpStatusOf(error);
-    if (status === 404) return 'host does not exist';
-    if (status !== 409) return `not started: ${error.message}`;
-    const { message } = error;
-    return message.includes('paused') && !message.includes('is not running')
-      ? 'host paused'
-      : 'host powered off';
+    return stateIn(error) ?? `not started: ${error.message}`;
   }
+}
+
+/** Of the host, if the engine has refused a command because of it. */
+function stateIn(error: Error): string | undefined {
+  const status = httpStatusOf(error);
+  if (status === 404) return 'host does not exist';
+  if (status !== 409) return undefined;
+  const { message } = error;
+  return message.includes('paused') && !message.includes('is not running')
+    ? 'host paused'
+    : 'host powered off';
 }
 
 function endOf(connection: Duplex): Promise<Error | undefined> {
