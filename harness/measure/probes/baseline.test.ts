@@ -26,6 +26,18 @@ test.each([
   });
 });
 
+test.each([
+  { usualMs: 6, cores: 2, intervalMs: 100 },
+  { usualMs: 13, cores: 2, intervalMs: 200 },
+  { usualMs: 13, cores: 4, intervalMs: 100 },
+  { usualMs: 13, cores: undefined, intervalMs: 100 },
+])(
+  '$usualMs ms on $cores shared cores give an interval of $intervalMs ms',
+  async ({ usualMs, cores, intervalMs }) => {
+    expect(await findPace(server(0, usualMs), {}, cores)).toMatchObject({ intervalMs, timeoutMs: 1_000 });
+  },
+);
+
 test('without an answer there is no pace', async () => {
   expect(await findPace(() => Promise.resolve([]), {})).toBeUndefined();
 });

@@ -12,6 +12,11 @@ type Timer = (atOnce: number) => Promise<readonly Timing[]>;
 export const BASELINE_TIMEOUT_MS = 15_000;
 /** A cluster that answers faster carries the full pace. */
 const FAST_MS = 50;
+/**
+ * In a lab, the time of a request is CPU time. Two cores carry the full pace at 6 ms. At 12 ms they do only until the cluster
+ * recovers from a fault: then requests to healthy apiservers time out.
+ */
+const SLOW_MS_PER_CORE = 4.5;
 const BURST = 8;
 const INTERVALS_MS = [100, 200, 500, 1_000, 2_000];
 const SLOWEST_MS = 5_000;
@@ -21,14 +26,24 @@ const LONGEST_MS = 60_000;
 /** As in the cadence of api-write. */
 const SAMPLES_PER_WRITE = 2;
 
-/** Requests to a distant cluster take as long together as alone; those to a slow one queue. undefined without any answer. */
-export async function findPace(time: Timer, wanted: PaceRequest): Promise<Pace | undefined> {
+/**
+ * Requests to a distant cluster take as long together as alone; those to a slow one queue. undefined without any answer.
+ * @param sharedCores of this machine, if the cluster runs on them too
+ */
+export async function findPace(
+  time: Timer,
+  wanted: PaceRequest,
+  sharedCores = Infinity,
+): Promise<Pace | undefined> {
   const timings = [...(await time(1)), ...(await time(1)), ...(await time(1))];
   const [best] = timings.toSorted((one, other) => one.usualMs - other.usualMs);
   if (!best) return undefined;
   const burst = best.usualMs > FAST_MS ? await time(BURST) : [];
   const slowestMs = Math.max(best.usualMs, ...burst.map(({ usualMs }) => usualMs));
-  const neededMs = (COSTS_PER_INTERVAL * (slowestMs - best.usualMs)) / (BURST - 1);
+  const neededMs = Math.max(
+    (COSTS_PER_INTERVAL * (slowestMs - best.usualMs)) / (BURST - 1),
+    best.usualMs > SLOW_MS_PER_CORE * sharedCores ? 2 * FULL_PACE.intervalMs : 0,
+  );
   return {
     roundTripMs: Math.ceil(best.roundTripMs),
     usualMs: Math.ceil(best.usualMs),

@@ -1,4 +1,5 @@
 // What a run finds out about its cluster before the first scenario.
+import { availableParallelism } from 'node:os';
 import { knownCluster } from '../../cluster/survey/known-cluster.ts';
 import type { Lab, Provider } from '../../hosts/provider.ts';
 import { atPace, baselineLines, findPace, timerOn } from '../../measure/probes/baseline.ts';
@@ -50,10 +51,11 @@ export async function requireComingBack(lab: Lab, request: CompleteRequest): Pro
 /** @returns the pace, unless it is the full one. Without an API, the first scenario says what is wrong. */
 export async function takeBaseline(
   { journal, clock, note }: Frame,
-  { observer, descriptor: { topology } }: Lab,
+  lab: Lab,
   request: CompleteRequest,
 ): Promise<Pace | undefined> {
-  const time = timerOn(observer, `${endpointUrl(topology)}${releaseOf(topology).readyPath}`);
+  const { topology } = lab.descriptor;
+  const time = timerOn(lab.observer, `${endpointUrl(topology)}${releaseOf(topology).readyPath}`);
   const { slowness } = topology;
   // An emulated machine answers its baseline far better than it does while programs start.
   const wanted = {
@@ -61,7 +63,7 @@ export async function takeBaseline(
     timeoutMs: request.timeoutMs ?? (slowness && slowness * EMULATED.timeoutMs),
   };
   const { intervalMs = FULL_PACE.intervalMs, timeoutMs = FULL_PACE.timeoutMs } = wanted;
-  const found = await findPace(time, wanted);
+  const found = await findPace(time, wanted, lab.cpuSeconds && availableParallelism());
   if (!found && isFullPace({ intervalMs, timeoutMs })) return undefined;
   const pace = { intervalMs, timeoutMs, roundTripMs: 0, usualMs: 0, ...found, slowness };
   journal.append({ type: 'baseline', atMs: clock.now(), pace });
