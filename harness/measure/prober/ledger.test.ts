@@ -76,6 +76,17 @@ describe('the writer of the ledger', () => {
     expect(await bench.append()).toMatchObject({ failure: 'reset', append: { outcome: 'indeterminate' } });
   });
 
+  it('replaces the connections of all keys after a reset, once', async () => {
+    const bench = await LedgerBench.make();
+    await bench.writer.warmUp?.();
+    bench.api.create = 'reset';
+    await bench.append();
+    bench.api.create = 'good';
+    const connected: boolean[] = [];
+    while (connected.length < 6) connected.push((await bench.append()).connectMs !== undefined);
+    expect(connected).toEqual([true, true, true, false, false, false]);
+  });
+
   it('does not accept the response to another request', async () => {
     const bench = await LedgerBench.make();
     bench.api.create = 'another answer';

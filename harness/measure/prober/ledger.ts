@@ -5,7 +5,7 @@ import { KEY_LABEL, LEDGER_LABEL, RECORD_LABEL } from '../probes/protocol.ts';
 import type { LedgerBook } from './ledger-book.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from './series.ts';
 import { type Ask, onOneConnection } from './transport/connections.ts';
-import type { RequestTarget } from './transport/exchange.ts';
+import type { Connection, RequestTarget } from './transport/exchange.ts';
 import { requestTo, targetOf, withCredentials } from './transport/target.ts';
 
 /**
@@ -19,7 +19,19 @@ export function ledgerProgram(setting: SeriesSetting, book: LedgerBook): SeriesP
   const { ledger } = config;
   if (!ledger) throw new Error(`${definition.name} requires a ledger in the configuration`);
   const { pathname } = new URL(definition.url);
-  const target: RequestTarget = { ...targetOf(setting), keepsBody: true };
+  const plain = targetOf(setting);
+  // When the VIP moves, all connections die. If each key found that out in its turn, a moment would look like an outage of several intervals.
+  let sinceReset = new WeakSet<Connection>();
+  const target: RequestTarget = {
+    ...plain,
+    keepsBody: true,
+    open: () => {
+      const connection = plain.open();
+      sinceReset.add(connection);
+      return connection;
+    },
+    isOutdated: (connection) => !sinceReset.has(connection) || plain.isOutdated?.(connection) === true,
+  };
   // One connection per key, so that the records of a key are written in order without delaying other keys.
   const asks = Array.from({ length: ledger.keys }, () => onOneConnection(target));
   return {
@@ -32,6 +44,7 @@ export function ledgerProgram(setting: SeriesSetting, book: LedgerBook): SeriesP
       const object = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
       const request = requestTo(withCredentials(definition, tls), pathname, object);
       const outcome = await (asks[keyIndex] as Ask)(startNs, request);
+      if (outcome.failure === 'reset') sinceReset = new WeakSet();
       const append = resultOf(outcome, key, record);
       if (append.outcome === 'acknowledged') book.acknowledge(record, process.hrtime.bigint());
       const isUnexpected = outcome.failure === undefined && append.outcome !== 'acknowledged';
