@@ -10,7 +10,6 @@ import { testImages } from './test-images.ts';
 
 const TOPOLOGY = { ...FOREIGN_TOPOLOGY, hosts: FOREIGN_TOPOLOGY.hosts.slice(0, 1) };
 const [HOLDER = ''] = TOPOLOGY.hosts.map(({ name }) => name);
-const VIP = TOPOLOGY.vip.address;
 const PORT = endpointPort(TOPOLOGY);
 const SOON = { timeout: 30_000, interval: 200 };
 
@@ -19,22 +18,24 @@ test('a former holder has dead connections only while a client of its own waits'
   const provider = await providerKind('containers').open(await testImages());
   onTestFinished(async () => void (await provider.destroy(runId)));
   const lab = await provider.provision({ topology: TOPOLOGY, runId, progress: silentProgress });
+  // Beside other labs, this one gets other addresses than its topology names.
+  const vip = lab.descriptor.topology.vip.address;
   const holder = lab.host(HOLDER);
   const shell = async (script: string): Promise<string> => (await holder.run(['sh', '-euc', script])).stdout;
   const sockets = (): Promise<string> =>
-    shell(`ss -Hatn src ${VIP} | cut -d ' ' -f 1 | sort | xargs echo -n`);
+    shell(`ss -Hatn src ${vip} | cut -d ' ' -f 1 | sort | xargs echo -n`);
 
   await shell(
-    `ip address add ${VIP}/32 dev eth0; systemd-run socat TCP-LISTEN:${PORT},bind=${VIP},fork PIPE`,
+    `ip address add ${vip}/32 dev eth0; systemd-run socat TCP-LISTEN:${PORT},bind=${vip},fork PIPE`,
   );
   await expect.poll(sockets, SOON).toBe('LISTEN');
-  const client = ['socat', '-u', `TCP:${VIP}:${PORT}`, '-'];
+  const client = ['socat', '-u', `TCP:${vip}:${PORT}`, '-'];
   const [own, other] = await Promise.all([holder.stream(client), lab.observer.stream(client)]);
   onTestFinished(() => other.close());
   await expect.poll(sockets, SOON).toBe('ESTAB ESTAB ESTAB LISTEN');
   expect(await withDeadConnections(lab)).toEqual([]);
 
-  await shell(`ip address del ${VIP}/32 dev eth0`);
+  await shell(`ip address del ${vip}/32 dev eth0`);
   expect(await withDeadConnections(lab)).toEqual([HOLDER]);
 
   await own.close();
