@@ -28,7 +28,7 @@ test.each([
 
 test.each([
   { usualMs: 6, cores: 2, intervalMs: 100 },
-  { usualMs: 13, cores: 2, intervalMs: 200 },
+  { usualMs: 9, cores: 2, intervalMs: 200 },
   { usualMs: 13, cores: 4, intervalMs: 100 },
   { usualMs: 13, cores: undefined, intervalMs: 100 },
 ])(

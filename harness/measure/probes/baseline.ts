@@ -13,10 +13,10 @@ export const BASELINE_TIMEOUT_MS = 15_000;
 /** A cluster that answers faster carries the full pace. */
 const FAST_MS = 50;
 /**
- * In a lab, the time of a request is CPU time. Two cores carry the full pace at 6 ms. At 12 ms they do only until the cluster
+ * In a lab, the time of a request is CPU time. Two cores carry the full pace at 6 ms. From 9 ms they do only until the cluster
  * recovers from a fault: then requests to healthy apiservers time out.
  */
-const SLOW_MS_PER_CORE = 4.5;
+const SLOW_MS_PER_CORE = 3.5;
 const BURST = 8;
 const INTERVALS_MS = [100, 200, 500, 1_000, 2_000];
 const SLOWEST_MS = 5_000;
