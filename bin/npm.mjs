@@ -109,7 +109,13 @@ async function installPackages() {
   const heartbeat = setInterval(() => say(`installing npm packages: ${elapsed()}`), 10000);
   // Includes the development packages even if NODE_ENV is "production". Output goes to stderr, because stdout is for results.
   const args = ['ci', '--include=dev', '--prefer-offline', '--no-audit', '--no-fund'];
-  const code = await runNpm(args, { stdio: ['ignore', 2, 2] }).catch((error) => error.message);
+  // While npm downloads, it answers a signal with exit code 1.
+  let bySignal;
+  const remember = (signal) => (bySignal = 128 + constants.signals[signal]);
+  for (const signal of FORWARDED) process.on(signal, remember);
+  const ofNpm = await runNpm(args, { stdio: ['ignore', 2, 2] }).catch((error) => error.message);
+  for (const signal of FORWARDED) process.off(signal, remember);
+  const code = bySignal ?? ofNpm;
   clearInterval(heartbeat);
   if (code > 128)
     throw Object.assign(new Error('interrupted while installing npm packages'), { exitCode: code });

@@ -1,6 +1,9 @@
 // What a fresh clone goes through before holdfast can be loaded, in a copy with one package and no registry.
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -122,6 +125,25 @@ describe('a fresh clone', () => {
     expect(code).toBe(143);
     expect(err).toContain('interrupted while installing npm packages');
     expect(existsSync(join(root, '.npm-ci.lock'))).toBe(false);
+  });
+
+  it('can be interrupted while it downloads packages, although npm then exits with 1', LIMIT, async () => {
+    const root = freshClone();
+    const registry = createServer().listen(0, '127.0.0.1');
+    onTestFinished(() => void registry.close());
+    await once(registry, 'listening');
+    const resolved = `http://127.0.0.1:${(registry.address() as AddressInfo).port}/far.tgz`;
+    const manifest = { engines: { node: '>=20.19' }, dependencies: { far: resolved } };
+    const packages = { '': manifest, 'node_modules/far': { version: '1.0.0', resolved } };
+    writeFileSync(join(root, 'package.json'), JSON.stringify(manifest));
+    writeFileSync(join(root, 'package-lock.json'), JSON.stringify({ lockfileVersion: 3, packages }));
+    const { child, ended } = start(root, exit(0), { npm_config_noproxy: '127.0.0.1' });
+    const [, response] = (await once(registry, 'request')) as [unknown, ServerResponse];
+    child.kill('SIGTERM');
+    response.writeHead(404).end();
+    const { code, err } = await ended;
+    expect(err).toContain('interrupted while installing npm packages');
+    expect(code).toBe(143);
   });
 
   it('refuses a Node that is too old, with exit code 4', LIMIT, async () => {
