@@ -3,6 +3,7 @@
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import { withTimeout } from '../../util/wait.ts';
 import type { Session } from '../session.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -56,22 +57,19 @@ export class Tunnel {
     const stream = this.#client.request({ ':method': 'CONNECT', ':authority': 'tunnel', address, port });
     stream.allowHalfOpen = false;
     this.#count(1);
-    return new Promise((resolve, reject) => {
-      const fail = (why: string): void => {
-        reject(new Error(why));
-        stream.destroy();
-      };
-      const timer = setTimeout(fail, DIAL_LIMIT_MS, `no connection within ${DIAL_LIMIT_MS} ms`);
+    const opened = new Promise<Duplex>((resolve, reject) => {
       stream.on('response', ({ ':status': status, message }) => {
-        clearTimeout(timer);
         if (status === 200) resolve(stream);
-        else fail(String(message));
+        else reject(new Error(String(message)));
       });
       stream.on('error', reject).on('close', () => {
-        clearTimeout(timer);
         this.#count(-1);
         reject(new Error('the process that opens it has ended'));
       });
+    });
+    return withTimeout('opening it', DIAL_LIMIT_MS, opened).catch((thrown: unknown) => {
+      stream.destroy();
+      throw thrown;
     });
   }
 

@@ -10,7 +10,7 @@ export type Timing = Pick<Pace, 'roundTripMs' | 'usualMs'>;
 type Timer = (atOnce: number) => Promise<readonly Timing[]>;
 
 export const BASELINE_TIMEOUT_MS = 15_000;
-/** A cluster that answers faster carries the full pace. */
+/** Requests to a cluster that answers faster do not queue, so no burst is tried. */
 const FAST_MS = 50;
 /**
  * In a lab, the time of a request is CPU time. Two cores carry the full pace at 6 ms. From 9 ms they do only until the cluster
