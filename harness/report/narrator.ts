@@ -44,7 +44,8 @@ export class Narrator {
       return undefined;
     // The time from which the fault may have been active, as in the reports.
     const atMs = event.type === 'fault.injected' ? event.fromMs : event.atMs;
-    return text && `+${((atMs - this.#startedAtMs) / 1000).toFixed(2).padStart(6)} s ${text}`;
+    const seconds = (atMs - this.#startedAtMs) / 1000;
+    return text && `${seconds < 0 ? '-' : '+'}${Math.abs(seconds).toFixed(2).padStart(6)} s ${text}`;
   }
 
   /** Draining, throttling and rejected credentials, once while they last. */

@@ -62,6 +62,17 @@ test('samples that start after the end of a window belong to the next one', () =
   expect(journal).toEqual([started(20), sampleAt(21), sampleAt(25)]);
 });
 
+test('every window says what is not measured, but not what happened in an earlier one', () => {
+  const limit = { type: 'note', atMs: 3, text: 'no etcd probe for node1' } as const;
+  const moment = { type: 'note', atMs: 10, text: 'master1: address monitor ended' } as const;
+  const { windows, journal } = measuring(limit);
+  windows.open(2);
+  windows.append(moment);
+  windows.close(20);
+  windows.open(30);
+  expect(journal).toEqual([limit, moment, { ...limit, atMs: 30 }]);
+});
+
 test('the capture of a window ends with the window, even if it reports this later', () => {
   const capture = { type: 'capture', atMs: 1, state: 'started' } as const;
   const { windows, journal } = measuring(capture);

@@ -7,6 +7,7 @@ export class Windows implements JournalWriter {
   /** By subject, the last event that describes something which lasts. */
   readonly #states = new Map<string, JournalEvent>();
   #kept: JournalEvent[] = [];
+  #hasOpened = false;
   /** Events from then on belong to the next window; -Infinity without a window, Infinity while one is open. */
   #endMs = -Infinity;
   /** End of the last window; -Infinity before. */
@@ -37,6 +38,7 @@ export class Windows implements JournalWriter {
     for (const event of kept) if (event.atMs < fromMs) this.#remember(event);
     for (const event of this.#states.values()) this.#journal.append(stateAt(fromMs, event));
     for (const event of kept) if (event.atMs >= fromMs) this.#write(event);
+    this.#hasOpened = true;
   }
 
   /** Events from before `atMs` may still arrive, and belong to the window until `close`. */
@@ -63,6 +65,8 @@ export class Windows implements JournalWriter {
   }
 
   #remember(event: JournalEvent): void {
+    // Notes from the start say what is not measured; later ones tell of a moment.
+    if (event.type === 'note' && this.#hasOpened) return;
     const [subject, isOver] = stateOf(event) ?? [];
     if (subject === undefined) return;
     if (isOver) this.#states.delete(subject);
