@@ -247,7 +247,7 @@ function uniqueOutcome(plane: ControlPlane): Outcome {
   const left = plane.vip.flatMap(({ holders, masters }) => holders.filter((host) => !masters.includes(host)));
   const why =
     left.length > 0
-      ? `${left[0]} keeps the address because its ${keeperOf(plane)} is gone, while another host takes it over`
+      ? `${left[0]} keeps the address because its ${keeperOf(plane)} hangs or is gone, while another host takes it over`
       : `${several.join(' and ')} do not receive each other's adverts, so each becomes master`;
   return outcome(answer, why, Math.max(moveOf(plane).ms, guardsMs));
 }

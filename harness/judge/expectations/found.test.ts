@@ -219,7 +219,7 @@ describe('with kube-vip', () => {
   test('a hung kube-vip leaves the address on its host', () => {
     const unique = predict(topology, [lost('kube-vip', 'paused')], 'vip-unique');
     expect(unique).toMatchObject({ works: false });
-    expect(unique.because).toContain('cp-1 keeps the address because its kube-vip is gone');
+    expect(unique.because).toContain('cp-1 keeps the address because its kube-vip hangs or is gone');
   });
 
   test('without a quorum no node can renew the lease, so none holds the VIP', () => {

@@ -91,6 +91,32 @@ describe('a loss', () => {
   );
 });
 
+function stored(name: string): readonly ScenarioReport[] {
+  return scenariosOf(parseRun(gunzipSync(readFileSync(`fixtures/runs/${name}.jsonl.gz`)).toString()).events);
+}
+
+test('faults are not blamed for the part of an outage that came before them', () => {
+  const text = textOf(stored('scenarios/soak')).join('\n');
+  expect(text).toContain(
+    'the loss of an etcd member: no API for 4.0 s, until the repair, and 5.2 s more; etcd',
+  );
+  expect(text).toMatch(/Survives a hang of .*\(API back after 3\.7–3\.9 s\)/);
+});
+
+test('a known weakness is not named again for each fault that came with it', () => {
+  const together = stored('cases/overlapping-faults');
+  const weaknesses = (scenarios: readonly ScenarioReport[]): string[] =>
+    survivalOf(scenarios).flatMap(({ outcome, loss }) => (outcome === 'lost' ? loss : []));
+  expect(weaknesses(together)).toHaveLength(2);
+  expect(weaknesses([...together, ...stored('scenarios/power-off-node1')])).toEqual(['the loss of a worker']);
+});
+
+test('reads count if they failed for much longer than the apiserver admitted', () => {
+  expect(textOf(stored('scenarios/cut-vip-holder-from-etcd'))[0]).toContain(
+    '(API reads back after 6.6–7.0 s)',
+  );
+});
+
 describe('the recorded run', () => {
   test.each([
     [
@@ -107,7 +133,6 @@ describe('the recorded run', () => {
     ],
     ['v1.36.2-power-off-vip-holder', 'Survives the loss of a control-plane node (API back after 2.6–2.8 s)'],
   ])('%s: %s', (name, text) => {
-    const journal = gunzipSync(readFileSync(`fixtures/runs/recorded/${name}.jsonl.gz`)).toString();
-    expect(textOf(scenariosOf(parseRun(journal).events))).toEqual([text]);
+    expect(textOf(stored(`recorded/${name}`))).toEqual([text]);
   });
 });

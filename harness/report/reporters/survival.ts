@@ -26,10 +26,26 @@ export function survivalOf(
   scenarios: readonly { readonly result: ScenarioResult; readonly trials: readonly Trial[] }[],
 ): Survival[] {
   const trials = scenarios.flatMap(({ result, trials: own }) => (isMeasured(result) ? own : []));
-  const alike = groupedBy(trials, ({ losses }) =>
-    losses.map(({ event, kind, hosts }) => `${event} ${hosts.length} ${kind}`).join(),
+  const weaknesses = trials.filter(({ outcome, isExpected }) => outcome === 'lost' && isExpected);
+  const known = new Set(weaknesses.filter((one) => weaknesses.some((other) => followsFrom(one, other))));
+  const alike = groupedBy(
+    trials.filter((one) => !known.has(one)),
+    ({ losses }) => losses.map(keyOf).join(),
   );
   return [...alike.values()].flatMap((same) => survivalIn(same) ?? []).toSorted(byNews);
+}
+
+function keyOf({ event, kind, hosts }: Loss): string {
+  return `${event} ${hosts.length} ${kind}`;
+}
+
+/** Whether a part of its losses was enough, for the same reason. */
+function followsFrom({ losses, because }: Trial, part: Trial): boolean {
+  return (
+    because === part.because &&
+    losses.length > part.losses.length &&
+    part.losses.every((one) => losses.map(keyOf).includes(keyOf(one)))
+  );
 }
 
 /** A loss that the design is known not to survive. */
@@ -54,7 +70,6 @@ export function untriedOf(
           : { kind: 'kill-process', params: { process: 'kube-apiserver', stays: true } };
       return { ...lossOf({ ...fault, target: host }, topology, [host]), reason };
     });
-  const keyOf = ({ event, kind, hosts }: Loss): string => `${event} ${hosts.length} ${kind}`;
   return [...groupedBy(fatal, keyOf)].flatMap(([key, same]) => {
     const [because = ''] = same[0]?.reason.split(';') ?? [];
     return tried.some(({ losses }) => losses.map(keyOf).join() === key)

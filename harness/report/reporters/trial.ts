@@ -5,7 +5,7 @@ import { etcdQuorum } from '../../judge/expectations/quorum.ts';
 import { schedulingReturnsMs } from '../../judge/expectations/timers.ts';
 import { type Allowed, allowedBy, type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
 import { dueMs } from '../../judge/promises/promise.ts';
-import type { ScenarioResult, StretchResult } from '../../judge/result.ts';
+import type { OutageResult, ScenarioResult, StretchResult } from '../../judge/result.ts';
 import { stretchResult } from '../../judge/results/outage-results.ts';
 import {
   eventsOfType,
@@ -77,13 +77,13 @@ const OF_WORKLOAD: readonly Client[] = [
 const SHORT_MS = 1000;
 /** A shorter bad stretch is the ragged end of an outage. */
 const STRETCH_MS = 3000;
+/** More than a kept connection needs to time out, and to be opened again. */
+const MUCH_LONGER_MS = 2000;
 
 export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[] {
   const groups = activeTogether(record);
-  return groups.flatMap((faults, index) => {
-    const [first] = faults;
-    if (!first) return [];
-    const time = { fromMs: first.beganMs, toMs: groups[index + 1]?.[0]?.beganMs ?? recordEndMs(record) };
+  return groups.flatMap(({ fromMs, faults }, index) => {
+    const time = { fromMs, toMs: groups[index + 1]?.fromMs ?? recordEndMs(record) };
     const seen = { record, result, time, healedMs: Math.min(...faults.map(healedFromMs)) };
     const [api = [], workload = []] = [OF_API, OF_WORKLOAD].map((clients) =>
       clients.flatMap((client) => waitOf(client, seen) ?? []),
@@ -91,23 +91,31 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
     const wait = together(api, workload);
     const judged = wait && withVerdict(wait, result, time);
     if (!judged) return [];
-    const holders = holdersAt(record, first.beganMs);
     const because =
       judged.because ?? (judged.outcome === 'lost' ? reasonOf(faults, judged, seen) : undefined);
-    const losses = onSameHosts(faults.map(({ prepared }) => lossOf(prepared, record.run.topology, holders)));
+    const losses = onSameHosts(
+      faults.map(({ prepared, beganMs }) =>
+        lossOf(prepared, record.run.topology, holdersAt(record, Math.min(beganMs, fromMs))),
+      ),
+    );
     return { ...judged, because, losses };
   });
 }
 
-/** In order of time. A fault belongs to the group before if one of that is not healed yet. */
-function activeTogether(record: ScenarioRecord): InjectedFault[][] {
-  const groups: InjectedFault[][] = [];
+interface Group {
+  readonly fromMs: number;
+  readonly faults: InjectedFault[];
+}
+
+/** In order of time. The first fault after a repair begins a group, together with those that are still active. */
+function activeTogether(record: ScenarioRecord): Group[] {
+  const groups: Group[] = [];
   const sorted = injectedFaults(record).toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
   for (const fault of sorted) {
-    const last = groups.at(-1);
-    const isActive = last?.some(({ healed }) => (healed?.atMs ?? Infinity) > fault.injected.fromMs);
-    if (last && isActive) last.push(fault);
-    else groups.push([fault]);
+    const last = groups.at(-1)?.faults;
+    const active = last?.filter(({ healingMs = Infinity }) => healingMs > fault.injected.fromMs) ?? [];
+    if (last?.length === active.length) last.push(fault);
+    else groups.push({ fromMs: fault.beganMs, faults: [...active, fault] });
   }
   return groups;
 }
@@ -182,7 +190,7 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
   if (endless && result.verdict === 'fail')
     return { outcome: 'lost', lowerMs: endless.lowerMs, upperMs: undefined };
   const beginsEarly = ({ startMs }: Pick<Outage, 'startMs'>): boolean => startMs < healedMs;
-  const longest = longestOf(outages.filter(beginsEarly));
+  const longest = longestOf(outages.filter(beginsEarly).map((one) => since(time.fromMs, one)));
   const repair = longestOf(outages.filter((one) => !beginsEarly(one) && one.lowerMs >= SHORT_MS));
   const stretch = raggedTime(name, longest?.lowerMs ?? 0, seen);
   const isImpaired = stretch !== undefined && (stretch.endMs ?? Infinity) > healedMs - SHORT_MS;
@@ -196,6 +204,14 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
     stretch,
     repair: repair && { client: '', lowerMs: repair.lowerMs, upperMs: repair.upperMs },
   };
+}
+
+/** Without the part that earlier faults caused. A request can fail that was sent shortly before. */
+function since(fromMs: number, outage: OutageResult): OutageResult {
+  const { startMs, lowerMs, upperMs } = outage;
+  const earlierMs = fromMs - startMs;
+  if (earlierMs <= SHORT_MS || upperMs === undefined) return outage;
+  return { ...outage, lowerMs: Math.max(0, lowerMs - earlierMs), upperMs: Math.max(0, upperMs - earlierMs) };
 }
 
 /** Whether an outage that the repair ended had lasted too long to end by itself. */
@@ -243,6 +259,7 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
   const [api] = ofApi;
   const chosen =
     ofApi.find(({ outcome }) => outcome === 'impaired') ??
+    ofApi.find(({ lowerMs }) => !api?.stretch && lowerMs > (api?.upperMs ?? Infinity) + MUCH_LONGER_MS) ??
     (api && (api.lowerMs > 0 || api.stretch) ? api : undefined) ??
     ofApi.find(({ outcome, lowerMs }) => outcome === 'unclear' && lowerMs > 0) ??
     ofApi.find(({ lowerMs }) => lowerMs > 0) ??
