@@ -33,7 +33,8 @@ const LEGEND = `Each cell shows the longest outage and, in brackets, the expecte
 
 - **none**: no outage.
 - **until healed**: an outage for as long as the fault lasts.
-- **possible until healed**: an outage may occur and last as long as the fault.
+- **after healing**: counted from the start of the repair at the earliest, even if the outage began before.
+- **not judged**: no limit applied; the report says why.
 
 Columns:
 
@@ -43,7 +44,8 @@ Columns:
 - **API read**: reads that need an etcd quorum.
 - **VIP**: time in which no host, or more than one, held the VIP.
 - **scheduling**: time in which no new pod started; without such a measurement, time without a leader of scheduler or controller-manager.
-- **service**: the node with the shortest outage, because clients can try another node.
+- **service**: the node with the longest outage.
+- **DNS**: the client with the longest outage, also one that keeps its port and so its DNS pod.
 `;
 
 /** As many sections as fit, in their order. Those of failed scenarios are left out last. */
