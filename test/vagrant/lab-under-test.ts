@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
 import { hostsWithRole } from '../../harness/model/description.ts';
-import type { Plan } from '../../harness/model/topology/topology.ts';
+import { describePlan, type Plan } from '../../harness/model/topology/topology.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 
 export const RUN_ID = 'machines';
@@ -16,7 +16,7 @@ export function topologyUnderTest(machines = process.env['VAGRANT_TEST_MACHINES'
   if (machines === 'five') return topology;
   const [first, second] = hostsWithRole(topology, 'master');
   if (!first || !second) throw new Error('the seed has three masters');
-  return { ...topology, name: 'two-masters', hosts: [first, second] };
+  return describePlan({ ...topology, name: 'two-masters', hosts: [first, second] });
 }
 
 export const isEmulated = process.env['HOLDFAST_VAGRANT_DRIVER'] !== 'kvm';
