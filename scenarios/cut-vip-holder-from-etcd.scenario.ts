@@ -6,7 +6,7 @@ export default scenario({
     'When the VIP holder cannot reach etcd, its health check fails and the VIP moves to a control-plane node ' +
     'that can.',
   faults: { cut: { fault: 'cut-link', target: 'vip-holder', params: { to: 'etcd' } } },
-  needs: ['vip', 'vip apiserver'],
+  needs: ['vip', 'vip apiserver', 'remote etcd'],
   checks: ['vip-moved-within-budget'],
   async body({ inject, observe, vipLeaves }) {
     const cut = await inject('cut');

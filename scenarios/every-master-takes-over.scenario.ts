@@ -8,7 +8,7 @@ export default scenario({
   faults: {
     crash: { fault: 'kill-process', oneOf: 'masters', params: { process: 'kube-apiserver', stays: true } },
   },
-  needs: ['vip', 'vip apiserver'],
+  needs: ['vip', 'vip apiserver', 'several masters'],
   async body({ hosts, inject, observe, vipLeaves }) {
     const { length: standbys } = await hosts('standbys');
     const lost: string[] = [];

@@ -6,7 +6,7 @@ export default scenario({
     'When a control-plane node is drained, removed from the cluster and joins again as a new machine, clients lose at most one ' +
     'failover each time the VIP moves, and no acknowledged write.',
   faults: { drain: { fault: 'drain', target: 'master1' } },
-  needs: ['kubeadm'],
+  needs: ['kubeadm', 'several masters'],
   lastingChanges: [
     'the first control-plane node leaves etcd and the API, and joins again with new certificates; it keeps its former ' +
       '/etc/kubernetes in /var/lib/holdfast/replaced-node',

@@ -89,6 +89,7 @@ describe('an attached cluster', () => {
     const lease = { name: 'plndr-cp-lock', durationS: 15, retryPeriodS: 2 };
     const led = (more: object): typeof STACKED =>
       ({
+        ...STACKED,
         cluster: { ...STACKED.cluster, vip: { by: 'kube-vip', lease: { ...lease, ...more } } },
       }) as typeof STACKED;
     expect(missingRequirement(led({}), ['vip limit'])).toBeUndefined();

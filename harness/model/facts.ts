@@ -4,6 +4,7 @@ import {
   type Component,
   type Description,
   type HostPlan,
+  hostsWithRole,
   type KubeVipLease,
   type ProcessName,
   type SourcedMs,
@@ -222,6 +223,8 @@ export function asksOwnMemberOnly(topology: Description, master: string): boolea
  * - vip: a control-plane node holds the VIP
  * - vip apiserver: clients of the VIP use the apiserver on that node
  * - vip limit: the settings say how long the VIP may take to move
+ * - several masters: there is more than one control-plane node
+ * - remote etcd: a known etcd member is on another host than the VIP
  * - own build: holdfast built the cluster
  * - kubeadm: kubeadm alone manages the control plane
  * - upgrade: the same, and holdfast can install a newer release
@@ -232,6 +235,8 @@ export type Need =
   | 'vip limit'
   | 'vrrp'
   | 'kube-vip'
+  | 'several masters'
+  | 'remote etcd'
   | 'workload'
   | 'own build'
   | 'kubeadm'
@@ -258,6 +263,11 @@ export function missingRequirement(
     return 'keepalived does not manage the VIP of this cluster';
   if (needs.includes('kube-vip') && description.cluster.vip.by !== 'kube-vip')
     return 'kube-vip does not manage the VIP of this cluster';
+  if (needs.includes('several masters') && hostsWithRole(description, 'master').length < 2)
+    return 'this cluster has only one control-plane node';
+  const members = hostsWithRole(description, 'etcd');
+  if (needs.includes('remote etcd') && members.every((host) => host === preferredHolder(description)))
+    return 'no etcd member is known on another host than the holder of the VIP';
   if (needs.includes('workload') && !description.cluster.hasWorkload)
     return 'the test workload logapi is not deployed on this cluster';
   if (needs.includes('own build') && !description.cluster.isLab)
