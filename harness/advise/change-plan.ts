@@ -1,6 +1,6 @@
 // What a change means for the files of an existing cluster, and what it would gain. Nothing is changed.
 import { type Description, hostsWithRole } from '../model/description.ts';
-import { keepalivedConf, supervisorOf, unitOf } from '../model/facts.ts';
+import { etcdMembersOf, keepalivedConf, supervisorOf, unitOf } from '../model/facts.ts';
 import {
   type Change,
   type Design,
@@ -80,6 +80,7 @@ export async function changePlan(
       ...leaseChanges(now, changes),
       ...etcdChanges(now, changes),
       ...newMembers(topology, then.topology),
+      ...newServers(topology, then.topology),
     ],
     advice: [
       ...(pairs.some(([instance, changed]) => !speaksWith(instance, changed)) ? [ALL_AT_ONCE] : []),
@@ -199,4 +200,17 @@ function newMembers(now: Description, then: Description): HostChange[] {
     lines: [{ then: `ETCD_NAME=${etcdName}` }, { then: 'ETCD_INITIAL_CLUSTER_STATE=existing' }],
     apply: `etcdctl member add ${etcdName} --peer-urls=<its URL>, then start etcd there`,
   }));
+}
+
+/** An apiserver does not discover members by itself. */
+function newServers(now: Description, then: Description): HostChange[] {
+  const urls = then.hosts.slice(now.hosts.length).map(({ etcdName = '' }) => `<URL of ${etcdName}>`);
+  return hostsWithRole(now, 'master')
+    .filter(({ name }) => etcdMembersOf(then, name)?.length !== etcdMembersOf(now, name)?.length)
+    .map(({ name: host }) => ({
+      host,
+      file: 'flags of kube-apiserver',
+      lines: [{ now: '--etcd-servers=…', then: `--etcd-servers=…,${urls.join()}` }],
+      apply: 'restart one apiserver after the other, once all members are healthy',
+    }));
 }

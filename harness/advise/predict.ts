@@ -93,10 +93,11 @@ export function predictChanges(design: Design): Promise<readonly ClusterPredicti
 
 function usefulChanges(design: Design): readonly (readonly Change[])[] {
   const [members = 0] = presentValues(design, 'etcd.members');
-  const more = { name: 'etcd.members', value: members + 1, text: `etcd.members=${members + 1}` } as const;
+  // An odd number tolerates no more failures with one more, and a single member none at all.
+  const value = Math.max(3, members % 2 === 0 ? members + 1 : members);
+  const more = { name: 'etcd.members', value, text: `etcd.members=${value}` } as const;
   return [
-    // An odd number tolerates no more failures with one more.
-    members % 2 === 0 ? [more] : [],
+    members > 0 && value > members ? [more] : [],
     betterLease(design),
     reducedTo({ 'keepalived.advertInterval': 0.3 }, design),
     reducedTo({ 'keepalived.check.interval': 1, 'keepalived.check.fall': 2 }, design),

@@ -3,6 +3,7 @@ import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
 import { UsageError } from '../util/errors.ts';
 import { type Description, type HostPlan, hostsWithRole } from './description.ts';
+import { asksOwnMemberOnly } from './facts.ts';
 
 /** etcd recommends no more: each write waits for a majority (https://etcd.io/docs/v3.5/faq/). */
 const MEMBERS_MAX = 7;
@@ -27,6 +28,18 @@ export function withEtcdMembers<T extends Hosts>(topology: T, members: number, s
     );
   }
   return Array.from({ length: members - present }).reduce<T>((one) => withEtcdHost(one, standIn), topology);
+}
+
+/** Of a cluster that exists. Apiservers that use all members get the new ones too, unless that is only their own. */
+export function withPredictedMembers(now: Description, members: number): Description {
+  const [present, then] = [hostsWithRole(now, 'etcd'), withEtcdMembers(now, members, now.observer.address)];
+  const all = hostsWithRole(then, 'etcd').map(({ name }) => name);
+  const servers = Object.entries(now.cluster.etcd.servers).map(([master, used]) => {
+    const usesAll = used.length === present.length && !asksOwnMemberOnly(now, master);
+    return [master, usesAll ? all : used] as const;
+  });
+  const etcd = { ...now.cluster.etcd, servers: Object.fromEntries(servers) };
+  return { ...then, cluster: { ...now.cluster, etcd } };
 }
 
 function withEtcdHost<T extends Hosts>(topology: T, standIn: string | undefined): T {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { foundWithRoles } from '../../../fixtures/runs/found-topology.ts';
 import { predict, predictChanges } from '../../advise/predict.ts';
 import { designOfTopology } from './predict-design.ts';
 import { renderChanges, renderPredictions } from './predict.ts';
@@ -46,4 +47,25 @@ it('shows what single changes would improve, under the names that --change takes
   expect(renderChanges([now])).toMatch(/^No known change/);
   const changed = await predictChanges(designOfTopology('three-etcd'));
   expect(changed.map(({ cluster }) => cluster)).not.toContain('etcd.members=4');
+});
+
+it.each([
+  ['master master master node', 'cut-vip-holder-from-etcd'],
+  ['master+etcd master master node', 'cut-vip-holder-from-etcd'],
+  ['master+etcd', 'partition-masters'],
+  ['master+etcd', 'replace-control-plane-node'],
+  ['master+etcd', 'every-master-takes-over'],
+])('a cluster of "%s" lacks the hosts for %s, and has its other predictions', async (roles, impossible) => {
+  const names = (await predict(foundWithRoles(roles))).scenarios.map(({ scenario }) => scenario);
+  expect(names).toContain('power-off-vip-holder');
+  expect(names).not.toContain(impossible);
+});
+
+it('proposes three etcd members instead of one, and none if the present ones are unknown', async () => {
+  const single = renderChanges(await predictChanges(foundWithRoles('master master master etcd')));
+  expect(single).toMatch(
+    /^--change etcd\.members=3\n(?: .*\n)* {2}etcd-leader-down +until healed, then 4\.00 s$/m,
+  );
+  const unknown = await predictChanges(foundWithRoles('master master master node'));
+  expect(unknown.map(({ cluster }) => cluster).join()).not.toContain('etcd');
 });

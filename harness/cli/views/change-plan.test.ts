@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { BALANCED, STACKED, STACKED_INSTANCES } from '../../../fixtures/runs/found-topology.ts';
+import {
+  BALANCED,
+  foundWithRoles,
+  STACKED,
+  STACKED_INSTANCES,
+} from '../../../fixtures/runs/found-topology.ts';
 import { TOPOLOGY, VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
 import { type ChangePlan, changePlan } from '../../advise/change-plan.ts';
 import { parseChanges } from '../../model/topology/settings.ts';
@@ -78,6 +83,16 @@ test('more etcd members need new hosts', async () => {
     'etcdctl member add etcd01',
     'etcdctl member add etcd02',
   ]);
+});
+
+test('apiservers of an external etcd have to learn of its new members', async () => {
+  const changes = parseChanges(['etcd.members=3']);
+  const plan = await changePlan(foundWithRoles('master master master etcd'), changes, ['etcd-leader-down']);
+  expect(plan.hosts.map(({ host }) => host)).toEqual(['a new host', 'a new host', 'cp-1', 'cp-2', 'cp-3']);
+  expect(renderChangePlan(plan)).toContain('→ --etcd-servers=…,<URL of etcd01>,<URL of etcd02>');
+  expect(plan.predicted[0]).toMatchObject({ before: 'until healed', after: '4.00 s' });
+  const unknown = changePlan(foundWithRoles('master master master node'), changes, []);
+  await expect(unknown).rejects.toThrow('etcd.members=3: no known host of stacked runs etcd');
 });
 
 test('a cluster without keepalived has no use for its settings', async () => {

@@ -4,7 +4,7 @@ import { durationOf } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
 import { oneOf } from '../../util/suggest.ts';
 import { type ClusterDescription, type Description, hostsWithRole } from '../description.ts';
-import { etcdMembers, withEtcdMembers } from '../etcd-members.ts';
+import { etcdMembers, withEtcdMembers, withPredictedMembers } from '../etcd-members.ts';
 import { hasVrrp, timerOf } from '../facts.ts';
 import { type KubeVipTimes, wrongTimeOf } from '../kube-vip.ts';
 import { needsVersion3, type TrackScript, type VrrpInstance } from '../vrrp.ts';
@@ -59,9 +59,7 @@ const SETTINGS = {
     schema: etcdMembers,
     of: ({ topology }) => [hostsWithRole(topology, 'etcd').length],
     plan: (topology, value) => withEtcdMembers(topology, value),
-    change: ({ topology }, value) => ({
-      topology: withEtcdMembers(topology, value, topology.observer.address),
-    }),
+    change: ({ topology }, value) => ({ topology: withPredictedMembers(topology, value) }),
   },
 } satisfies Readonly<Record<string, Setting>>;
 
@@ -202,6 +200,12 @@ export function requireUsable(design: Design, changes: readonly Change[]): void 
   for (const change of changes) {
     const keeper = keeperOf(change);
     if (keeper) throw new UsageError(`${change.text}: ${keeper} does not manage the VIP of ${topology.name}`);
+  }
+  const members = changes.find(({ name }) => name === 'etcd.members');
+  if (members && hostsWithRole(topology, 'etcd').length === 0) {
+    throw new UsageError(`${members.text}: no known host of ${topology.name} runs etcd`, {
+      hint: 'attach the cluster again, with the hosts of etcd',
+    });
   }
   const { durationS, renewDeadlineS, retryPeriodS } =
     withChanges(design, changes).topology.cluster.vip.lease ?? {};
