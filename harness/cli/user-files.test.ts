@@ -149,6 +149,13 @@ test.each<[RunRequest, RegExp]>([
   expect(renderPreview(await preview(request), {})).toMatch(expected);
 });
 
+test('the preview announces no changes of scenarios that cannot run', async () => {
+  const scenarios = ['kill-apiserver', 'heal-logapi', 'replace-control-plane-node'];
+  const changes = /^ {2}(other changes|not undone)/gm;
+  expect(renderPreview(await preview({ scenarios }), {}).match(changes)).toHaveLength(2);
+  expect(renderPreview(await preview({ scenarios, topology: 'single' }), {})).not.toMatch(changes);
+});
+
 describe('predict', () => {
   const powerCutIn = async (...names: readonly string[]): Promise<readonly unknown[]> =>
     (await Promise.all(designsOf(names).map((design) => predict(design)))).map(

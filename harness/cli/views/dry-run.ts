@@ -42,7 +42,8 @@ function factsOf(
   preview: RunPreview,
   settings: string | undefined,
 ): readonly (readonly [label: string, text: string])[] {
-  const { cluster, needsConsent: isAttached, roles, abortWhen, limits, scenarios, load } = preview;
+  const { cluster, needsConsent: isAttached, roles, abortWhen, limits, load } = preview;
+  const scenarios = preview.scenarios.filter(({ unavailable }) => unavailable === undefined);
   const faults = scenarios.flatMap((one) =>
     one.faults.flatMap((fault) => ('preview' in fault ? [fault] : [])),
   );
