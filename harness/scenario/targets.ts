@@ -82,7 +82,7 @@ export function namedTargets(topology: Description, text: string): readonly stri
 /**
  * Resolves host names, places (master2 is the second master in the topology) and roles, as a list or comma-separated. Returns no
  * duplicates.
- * @throws UsageError for an unknown name, EnvironmentError for a place that the topology does not have, HoldfastError if no host
+ * @throws UsageError for an unknown name, EnvironmentError for a place or role that the topology does not have, HoldfastError if no host
  * currently has the role
  */
 export async function resolveTargets(
@@ -90,7 +90,10 @@ export async function resolveTargets(
   target: string | readonly string[],
 ): Promise<readonly string[]> {
   const hosts: string[] = [];
-  for (const part of typeof target === 'string' ? partsOf(target) : target)
+  const parts = typeof target === 'string' ? partsOf(target) : target;
+  // "masters, nodes" means all nodes of Kubernetes, also if none is a worker.
+  const isCompact = parts.includes('masters') && withRole('node')(context).length === 0;
+  for (const part of parts.filter((one) => !(isCompact && one === 'nodes')))
     hosts.push(...(await resolveOne(context, part)));
   return [...new Set(hosts)];
 }
@@ -116,7 +119,7 @@ async function resolveOne(context: TargetContext, part: string): Promise<readonl
   const [summary, select] = SELECTORS[part];
   const hosts = await select(context);
   if (hosts.length === 0)
-    throw new HoldfastError(`no host for the target ${part} at the moment (${summary})`);
+    throw new EnvironmentError(`${topology.name} has no host for the target ${part} (${summary})`);
   return hosts;
 }
 

@@ -1,6 +1,6 @@
 // Scenarios that a cluster does not support: they end at once with the reason and do not affect the verdict of the run.
 import { describe, expect, test } from 'vitest';
-import { BALANCED, STACKED } from '../../fixtures/runs/found-topology.ts';
+import { BALANCED, foundWithRoles, STACKED } from '../../fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { runOf } from '../../fixtures/runs/record-of.ts';
@@ -12,7 +12,8 @@ import type { Need } from '../model/facts.ts';
 import type { Plan } from '../model/topology/topology.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { clockOriginNow, runClock } from '../util/clock.ts';
-import { EnvironmentError } from '../util/errors.ts';
+import { asError, EnvironmentError } from '../util/errors.ts';
+import { rolesByDesign } from './by-design.ts';
 import { executeScenario, whatIsLacking } from './execute.ts';
 import { UnavailableFaultError } from './injections.ts';
 import { resolveTargets, type RoleLookup } from './targets.ts';
@@ -118,4 +119,12 @@ test('without keepalived, checks of the VIP holder are skipped and listed in the
   const back = scenario?.decomposition?.terms.find(({ name }) => name.startsWith('first new connection'));
   expect(back).toBeDefined();
   expect(back).not.toHaveProperty('allowedMs');
+});
+
+test('without workers, all nodes are the masters, and a fault for a worker is unavailable', async () => {
+  const { topology } = foundWithRoles('master+etcd master+etcd master+etcd');
+  const context = { cluster: rolesByDesign(topology), random: () => 0 };
+  expect(await resolveTargets(context, ['masters', 'nodes'])).toEqual(['cp-1', 'cp-2', 'cp-3']);
+  const failure = await resolveTargets(context, ['vip-holder', 'nodes']).catch(asError);
+  expect(whatIsLacking(failure as Error, topology)).toContain('stacked has no host for the target nodes');
 });
