@@ -14,6 +14,7 @@ import { readyWithoutEtcd } from './etcd/ready-without-etcd.ts';
 import { hiddenDefects } from './hidden-defects.ts';
 import { leaderLeaseNotExpired } from './leader-lease-not-expired.ts';
 import { missedChanges } from './missed-changes.ts';
+import { noOtherMaster } from './no-other-master.ts';
 import { nodeKeepsLostServer } from './node-keeps-lost-server.ts';
 import { podsOfADeadNode } from './pods-of-a-dead-node.ts';
 import { rejectedCertificate } from './rejected-certificate.ts';
@@ -35,6 +36,7 @@ import { vipDoesNotMove } from './vip/vip-does-not-move.ts';
 import { vipWaitsForLease } from './vip/vip-waits-for-lease.ts';
 
 const CAUSES: readonly Cause[] = [
+  noOtherMaster,
   kubeVipKeepsLease,
   kubeVipReleasesLate,
   kubeVipMissesRenewal,

@@ -1,4 +1,5 @@
 // Which fault took the VIP from which host, and the time limit that the live configuration sets.
+import { vipHosts } from '../../model/description.ts';
 import { holderLease } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import {
@@ -81,7 +82,8 @@ export function failoverPremise(
   const plane = controlPlaneOf(record.run.topology, instances, damageOf([effect]), holder);
   const move = moveOf(plane, holder);
   if (move) return { fault, holder, ...move, apiMs: Math.max(move.budget.totalMs, balancerMs(plane)) };
-  const settings = holderLease(plane.topology) ? '' : 'With this keepalived configuration, ';
+  const hasSettings = !holderLease(plane.topology) && vipHosts(plane.topology).length > 1;
+  const settings = hasSettings ? 'With this keepalived configuration, ' : '';
   return {
     missing: `${settings}${kind} on ${target} does not move the VIP from ${holder} to another host.`,
     isByDesign: true,

@@ -13,6 +13,8 @@ export interface Survival extends Wait {
   readonly loss: string;
   /** How many hosts were affected at the same time. */
   readonly hosts: number;
+  /** Different losses at the same time. */
+  readonly isCombination: boolean;
   readonly trials: number;
   /** Trials with this outcome. */
   readonly times: number;
@@ -98,6 +100,7 @@ function survivalIn(same: readonly Trial[]): Survival | undefined {
     ...worst,
     loss: lossesInWords(same.map(({ losses }) => losses)),
     hosts: new Set(worst.losses.flatMap(({ hosts }) => hosts)).size,
+    isCombination: worst.losses.length > 1,
     lowerMs: Math.min(...alike.map(({ lowerMs }) => lowerMs)),
     upperMs: upperMs === Infinity ? undefined : upperMs,
     repair: worst.outcome === 'survived' ? longestOf(repairs) : worst.repair,

@@ -62,6 +62,7 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     shownBy: ['v1.34.3-member-returns'],
     nothingToSet: 'the test cluster begins so',
   },
+  'no-other-master': { says: 'Add two control-plane nodes', nothingToSet: 'the test cluster has three' },
   'vip-waits-for-lease': {
     says: 'Let keepalived manage the VIP',
     nothingToSet: 'it does so on the test cluster',

@@ -98,12 +98,20 @@ function statements(survivals: readonly Survival[]): Statement[] {
     ...of('survived')
       .filter((one) => !isUnnoticed(one))
       .map(single),
-    ...joint(unnoticed, `${unnoticed.map(({ loss }) => loss).join(', ')} (no API outage)`),
+    ...joint(unnoticed, `${unnoticedInWords(unnoticed)} (no API outage)`),
   ];
 }
 
 function isUnnoticed({ upperMs, repair }: Survival): boolean {
   return upperMs === 0 && !repair;
+}
+
+/** Several combinations are only counted: `soak` adds one every few seconds. */
+function unnoticedInWords(survivals: readonly Survival[]): string {
+  const combinations = survivals.filter(({ isCombination }) => isCombination);
+  const counted = combinations.length > 1 ? combinations : [];
+  const named = survivals.filter((one) => !counted.includes(one)).map(({ loss }) => loss);
+  return [...named, ...(counted.length > 0 ? [`${counted.length} combinations of faults`] : [])].join(', ');
 }
 
 /** The same lines without markup. */

@@ -1,0 +1,31 @@
+// A cluster with one control-plane node loses the API with it. No setting changes that.
+import { hostsWithRole } from '../../model/description.ts';
+import { injectedFaults } from '../scenario-view.ts';
+import { type Cause, clientOutages, forbiddenOutages, hasFailed, hits, injection } from './cause.ts';
+
+export const noOtherMaster: Cause = {
+  name: 'no-other-master',
+  title: 'There is only one control-plane node',
+  explanation: 'No other host runs an apiserver, so clients wait until this one works again.',
+  consequences: ['vip-does-not-move'],
+  prove(record, result) {
+    const [only, another] = hostsWithRole(record.run.topology, 'master');
+    if (!only || another) return undefined;
+    // The design predicts the outage: it fails only a scenario that demands a failover, or a limit.
+    const demandsFailover = hasFailed(result, 'vip-moved-within-budget');
+    const outages = demandsFailover ? clientOutages(result) : forbiddenOutages(record, result);
+    for (const fault of injectedFaults(record).filter((one) => hits(one, only.name))) {
+      const outage = outages.find(
+        ({ startMs, endMs = Infinity }) =>
+          startMs < (fault.healed?.atMs ?? Infinity) && endMs > fault.injected.fromMs,
+      );
+      if (!outage) continue;
+      return {
+        steps: [injection(fault), { atMs: outage.startMs, text: 'requests fail, and no host can take over' }],
+        remedy: 'Add two control-plane nodes, on hosts that fail independently.',
+        effectMs: outage.lowerMs,
+      };
+    }
+    return undefined;
+  },
+};
