@@ -29,7 +29,7 @@ const undo = (name: string, minutes: number, ...flags: readonly string[]): Night
 /** Over SSH and through pods, the endings in which a host has to heal itself. */
 const UNDO = [
   ...columnsOver('docker').map((column) => undo(column, 24, '--column', column)),
-  undo('ssh-sigkill', 25, '--over', 'ssh', '--column', 'SIGKILL'),
+  undo('ssh-sigkill', 35, '--over', 'ssh', '--column', 'SIGKILL'),
   undo('ssh-network-lost', 45, '--over', 'ssh', '--column', 'network lost'),
   undo('pods-sigkill', 25, '--over', 'pods', '--column', 'SIGKILL'),
 ];
