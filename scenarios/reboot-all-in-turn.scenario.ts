@@ -11,6 +11,7 @@ export default scenario({
     drain: { fault: 'drain', oneOf: NODES },
     reboot: { fault: 'reboot', oneOf: NODES },
   },
+  needs: ['master reboots', 'node reboots'],
   sameHost: true,
   losesQuorum: true,
   bodyTimeoutMs: 1_200_000,

@@ -9,6 +9,7 @@ export default scenario({
     drain: { fault: 'drain', oneOf: 'masters' },
     reboot: { fault: 'reboot', oneOf: 'masters' },
   },
+  needs: ['master reboots'],
   sameHost: true,
   bodyTimeoutMs: 600_000,
   async body({ hosts, inject, observe, steadyAgain }) {

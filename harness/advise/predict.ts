@@ -176,7 +176,9 @@ async function predictionsOf(
     return predictions;
   };
   for (const [scenario, definition] of loaded) {
-    if (missingRequirement(topology, definition.needs) !== undefined) continue;
+    // A reboot costs the same if someone else has to do it.
+    const needs = definition.needs?.filter((need) => !need.endsWith('reboots'));
+    if (missingRequirement(topology, needs) !== undefined) continue;
     const effects = await effectsOf(definition, { topology, instances });
     if (effects.length === 0) continue;
     const predictions = effects.flatMap(predicted);

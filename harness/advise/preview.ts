@@ -99,7 +99,7 @@ async function previewOn(
   const place = { labs: await countLabs(request), isRunning: on.lab !== undefined };
   const duration = await durationOfRun({ ...request, scenarios: possible }, place);
   const { provider, topology } = on.clusterRecord;
-  const worst = design && (await worstOutage(design, scenarios));
+  const worst = design && (await worstOutage(design, possible));
   return {
     ...{ cluster: topology.name, provider, needsConsent: needsConsent(on.clusterRecord), roles, seed },
     abortWhen: abortConditions(

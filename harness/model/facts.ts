@@ -225,6 +225,7 @@ export function asksOwnMemberOnly(topology: Description, master: string): boolea
  * - vip limit: the settings say how long the VIP may take to move
  * - several masters: there is more than one control-plane node
  * - remote etcd: a known etcd member is on another host than the VIP
+ * - master reboots, node reboots: each host with this role can be rebooted cleanly
  * - own build: holdfast built the cluster
  * - kubeadm: kubeadm alone manages the control plane
  * - upgrade: the same, and holdfast can install a newer release
@@ -237,6 +238,8 @@ export type Need =
   | 'kube-vip'
   | 'several masters'
   | 'remote etcd'
+  | 'master reboots'
+  | 'node reboots'
   | 'workload'
   | 'own build'
   | 'kubeadm'
@@ -280,7 +283,19 @@ export function missingRequirement(
     return 'no commands are configured that install a newer release ("upgrade" in the inventory)';
   if ((needsKubeadm || needs.includes('own build')) && !releaseOf(description).hasOwnSteps)
     return 'this cluster was installed as in the design document, which describes no way to replace its hosts';
-  return undefined;
+  const roles = (['master', 'node'] as const).filter((role) => needs.includes(`${role} reboots`));
+  return whyNoReboot(
+    description,
+    roles.flatMap((role) => hostsWithRole(description, role)),
+  );
+}
+
+function whyNoReboot(description: Description, hosts: readonly HostPlan[]): string | undefined {
+  if (hosts.length === 0) return undefined;
+  const { shutsDownOnlyBy } = rowOf(description);
+  if (shutsDownOnlyBy) return `only ${shutsDownOnlyBy} shuts a host down cleanly`;
+  const without = description.cluster.isLab ? undefined : hosts.find(({ power }) => !power);
+  return without && `no power commands configured for ${without.name} ("power" in the topology)`;
 }
 
 /** The host that holds the VIP while all are healthy. */

@@ -46,6 +46,8 @@ async function executed(topology: Plan, needs: readonly Need[]): Promise<readonl
 describe('a scenario with a missing prerequisite', () => {
   test.each<[Need, Plan, string]>([
     ['vrrp', BALANCED, 'keepalived does not manage the VIP'],
+    ['master reboots', STACKED, 'no power commands configured for cp-1'],
+    ['node reboots', STACKED, 'no power commands configured for worker-1'],
     ['workload', STACKED, 'logapi'],
     ['own build', STACKED, 'holdfast did not build this cluster'],
   ])('%s is unavailable, and no host is accessed', async (need, topology, reason) => {
