@@ -8,6 +8,7 @@ import { nextRelease } from '../lab/images/next-release.ts';
 import { releaseProfile } from '../lab/images/profiles/index.ts';
 import { releaseFolder } from '../lab/images/release/index.ts';
 import type { UpgradePlan } from '../model/description.ts';
+import { compareVersions, minorOf } from '../model/versions.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { JOB_SCRIPT, jobScript, jobUnit } from './host-job.ts';
 import { addWitness, removeWitness } from './witness.ts';
@@ -91,7 +92,7 @@ export async function outdatedMasters(
       return { name: host.name, version: stdout.trim().split(' ').at(-1) ?? '' };
     }),
   );
-  const [version = ''] = found.map((one) => one.version).toSorted(byAge);
+  const [version = ''] = found.map((one) => one.version).toSorted(compareVersions);
   return { version, names: found.filter((one) => one.version === version).map(({ name }) => name) };
 }
 
@@ -121,15 +122,11 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
 
 /** kubeadm neither downgrades nor skips a minor release. */
 function requireNext(version: string, to: string): void {
-  const [from = 0, wanted = 0] = [version, to].map((one) => Number(one.split('.')[1]));
-  if (byAge(version, to) < 0 && wanted - from <= 1) return;
+  const from = minorOf(version);
+  if (compareVersions(version, to) < 0 && minorOf(to) - from <= 1) return;
   throw new EnvironmentError(`cannot upgrade the control plane from ${version} to ${to}`, {
     hint: `set upgrade.to to a newer release of v1.${from} or v1.${from + 1}, and attach or create the cluster again`,
   });
-}
-
-function byAge(one: string, other: string): number {
-  return one.localeCompare(other, 'en', { numeric: true });
 }
 
 /** @returns its version */

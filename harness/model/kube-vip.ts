@@ -1,4 +1,5 @@
 // The lease of kube-vip, whose holder has the VIP: its times and their defaults (kube-vip, cmd/kube-vip.go).
+import { compareVersions } from './versions.ts';
 
 /** In seconds. */
 export interface KubeVipTimes {
@@ -26,7 +27,7 @@ export function kubeVipVersion(image: string): string | undefined {
 /** Whether it has this version or a later one; undefined if that is unknown. */
 export function isKubeVipFrom(image: string, version: string): boolean | undefined {
   const own = kubeVipVersion(image);
-  return own === undefined ? undefined : own.localeCompare(version, 'en', { numeric: true }) >= 0;
+  return own === undefined ? undefined : compareVersions(own, version) >= 0;
 }
 
 /** Several if the image has no version, the newest first. */

@@ -1,5 +1,6 @@
 // What changed between Kubernetes releases, as far as holdfast depends on it. Code reads it from here instead of comparing versions.
 import type { ClusterDescription } from './description.ts';
+import { minorOf } from './versions.ts';
 
 export interface ReleaseFacts {
   /** GET succeeds while the apiserver can serve clients. */
@@ -98,7 +99,7 @@ export function releaseFacts(version = DEFAULT_VERSION): ReleaseFacts {
 }
 
 function factsUpTo(version: string): ReleaseFacts {
-  const minor = Number(/^v1\.(\d+)/.exec(version)?.[1] ?? 20);
+  const minor = minorOf(version) || minorOf(DEFAULT_VERSION);
   return CHANGES.filter(([since]) => since <= minor).reduce<ReleaseFacts>(
     (facts, [, changed]) => ({ ...facts, ...changed }),
     V1_4,

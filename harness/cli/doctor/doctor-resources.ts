@@ -3,25 +3,22 @@ import { statfs } from 'node:fs/promises';
 import { freemem } from 'node:os';
 import { findEngine } from '../../lab/providers/engine/engine.ts';
 import type { Finding, FindingState } from '../../lab/providers/engine/finding.ts';
+import { compareVersions } from '../../model/versions.ts';
 import { gib, LAB_MEMORY_BYTES } from '../../run/labs/capacity.ts';
 
-const NODE_VERSION_MIN = [20, 19] as const;
+const NODE_VERSION_MIN = '20.19';
 const GIB = 1024 ** 3;
 /** For all images with their build stages, and the data of the hosts. */
 const DISK_BYTES = { enough: 15 * GIB, least: 5 * GIB };
 
 export function nodeFinding(version: string): Finding {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const [majorMin, minorMin] = NODE_VERSION_MIN;
   const base = { requirement: 'Node.js', required: true } as const;
-  if (major > majorMin || (major === majorMin && minor >= minorMin))
-    return { ...base, state: 'ok', detail: version };
-  const needed = NODE_VERSION_MIN.join('.');
+  if (compareVersions(version, NODE_VERSION_MIN) >= 0) return { ...base, state: 'ok', detail: version };
   return {
     ...base,
     state: 'missing',
-    detail: `${version}: ${needed} or newer is required`,
-    fix: `install Node.js ${needed} or newer`,
+    detail: `${version}: ${NODE_VERSION_MIN} or newer is required`,
+    fix: `install Node.js ${NODE_VERSION_MIN} or newer`,
   };
 }
 

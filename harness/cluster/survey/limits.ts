@@ -1,5 +1,6 @@
 // Lists what is unavailable on an attached cluster, and why.
 import { hostsWithRole } from '../../model/description.ts';
+import { minorOf } from '../../model/versions.ts';
 import type { Discovery } from './discover.ts';
 import { type HostSurvey, SYSTEMD_MIN } from './host-survey.ts';
 
@@ -46,7 +47,7 @@ export function limitsOf(discovery: Discovery): readonly string[] {
     ],
     ofHosts.containers,
     [
-      Number(/^v1\.(\d+)/.exec(kubernetes.version)?.[1]) < MINOR_MIN,
+      minorOf(kubernetes.version) < MINOR_MIN,
       `Kubernetes ${kubernetes.version} is older than v1.${MINOR_MIN}: holdfast is not tested with it.`,
     ],
   ];

@@ -4,6 +4,7 @@
 // v1.28.9 (k3s, pull request 9757), and kept the connections to one that no longer worked.
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import { endpointUrl } from '../../model/facts.ts';
+import { compareVersions } from '../../model/versions.ts';
 import { formatDuration } from '../../util/text.ts';
 import { otherNodesLost } from '../expectations/other-nodes.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';
@@ -47,7 +48,7 @@ function remedyFor(topology: Description, nodes: string): string {
   const { distribution, kubernetesVersion } = topology.cluster;
   if (distribution !== 'RKE2')
     return `Let kubelet on ${nodes} use ${endpointUrl(topology)} like other clients (server in its kubeconfig), or a load balancer that checks /readyz of each apiserver and closes connections to one that fails.`;
-  return kubernetesVersion.localeCompare('v1.28.9', 'en', { numeric: true }) < 0
+  return compareVersions(kubernetesVersion, 'v1.28.9') < 0
     ? `Upgrade RKE2 to v1.28.9 or newer: the load balancer on ${nodes} then closes its connections to a server that fails its health check.`
     : `RKE2's load balancer on ${nodes} should have left that server: see why it did not in the journal of RKE2's unit there. Restart that unit on a node that stays NotReady.`;
 }

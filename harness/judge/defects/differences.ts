@@ -2,6 +2,7 @@
 import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
 import type { Defect } from '../../model/finding.ts';
 import type { ProgramFacts } from '../../model/inspection.ts';
+import { minorOf } from '../../model/versions.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { type Inspected, named } from './inspected.ts';
 
@@ -205,7 +206,7 @@ function versionDefects(inspected: Inspected): Defect[] {
   })).filter(({ versions }) => new Set(versions.values()).size > 1);
   if (!mixed) return [];
   const { program, versions } = mixed;
-  const minors = [...versions.values()].map((version) => Number(version.split('.')[1]));
+  const minors = [...versions.values()].map(minorOf);
   const isSupported = Math.max(...minors) - Math.min(...minors) <= 1;
   return [
     {

@@ -1,4 +1,5 @@
 // Chooses the Kubernetes release when the user does not: the newest that this machine can get.
+import { compareVersions } from '../../model/versions.ts';
 import { DEFAULT_PROFILE, type Profile, releaseProfile } from './profiles/index.ts';
 import { availableReleases, type AvailableReleases } from './release/index.ts';
 
@@ -10,9 +11,7 @@ export interface ReleaseChoice {
 export function chooseRelease({ site, newest, stored }: AvailableReleases): ReleaseChoice {
   if (newest !== undefined) return { version: newest, reason: `newest release on ${site}` };
   const embedded = DEFAULT_PROFILE.kubernetesVersion;
-  const version = [embedded, ...stored].reduce((one, other) =>
-    one.localeCompare(other, 'en', { numeric: true }) < 0 ? other : one,
-  );
+  const version = [embedded, ...stored].toSorted(compareVersions).at(-1) ?? embedded;
   const source = version === embedded ? 'from conda-forge' : 'newest release on this machine';
   return { version, reason: `${source}, because ${site} does not answer` };
 }

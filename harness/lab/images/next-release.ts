@@ -1,4 +1,5 @@
 // The release to which a lab is upgraded: by default the newest of the next minor version.
+import { minorOf } from '../../model/versions.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { silentProgress } from '../../util/progress.ts';
 import { nextPackaged, packagedSource, UPGRADES_FROM_MINOR } from './profiles/packaged.ts';
@@ -15,7 +16,7 @@ export interface NextRelease {
 /** From the download site, or from conda-forge if that does not answer. @throws EnvironmentError if there is none */
 export async function nextRelease(current: string, wanted?: string): Promise<NextRelease> {
   const store = { folder: releaseFolder(), progress: silentProgress, signal: new AbortController().signal };
-  const minor = Number(current.split('.')[1]) + 1;
+  const minor = minorOf(current) + 1;
   if (minor < UPGRADES_FROM_MINOR)
     throw new EnvironmentError(
       `cannot upgrade ${current}: labs need v1.${UPGRADES_FROM_MINOR - 1} or newer for that`,

@@ -1,5 +1,6 @@
 // The releases that conda-forge packages, for machines that do not reach the official download site. One of every minor version since
 // v1.29; older packages have another format.
+import { minorOf } from '../../../model/versions.ts';
 import type { PackagedSource } from './profile.ts';
 
 interface PackagedRelease {
@@ -69,7 +70,7 @@ export const UPGRADES_FROM_MINOR = 32;
 
 /** The newest packaged release to which kubeadm can upgrade a cluster of this version. */
 export function nextPackaged(version: string): string | undefined {
-  const minor = Number(version.split('.')[1]) + 1;
+  const minor = minorOf(version) + 1;
   if (minor < UPGRADES_FROM_MINOR) return undefined;
   return PACKAGED_VERSIONS.findLast((one) => one.startsWith(`v1.${minor}.`));
 }
