@@ -152,7 +152,7 @@ it('behind a load balancer, only scenarios without keepalived are selected, and 
   expect(await selectPossible(names, request)).toEqual({
     possible: ['kill-apiserver', 'hang-apiserver'],
     notes: [
-      '2 of 5 scenarios can run on balanced',
+      '2 of 5 scenarios fit the design of balanced and your flags',
       expect.stringMatching(/^not possible: power-off-vip-holder, reboot-vip-holder \(no control-plane node/),
       expect.stringMatching(/^not possible: power-off-all-masters \(.*--allow-hosts 3\)$/),
     ],

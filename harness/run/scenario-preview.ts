@@ -212,7 +212,7 @@ function uniqueRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
 
 export interface Selection {
   readonly possible: readonly string[];
-  /** For the user: how many can run, and why the others cannot. */
+  /** For the user: how many fit, and why the others do not. The hosts may still lack what a fault needs. */
   readonly notes: readonly string[];
 }
 
@@ -229,7 +229,7 @@ export async function selectPossible(names: readonly string[], request: PreviewR
   return {
     possible,
     notes: [
-      `${possible.length} of ${names.length} scenarios can run on ${name}`,
+      `${possible.length} of ${names.length} scenarios fit the design of ${name} and your flags`,
       ...[...excluded].map(([why, scenarios]) => `not possible: ${scenarios.join(', ')} (${why})`),
     ],
   };

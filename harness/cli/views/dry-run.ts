@@ -92,7 +92,7 @@ function worstText({ worst, scenarios }: RunPreview): string {
 function namesOf({ scenarios }: RunPreview): string {
   const impossible = scenarios.filter((one) => whyImpossible(one) !== undefined).length;
   const names = namesIn(scenarios.map(({ scenario }) => scenario));
-  return `${names}${impossible > 0 ? `; ${impossible} cannot run here` : ''}`;
+  return `${names}${impossible > 0 ? `; ${impossible} of them cannot run here` : ''}`;
 }
 
 function namesIn(names: readonly string[]): string {
