@@ -79,6 +79,7 @@ required: every capability fails or works as the design promises
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="kill-apiserver" name="one-holder-afterwards" time="0.000">
@@ -175,6 +176,7 @@ required: every capability fails or works as the design promises
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="hang-apiserver" name="one-holder-afterwards" time="0.000">
@@ -271,6 +273,7 @@ required: every capability fails or works as the design promises
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="isolate-master" name="one-holder-afterwards" time="0.000">
@@ -374,6 +377,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="power-off-master" name="one-holder-afterwards" time="0.000">
@@ -477,6 +481,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="reboot-master" name="one-holder-afterwards" time="0.000">
@@ -577,6 +582,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="reboot-masters-in-turn" name="one-holder-afterwards" time="0.000">
@@ -670,6 +676,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="kill-controller-manager-leader" name="demands-kept" time="0.000">
@@ -770,6 +777,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="kill-scheduler-leader" name="demands-kept" time="0.000">
@@ -870,6 +878,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="etcd-member-down" name="one-holder-afterwards" time="0.000">
@@ -1075,6 +1084,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="kill-kubelet-on-vip-holder" name="one-holder-afterwards" time="0.000">
@@ -1165,6 +1175,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="kill-kubelet-on-standby" name="one-holder-afterwards" time="0.000">
@@ -1261,6 +1272,7 @@ required: every capability fails or works as the design promises
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="kill-apiserver-on-vip-holder" name="vip-moved-within-budget" time="19.883">
@@ -1603,6 +1615,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="isolate-standby" name="one-holder-afterwards" time="0.000">
@@ -1807,6 +1820,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="power-off-vip-holder" name="vip-moved-within-budget" time="15.546">
@@ -1918,6 +1932,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="power-off-master2" name="one-holder-afterwards" time="0.000">
@@ -2015,6 +2030,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="reboot-vip-holder" name="one-holder-afterwards" time="0.000">
@@ -2108,6 +2124,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="power-off-node1" name="one-holder-afterwards" time="0.000">
@@ -2205,6 +2222,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="scale-logapi-while-master2-down" name="demands-kept" time="0.000">
@@ -2315,6 +2333,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="roll-logapi-while-master2-down" name="demands-kept" time="0.000">
@@ -2425,6 +2444,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="limit" value="≤ 250 ms at a time"/>
 <property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
 </properties>
 </testcase>
 <testcase classname="heal-logapi" name="other-nodes-ready" time="0.000">

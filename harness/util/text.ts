@@ -74,11 +74,19 @@ interface Measured {
   readonly unit: string;
 }
 
+/** Units are stored in the plural. */
+const SINGULAR: Readonly<Record<string, string>> = {
+  'acknowledged writes': 'acknowledged write',
+  witnesses: 'witness',
+  'wrong answers': 'wrong answer',
+};
+
 /** The measured value of a check; "–" if there is none. */
 export function measure(measured: Measured | undefined): string {
   if (!measured) return '–';
-  if (measured.lowerMs !== undefined) return bounds(measured.lowerMs, measured.upperMs);
-  return measured.value === undefined ? '–' : `${measured.value} ${measured.unit}`;
+  const { lowerMs, upperMs, value, unit } = measured;
+  if (lowerMs !== undefined) return lowerMs === upperMs ? ms(lowerMs) : bounds(lowerMs, upperMs);
+  return value === undefined ? '–' : `${value} ${value === 1 ? (SINGULAR[unit] ?? unit) : unit}`;
 }
 
 /** "99.47 %". Rounded down, so that 100 % means no failures at all. */

@@ -28,7 +28,7 @@ export const dnsAnswered = {
         stretchesOf(one.samples, 0).map((outage) => ({ ...outage, name: one.definition.name })),
       ),
     );
-    if (!worst) return pass(overall, { lowerMs: 0, unit: 'ms' });
+    if (!worst) return pass(overall, { lowerMs: 0, upperMs: 0, unit: 'ms' });
     const { name, lowerMs, upperMs, startMs, endMs, lastFailedMs } = worst;
     const verdict = judgeAtMost({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);
     const time = { fromMs: startMs, toMs: endMs ?? lastFailedMs };

@@ -41,7 +41,7 @@ export const vipHeldOnce = {
       )[0];
     if (!worst) {
       return {
-        ...pass('The VIP was never on two hosts at the same time.', { lowerMs: 0, unit: 'ms' }),
+        ...pass('The VIP was never on two hosts at the same time.', { lowerMs: 0, upperMs: 0, unit: 'ms' }),
         limit,
       };
     }

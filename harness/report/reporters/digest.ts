@@ -11,8 +11,18 @@ import type {
 import { episodesOf } from '../../judge/results/outage-results.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import type { Bounds } from '../../judge/verdict.ts';
+import { API_CLIENTS } from '../../record/live-state.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import { count, percent, readableBounds, readableTime, withReadableTimes } from '../../util/text.ts';
+
+/** Reads and writes can fail although the API says that it is ready. */
+export const OF_API = [
+  ['API', API_CLIENTS.api],
+  ['API reads', API_CLIENTS['api-read']],
+  ['API writes', API_CLIENTS['api-write']],
+] as const;
+/** More than a kept connection needs to time out, and to be opened again. */
+export const MUCH_LONGER_MS = 2000;
 
 /** "drop-vrrp-only (2), attempt 2": unique within a run. */
 export function nameOf(scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'attempt'>): string {

@@ -19,10 +19,9 @@ import { overlap, type Span } from '../../judge/timelines/span.ts';
 import { holdersAt } from '../../judge/timelines/vip-view.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
-import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { readableTime, withReadableTimes } from '../../util/text.ts';
-import { firstSentence } from './digest.ts';
+import { firstSentence, MUCH_LONGER_MS, OF_API } from './digest.ts';
 import { type Loss, lossOf, onSameHosts } from './loss.ts';
 
 /**
@@ -58,12 +57,6 @@ export interface Trial extends Wait {
 
 type Client = readonly [name: string, isIncluded: (series: ProbeDefinition) => boolean];
 
-/** Reads and writes can fail although the API says that it is ready. */
-const OF_API: readonly Client[] = [
-  ['API', API_CLIENTS.api],
-  ['API reads', API_CLIENTS['api-read']],
-  ['API writes', API_CLIENTS['api-write']],
-];
 /** These count only if they are lost. */
 const OF_WORKLOAD: readonly Client[] = [
   ['new pods', ({ task }) => task === 'new-pod'],
@@ -77,8 +70,6 @@ const OF_WORKLOAD: readonly Client[] = [
 const SHORT_MS = 1000;
 /** A shorter bad stretch is the ragged end of an outage. */
 const STRETCH_MS = 3000;
-/** More than a kept connection needs to time out, and to be opened again. */
-const MUCH_LONGER_MS = 2000;
 
 export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[] {
   const groups = activeTogether(record);

@@ -31,6 +31,20 @@ test('many short gaps weigh more than the longest of them', () => {
   expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .*; \d+ % failed for /m);
 });
 
+test('writes that fail while the API is ready are the worst impact', () => {
+  expect(reportMd(reportOfAll('etcd-full', 'power-off-vip-holder'))).toMatch(
+    /Worst impact on API clients:\*\* down for .* \(API writes\)\n +- in etcd-full /,
+  );
+  expect(reportMd(reportOfAll('kill-kubelet-on-standby', 'power-off-vip-holder'))).toMatch(
+    /Worst impact on API clients:\*\* down for [\d.–]+ s\n +- in power-off-vip-holder /,
+  );
+});
+
+test('a check shows an exact value as such', () => {
+  const markdown = reportMd(reportOfAll('power-off-vip-holder'));
+  expect(markdown).toContain('| vip-held-once | **pass** | 0 ms |');
+});
+
 test('the summary says why a scenario was unavailable', () => {
   const report = reportOfAll('etcd-full');
   const scenarios = report.scenarios.map((one) => ({

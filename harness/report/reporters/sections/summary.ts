@@ -1,11 +1,10 @@
 // The worst values of all scenarios, for the first screen of a report.
-import type { OutageResult, ScenarioResult } from '../../../judge/result.ts';
+import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
 import { isUndecided } from '../../../judge/verdict.ts';
 import { longestOf } from '../../../judge/timelines/series.ts';
-import { isApiClient } from '../../../record/live-state.ts';
 import { count, percent, readableBounds, readableTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
-import { badStretchesOf, nameOf, stretchText, takeoverOf } from '../digest.ts';
+import { badStretchesOf, MUCH_LONGER_MS, nameOf, OF_API, stretchText, takeoverOf } from '../digest.ts';
 import { promiseCell } from '../tolerance.ts';
 import { type Block, facts } from './blocks.ts';
 
@@ -36,33 +35,53 @@ export function summaryOfMany(scenarios: readonly ScenarioReport[]): Block {
 }
 
 function worstImpact(scenarios: readonly ScenarioReport[]): string[] {
-  const clients = scenarios.flatMap(({ result }) => {
-    const probe = result.probes.find(isApiClient);
-    return probe ? [{ result, probe }] : [];
-  });
-  const outages = clients.flatMap(({ result, probe }) =>
-    result.outages.filter((one) => one.probe === probe.name).map((outage) => ({ ...outage, result })),
-  );
-  const shares = clients.flatMap(({ probe: { availability: share }, result }) =>
-    share === undefined ? [] : [{ name: nameOf(result), share }],
+  const clients = scenarios.flatMap(({ result }) => worstClient(result) ?? []);
+  const outages = clients.flatMap(({ longest, ...client }) => (longest ? { ...longest, client } : []));
+  const shares = clients.flatMap(({ probe: { availability: share }, result, label }) =>
+    share === undefined ? [] : [{ name: nameOf(result), label, share }],
   );
   const longest = longestOf(outages);
   const [ragged] = clients
-    .flatMap(({ result, probe }) => badStretchesOf(result, [probe.name]).map((one) => ({ ...one, result })))
+    .flatMap((client) =>
+      badStretchesOf(client.result, [client.probe.name]).map((one) => ({ ...one, client })),
+    )
     .filter(({ lostMs }) => lostMs > (longest?.upperMs ?? Infinity))
     .toSorted((one, other) => other.lostMs - one.lostMs);
   const [lowest] = shares.toSorted((one, other) => one.share - other.share);
   return [
     ...(ragged
-      ? [stretchText(ragged.stretch, ragged), `in ${nameOf(ragged.result)}`]
+      ? [`${stretchText(ragged.stretch, ragged)}${ragged.client.label}`, `in ${nameOf(ragged.client.result)}`]
       : longest
         ? [
-            `down for ${readableBounds(longest.lowerMs, longest.upperMs)}`,
-            `in ${nameOf(longest.result)} (expected: ${expectedOf(longest, longest.result)})`,
+            `down for ${readableBounds(longest.lowerMs, longest.upperMs)}${longest.client.label}`,
+            `in ${nameOf(longest.client.result)} (expected: ${expectedOf(longest, longest.client.result)})`,
           ]
         : ['no outage']),
-    ...(lowest ? [`lowest success rate: ${percent(lowest.share)} in ${lowest.name}`] : []),
+    ...(lowest ? [`lowest success rate: ${percent(lowest.share)} in ${lowest.name}${lowest.label}`] : []),
   ];
+}
+
+interface Client {
+  readonly result: ScenarioResult;
+  readonly probe: ProbeResult;
+  /** " (API writes)"; empty for new connections. */
+  readonly label: string;
+  readonly longest: OutageResult | undefined;
+}
+
+/** New connections stand for the API. Reads and writes count if they alone failed, or for much longer. */
+function worstClient(result: ScenarioResult): Client | undefined {
+  const [first, ...others] = OF_API.flatMap(([name, isIncluded]): Client | [] => {
+    const probe = result.probes.find(isIncluded);
+    if (!probe) return [];
+    const longest = longestOf(result.outages.filter((one) => one.probe === probe.name));
+    return { result, probe, label: name === 'API' ? '' : ` (${name})`, longest };
+  });
+  const fromMs = first?.longest ? (first.longest.upperMs ?? Infinity) + MUCH_LONGER_MS : 0;
+  const worse = others.flatMap((client) =>
+    client.longest && client.longest.lowerMs >= fromMs ? { client, lowerMs: client.longest.lowerMs } : [],
+  );
+  return longestOf(worse)?.client ?? first;
 }
 
 /** By the promise under which it began. */
