@@ -36,7 +36,7 @@ function startWatch(kubeconfig: string, ...argv: readonly string[]): Started {
 }
 
 /** Resolves when the API has received so many more samples. */
-async function measured(api: ScriptedApi, number = 60): Promise<void> {
+async function measured(api: ScriptedApi, number = 30): Promise<void> {
   const before = api.urls.length;
   await waitFor('samples', { timeoutMs: 60_000 }, () => {
     const samples = api.urls.slice(before).filter((url) => url === '/readyz').length;
@@ -107,7 +107,12 @@ test('credentials of a plugin are renewed, and Ctrl-C ends the watch', LIMIT, as
   await measured(api);
   writeFileSync(token, 'two');
   api.token = 'two';
-  await measured(api, 300);
+  await waitFor('samples with the new token', { timeoutMs: 60_000 }, async () => {
+    const before = api.unauthorized;
+    await measured(api, 20);
+    const isRenewed = before > 0 && api.unauthorized === before;
+    return isRenewed ? { done: true } : { missing: `${api.unauthorized} requests were rejected` };
+  });
   child.kill('SIGINT');
   const { code, out } = await ended;
   expect(out).toContain('WATCHED prod\n');

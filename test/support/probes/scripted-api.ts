@@ -66,6 +66,8 @@ export class ScriptedApi {
   token: string | undefined;
   /** All requests in order. */
   readonly urls: string[] = [];
+  /** How many requests had another token than `token`. */
+  unauthorized = 0;
   readonly #collections = new Map<string, Map<string, ApiObject>>();
   readonly #history: { readonly path: string; readonly event: Event; readonly version: number }[] = [];
   readonly #watches = new Set<Watch>();
@@ -154,6 +156,7 @@ export class ScriptedApi {
   async #answer(request: Http2ServerRequest, response: Http2ServerResponse): Promise<void> {
     this.urls.push(request.url);
     if (this.token !== undefined && request.headers.authorization !== `Bearer ${this.token}`) {
+      this.unauthorized += 1;
       response.writeHead(401).end(JSON.stringify({ kind: 'Status', message: 'Unauthorized' }));
       return;
     }
