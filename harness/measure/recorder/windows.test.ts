@@ -133,3 +133,12 @@ test('the measurement ends with the probes on the observer, not with those on a 
   windows.append({ type: 'probes.stopped', atMs: 6, ordered: false, reason: 'lost' });
   expect(windows.hasEnded).toBe(true);
 });
+
+test('failed samples reach the journal, and delay the next scenario', () => {
+  const { windows, journal } = measuring(sampleAt(5, false));
+  windows.open(2);
+  windows.append(sampleAt(10, false));
+  windows.append(sampleAt(15));
+  expect(journal).toEqual([sampleAt(5, false), sampleAt(10, false), sampleAt(15)]);
+  expect(windows.calmSinceMs).toBe(11);
+});
