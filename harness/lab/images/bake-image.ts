@@ -25,7 +25,7 @@ export async function bakeImage(options: BakeImageOptions): Promise<void> {
   try {
     await container.start();
     signal.throwIfAborted();
-    await Promise.all(options.containerImages.map((one) => importInto(container, one, options)));
+    await Promise.all(importsOf(options.containerImages).map((one) => importInto(container, one, options)));
     log.write('moving the store into place\n');
     await container.kill({ signal: 'SIGTERM' });
     const { StatusCode: exitCode } = (await container.wait()) as { StatusCode: number };
@@ -66,20 +66,37 @@ export async function createBakery(
   });
 }
 
+interface Import {
+  readonly image: ContainerImage;
+  /** The name in its archive. */
+  readonly reference: string;
+  readonly names: readonly string[];
+}
+
+/** One for each archive. Imports run at the same time and remove their reference, which another of the same archive would still need. */
+export function importsOf(images: readonly ContainerImage[]): readonly Import[] {
+  const imports = new Map<string, Import>();
+  for (const image of images) {
+    const reference = 'from' in image ? `docker.io/${image.from}` : image.reference;
+    imports.set(reference, { image, reference, names: [...(imports.get(reference)?.names ?? []), image.as] });
+  }
+  return [...imports.values()];
+}
+
 async function importInto(
   container: Docker.Container,
-  image: ContainerImage,
+  { image, reference, names }: Import,
   { docker, log, storeFolder }: BakeImageOptions,
 ): Promise<void> {
-  const [reference, archive] =
+  const archive =
     'from' in image
-      ? [`docker.io/${image.from}`, await docker.getImage(image.from).get()]
-      : [image.reference, createReadStream(join(storeFolder, image.archive), { highWaterMark: 256 * 1024 })];
+      ? await docker.getImage(image.from).get()
+      : createReadStream(join(storeFolder, image.archive), { highWaterMark: 256 * 1024 });
   try {
-    const command = [SCRIPT, 'import', reference, image.as];
+    const command = [SCRIPT, 'import', reference, ...names];
     await execWithInput(docker, container, command, archive, (text) => log.write(text));
   } catch (thrown) {
-    throw new Error(`importing ${reference} as ${image.as} failed`, { cause: thrown });
+    throw new Error(`importing ${reference} as ${names.join(', ')} failed`, { cause: thrown });
   }
 }
 
