@@ -35,7 +35,7 @@ export function summaryOfMany(scenarios: readonly ScenarioReport[]): Block {
 }
 
 function worstImpact(scenarios: readonly ScenarioReport[]): string[] {
-  const clients = scenarios.flatMap(({ result }) => worstClient(result) ?? []);
+  const clients = scenarios.flatMap(({ result }) => clientsOf(result));
   const outages = clients.flatMap(({ longest, ...client }) => (longest ? { ...longest, client } : []));
   const shares = clients.flatMap(({ probe: { availability: share }, result, label }) =>
     share === undefined ? [] : [{ name: nameOf(result), label, share }],
@@ -70,7 +70,7 @@ interface Client {
 }
 
 /** New connections stand for the API. Reads and writes count if they alone failed, or for much longer. */
-function worstClient(result: ScenarioResult): Client | undefined {
+function clientsOf(result: ScenarioResult): readonly Client[] {
   const [first, ...others] = OF_API.flatMap(([name, isIncluded]): Client | [] => {
     const probe = result.probes.find(isIncluded);
     if (!probe) return [];
@@ -78,10 +78,7 @@ function worstClient(result: ScenarioResult): Client | undefined {
     return { result, probe, label: name === 'API' ? '' : ` (${name})`, longest };
   });
   const fromMs = first?.longest ? (first.longest.upperMs ?? Infinity) + MUCH_LONGER_MS : 0;
-  const worse = others.flatMap((client) =>
-    client.longest && client.longest.lowerMs >= fromMs ? { client, lowerMs: client.longest.lowerMs } : [],
-  );
-  return longestOf(worse)?.client ?? first;
+  return [...(first ? [first] : []), ...others.filter(({ longest }) => longest && longest.lowerMs >= fromMs)];
 }
 
 /** By the promise under which it began. */
