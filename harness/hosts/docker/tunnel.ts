@@ -33,6 +33,22 @@ process.stdin.on('end', () => process.exit());
 server.emit('connection', require('stream').Duplex.from({ readable: process.stdin, writable: process.stdout }));`,
 ];
 
+/**
+ * Does not end or fail with the process. Node's HTTP/2 would then shut the stream down, which a dead process never confirms: connections
+ * stay open, and the next write crashes holdfast. The windows of HTTP/2 limit what is buffered.
+ */
+function endlessStreamOf({ stdin, stdout }: Session): Duplex {
+  const stream = new Duplex({
+    read: () => undefined,
+    write(chunk: Buffer, _, done) {
+      if (stdin.writable) stdin.write(chunk);
+      done();
+    },
+  });
+  stdout.on('data', (chunk: Buffer) => stream.push(chunk));
+  return stream;
+}
+
 export class Tunnel {
   readonly #session: Session;
   readonly #client: ClientHttp2Session;
@@ -42,13 +58,13 @@ export class Tunnel {
   constructor(session: Session, onEnd: () => void) {
     this.#session = session;
     session.stderr.resume();
-    const both = Duplex.from({ readable: session.stdout, writable: session.stdin });
-    this.#client = connect('http://tunnel', { createConnection: () => both });
+    this.#client = connect('http://tunnel', { createConnection: () => endlessStreamOf(session) });
     const end = (): void => {
       onEnd();
       this.#client.destroy();
       session.disconnect();
     };
+    session.stdout.on('end', end);
     this.#client.on('error', end).on('close', end);
     this.#client.on('timeout', () => this.#connections === 0 && end()).setTimeout(IDLE_MS);
   }
