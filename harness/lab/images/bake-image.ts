@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
+import { groupedBy } from '../../util/grouped.ts';
 import { LABEL } from '../providers/containers/labels.ts';
 import type { ContainerImage } from './catalogue.ts';
 import { BAKE_LABEL_VALUE, execWithInput, labelChanges, type Making } from './engine.ts';
@@ -75,12 +76,10 @@ interface Import {
 
 /** One for each archive. Imports run at the same time and remove their reference, which another of the same archive would still need. */
 export function importsOf(images: readonly ContainerImage[]): readonly Import[] {
-  const imports = new Map<string, Import>();
-  for (const image of images) {
-    const reference = 'from' in image ? `docker.io/${image.from}` : image.reference;
-    imports.set(reference, { image, reference, names: [...(imports.get(reference)?.names ?? []), image.as] });
-  }
-  return [...imports.values()];
+  const byArchive = groupedBy(images, (one) => ('from' in one ? `docker.io/${one.from}` : one.reference));
+  return [...byArchive].flatMap(([reference, same]) =>
+    same[0] ? { image: same[0], reference, names: same.map(({ as }) => as) } : [],
+  );
 }
 
 async function importInto(
