@@ -237,9 +237,8 @@ const shardSchema = object({
 const cleanupFailureSchema = object({
   what: z
     .enum(['faults', 'namespace', 'lab'])
-    .describe(
-      'faults: healing faults; namespace: removing holdfast from an attached cluster; lab: removing the lab',
-    ),
+    .describe("faults: healing faults; namespace: removing one of holdfast's; lab: removing the lab"),
+  namespace: z.string().optional().describe('the one that is left, unless it is holdfast'),
   reason: z.string(),
   run: z.string().optional().describe('in a merged result: ID of the run of the shard'),
 });

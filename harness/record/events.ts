@@ -313,8 +313,10 @@ export interface RunInterrupted {
 export interface CleanupFailed {
   readonly type: 'cleanup.failed';
   readonly atMs: number;
-  /** faults: healing them; namespace: removing `holdfast` from an attached cluster; lab: removing the lab. */
+  /** faults: healing them; namespace: removing one of holdfast's; lab: removing the lab. */
   readonly what: 'faults' | 'namespace' | 'lab';
+  /** The one that is left, unless it is `holdfast`. */
+  readonly namespace?: string | undefined;
   readonly reason: string;
 }
 

@@ -91,6 +91,9 @@ function nodeGraceOf(version: string): ClusterTimers {
 /** The end of probes that holdfast stopped had only this text. */
 const ORDERED = 'stopped by the harness';
 
+/** Only the reason of a failed cleanup named it. */
+const OWN_NAMESPACE = /\bholdfast-(?:watch|load)-[\da-f]{8}\b/;
+
 /** The former type of connections.ended. */
 const ENDED = 'vip.deaf';
 /** Of faults: the longest scenario of those versions that did not record it. */
@@ -110,6 +113,10 @@ export function upgradedEvent(event: JournalEvent): JournalEvent {
       return { ...event, probes: event.probes.map(upgradedProbe) };
     case 'probes.stopped':
       return Object.hasOwn(event, 'ordered') ? event : { ...event, ordered: event.reason === ORDERED };
+    case 'cleanup.failed':
+      return event.what === 'namespace'
+        ? { namespace: OWN_NAMESPACE.exec(event.reason)?.[0], ...event }
+        : event;
     case 'fault.prepared':
       return {
         ...(event.changes === undefined && { limitMs: FORMER_LIMIT_MS }),

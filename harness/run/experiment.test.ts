@@ -23,6 +23,7 @@ test('all cleanups run in reverse order, although the action and one of them fai
     atEnd({
       name: 'namespace',
       what: 'namespace',
+      namespace: 'holdfast-watch-1',
       work: () => Promise.reject(new HoldfastError('forbidden')),
     });
     atEnd({ name: 'faults', what: 'faults', work: () => Promise.resolve(done.push('faults')) });
@@ -30,7 +31,9 @@ test('all cleanups run in reverse order, although the action and one of them fai
   });
   expect(done).toEqual(['faults', 'lab']);
   expect([failure?.message, result.run.interrupted]).toEqual(['broken', 'broken']);
-  expect(result.cleanupFailures).toMatchObject([{ what: 'namespace', reason: 'forbidden' }]);
+  expect(result.cleanupFailures).toMatchObject([
+    { what: 'namespace', namespace: 'holdfast-watch-1', reason: 'forbidden' },
+  ]);
 });
 
 test('a signal is the failure, whatever it made the action throw', async () => {

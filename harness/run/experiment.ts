@@ -51,7 +51,7 @@ export interface Frame<Clock extends RunClock = RunClock> extends StartedRun {
   readonly atEnd: (cleanup: Cleanup) => void;
 }
 
-interface Cleanup {
+interface Cleanup extends Pick<CleanupFailed, 'namespace'> {
   readonly name: string;
   /** What is left if it fails. Absent: nothing. */
   readonly what?: CleanupFailed['what'];
@@ -121,13 +121,14 @@ export async function healAtEnd(
 
 function cleanUp({ phase, journal, clock }: Frame, cleanups: readonly Cleanup[]): Promise<void> {
   return phase('cleaning up', async (progress) => {
-    for (const { name, what, work } of cleanups) {
+    for (const { name, what, namespace, work } of cleanups) {
       await trackTask(progress, name, work).catch((thrown: unknown) => {
         if (what)
           ifPossible(journal).append({
             type: 'cleanup.failed',
             atMs: clock.now(),
             what,
+            namespace,
             reason: explainError(thrown),
           });
       });

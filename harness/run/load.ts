@@ -66,8 +66,8 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
     const problem = isCreated ? await namespace.remove().catch(asError) : undefined;
     cluster.close();
     if (problem === undefined) return;
-    const reason = `the namespace ${namespace.name} of --load is left: ${problem.message}`;
-    journal.append({ type: 'cleanup.failed', atMs: clock.now(), what: 'namespace', reason });
+    const left = { what: 'namespace', namespace: namespace.name, reason: problem.message } as const;
+    journal.append({ type: 'cleanup.failed', atMs: clock.now(), ...left });
   };
   try {
     await requireRights(cluster, '--load', work.stored > 0 ? [...RIGHTS, STORING] : RIGHTS);

@@ -106,8 +106,9 @@ async function record(context: Context): Promise<WatchOutcome> {
     } = subject;
     journal.append({ type: 'baseline', atMs: clock.now(), pace });
     for (const line of baselineLines([...definitions, ...inside.inPods], pace)) caller.note(line);
-    if (inside.isUsed)
-      atEnd({ name: 'removing the namespace', what: 'namespace', work: () => inside.remove() });
+    const { namespace } = inside;
+    if (namespace)
+      atEnd({ name: 'removing the namespace', what: 'namespace', namespace, work: () => inside.remove() });
     ended = await caller.scenario(folder.journal, clock, () => measure(context, journal, clock));
     if (ended.lost !== undefined) interrupt(ended.lost);
   });

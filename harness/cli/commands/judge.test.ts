@@ -206,6 +206,17 @@ describe('holdfast judge', () => {
     }
   });
 
+  it.each([
+    ['as a field', { namespace: 'holdfast-load-0a1b2c3d', reason: 'timeout' }],
+    ['only in the reason', { reason: 'the namespace holdfast-load-0a1b2c3d of --load is left: timeout' }],
+  ])('advises deleting the namespace that is left, if the journal has it %s', async (_, left) => {
+    const failed = { type: 'cleanup.failed', atMs: 60_000, what: 'namespace', ...left } as const;
+    const { text } = await judge(
+      runFolder({ 'journal.jsonl': journalOf(goodRun().toSpliced(-1, 0, failed)) }),
+    );
+    expect(text).toMatch(/^→ kubectl delete namespace holdfast-load-0a1b2c3d$/m);
+  });
+
   it('replaces the reports with --write', async () => {
     const reports = runFolder({ 'result.json': '{}' });
     const { text } = await judge(reports, '--write');

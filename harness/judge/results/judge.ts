@@ -163,8 +163,8 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
   const { run, events } = frame;
   const scenarios = markSuperseded(judged);
   const interrupted = whyEndedEarly(frame, judged);
-  const cleanupFailures = eventsOfType(events, 'cleanup.failed').map(({ what, reason }) => {
-    return { what, reason };
+  const cleanupFailures = eventsOfType(events, 'cleanup.failed').map(({ what, namespace, reason }) => {
+    return { what, namespace, reason };
   });
   return {
     schemaVersion: RESULT_SCHEMA_VERSION,

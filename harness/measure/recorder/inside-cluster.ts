@@ -75,8 +75,10 @@ export class InsideCluster {
     return writes ? new Ledger({ api, namespace, clock, isContinuous: true }) : undefined;
   }
 
-  get isUsed(): boolean {
-    return this.#parts.writes || this.#parts.pods !== undefined;
+  /** undefined if nothing is done on the cluster. */
+  get namespace(): string | undefined {
+    const { writes, pods, namespace } = this.#parts;
+    return writes || pods ? namespace.name : undefined;
   }
 
   /** Of the writes, if they are measured and limits judge the watch. */
@@ -87,7 +89,7 @@ export class InsideCluster {
   /** Resolves when everything runs. @throws HoldfastError; then something may have to be removed */
   async open(): Promise<void> {
     const { pods, namespace, image } = this.#parts;
-    if (!this.isUsed) return;
+    if (!this.namespace) return;
     await namespace.create();
     this.#missing = (await pods?.create(namespace.name, image)) ?? [];
   }
@@ -109,6 +111,6 @@ export class InsideCluster {
   /** Idempotent. */
   async remove(): Promise<void> {
     this.#parts.pods?.stop();
-    if (this.isUsed) await this.#parts.namespace.remove();
+    if (this.namespace) await this.#parts.namespace.remove();
   }
 }

@@ -181,13 +181,11 @@ export function relativeTime(atMs: number, scenario: ScenarioResult): string {
 }
 
 /** Each with the command that finishes the cleanup: "cleanup failed: removing the lab: … → holdfast down --cluster …" */
-export function cleanupFailureLines({ run, scenarios, cleanupFailures = [] }: RunResultFile): string[] {
-  // Beside the work of others, each measurement has a namespace of its own.
-  const namespace = scenarios.some(({ changes }) => changes) ? '-l holdfast.purpose=watch' : 'holdfast';
-  return cleanupFailures.map(({ what, reason, run: id = run.id }) => {
+export function cleanupFailureLines({ run, cleanupFailures = [] }: RunResultFile): string[] {
+  return cleanupFailures.map(({ what, namespace = 'holdfast', reason, run: id = run.id }) => {
     const remedies = {
       faults: ['healing the faults', 'holdfast heal'],
-      namespace: ['removing the namespace holdfast', `kubectl delete namespace ${namespace}`],
+      namespace: [`removing the namespace ${namespace}`, `kubectl delete namespace ${namespace}`],
       lab: ['removing the lab', `holdfast down --cluster ${id}`],
     } as const;
     const [task, next] = remedies[what];
