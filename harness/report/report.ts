@@ -23,6 +23,8 @@ export interface ScenarioReport {
   readonly tolerance: ToleranceRow;
   readonly trials: readonly Trial[];
   readonly chart: Chart;
+  /** Whether holdfast saw which hosts held the VIP. Behind a load balancer, none does. */
+  readonly isVipMonitored: boolean;
   /** What the programs of the cluster logged. Absent if it passed. */
   readonly logs?: LogsCollected | undefined;
   /** Without `logs`: of the files that holdfast copies from the hosts at the end of the run. */

@@ -130,6 +130,7 @@ export class ReportBuilder {
       tolerance: toleranceRow(record, result),
       trials: trialsOf(record, result),
       chart: chartOf(record, result.checks),
+      isVipMonitored: record.events.some(({ type }) => type === 'vip.address'),
       logs: record.logs,
     });
   }

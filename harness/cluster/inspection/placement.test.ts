@@ -9,7 +9,7 @@ const NODES = [
 const anyOf = (...requirements: readonly string[]) => {
   const nodeSelectorTerms = requirements
     .map((text) => text.split(' '))
-    .map(([key, operator, ...values]) => ({ matchExpressions: [{ key, operator, values }] }));
+    .map(([key = '', operator = '', ...values]) => ({ matchExpressions: [{ key, operator, values }] }));
   return {
     affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
   };

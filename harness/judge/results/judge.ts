@@ -190,7 +190,7 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
       timers: runTimers(run.topology, latestInstances(events)),
       unknown: run.topology.cluster.unknown,
     }),
-    design: judged.some(({ watched }) => watched)
+    design: eventsOfType(events, 'scenario.started').some(({ changedByOthers }) => changedByOthers)
       ? undefined
       : designResult(run.topology, latestInstances(events)),
     ...(run.change && { change: changeResult(run.change, scenarios) }),

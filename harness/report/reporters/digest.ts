@@ -30,9 +30,9 @@ export function nameOf(scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'at
   return `${name}${iteration > 1 ? ` (${iteration})` : ''}${attempt > 1 ? `, attempt ${attempt}` : ''}`;
 }
 
-/** The changes of others are only shown, unless there are limits. */
-export function isJudged({ changes, checks }: ScenarioResult): boolean {
-  return !changes || checks.some(({ name }) => name === 'limits-kept');
+/** Without promises or limits, all that is checked is that the measurement came to its end. */
+export function isJudged({ checks }: ScenarioResult): boolean {
+  return checks.some(({ name }) => name !== 'scenario-completed');
 }
 
 /** The verdict, and whether a later attempt replaced it. */

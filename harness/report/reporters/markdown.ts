@@ -5,7 +5,8 @@ import { count } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';
 import { escapeHtml } from './html/markup.ts';
 import { type Block, isEmpty, plain, type Section, type Text } from './sections/blocks.ts';
-import { sectionsOf, toleranceTable } from './sections/run.ts';
+import { toleranceTable } from './sections/faults.ts';
+import { sectionsOf } from './sections/run.ts';
 
 /** GitHub's limit for a comment is 65 536; some of our characters count as more than one. */
 const CHARACTERS_MAX = 60_000;

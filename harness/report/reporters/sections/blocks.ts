@@ -94,6 +94,14 @@ export interface ReportSections {
   readonly run: readonly Section[];
 }
 
+/** What depends on whose actions a report is about. */
+export interface Opening extends Pick<ReportSections, 'verdict' | 'headline' | 'summary' | 'brief'> {
+  readonly about?: readonly Text[];
+  /** Of random choices. */
+  readonly seed?: string;
+  readonly appendices?: readonly Section[];
+}
+
 export function verdictMark(verdict: ReportSections['verdict']): MarkedText {
   return verdict === 'watched' ? { text: verdict } : { text: verdict, badge: verdict };
 }

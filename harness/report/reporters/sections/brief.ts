@@ -10,24 +10,13 @@ import { type Block, code, paragraph, section, type Text } from './blocks.ts';
 import { bystanderFacts } from './bystanders.ts';
 import { changeSection } from './change.ts';
 import { survivalLines } from './survival.ts';
-import { watchedBlocks } from './watched.ts';
 
 const SHOWN_MAX = 5;
 /** Of lines that are long. */
-const FEW = 3;
+export const FEW = 3;
 
-export function briefOf(report: RunReport, watched: ScenarioResult | undefined): readonly Block[] {
+export function briefOf(report: RunReport): readonly Block[] {
   const { result, scenarios, topology } = report;
-  const common = [bystanderFacts(result.scenarios.filter(counts)), ...howItEnded(report)];
-  if (watched) {
-    const others = watched.checks.filter(({ name, verdict }) => verdict !== 'pass' && name !== 'limits-kept');
-    const remarks = [...others.map(({ explanation }) => explanation), ...watched.findings];
-    return [
-      ...watchedBlocks(watched, FEW).filter(({ kind }) => kind !== 'table'),
-      ...common,
-      shortList(remarks.map((one) => [one])),
-    ];
-  }
   const untried = untriedOf(result.design ?? [], topology, scenarios).map(({ loss }) => loss);
   return [
     changeSection(result),
@@ -35,7 +24,8 @@ export function briefOf(report: RunReport, watched: ScenarioResult | undefined):
     paragraph(
       ...(untried.length > 0 ? [`Known weakness, not tried: no API after ${untried.join(' or ')}.`] : []),
     ),
-    ...common,
+    bystanderFacts(result.scenarios.filter(counts)),
+    ...howItEnded(report),
     ...whatWentWrong(result),
     paragraph(...sinceLastTime(nightOf(result), report.earlier).texts),
     paragraph(nextStep(result, topology.cluster.isLab)),
@@ -59,7 +49,7 @@ export function howItEnded({ result, plan }: RunReport): Block[] {
 }
 
 /** The first few lines. */
-function shortList(items: readonly (readonly Text[])[], most = SHOWN_MAX): Block {
+export function shortList(items: readonly (readonly Text[])[], most = SHOWN_MAX): Block {
   const rest = items.length - most;
   return {
     kind: 'list',

@@ -53,7 +53,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
       nameOf(result),
       paragraph(result.hypothesis),
       { kind: 'figure', title: 'Sequence diagram', chart, diagram: sequenceDiagram(scenario) },
-      facts(...(isAlone ? [] : [...mainFacts(result), notJudged]), ...moreFacts(result), [
+      facts(...(isAlone ? [] : [...mainFacts(scenario), notJudged]), ...moreFacts(result), [
         'Beside outages',
         ...(result.changes ? [] : (result.conditions ?? []).map(conditionText)),
       ]),
@@ -72,7 +72,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
       appendix('What the design promises', expectationTable(result)),
       appendix('Limits and outages, phase by phase', promiseTable(result)),
       appendix('Availability and latency', probeTable(result)),
-      appendix('Outages', ...outages(result)),
+      appendix('Outages', ...outages(scenario)),
     ),
     marks: [
       ...(isJudged(result) ? [{ text: verdictText(result), badge: result.verdict }] : []),
@@ -90,11 +90,11 @@ export function linkTo(result: ScenarioResult): Text {
 }
 
 /** The fault, its impact on API clients, and the takeover. */
-export function mainFacts(result: ScenarioResult): string[][] {
+export function mainFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
   return [
     ['Fault', faultSummary(result)],
     ['Impact on API clients', apiImpact(result) ?? 'not measured'],
-    ['VIP takeover', takeoverSummary(result)],
+    ['VIP takeover', isVipMonitored ? takeoverSummary(result) : 'not measured'],
   ];
 }
 
@@ -226,17 +226,17 @@ function servers({ answeredBy = {} }: Pick<ProbeResult, 'answeredBy'>): string {
   return hosts.join(', ') || '–';
 }
 
-function outages(result: ScenarioResult): Block[] {
-  const { outages, vip, watched } = result;
+function outages({ result, isVipMonitored }: ScenarioReport): Block[] {
+  const { outages, vip } = result;
   const adverts = Object.entries(vip.adverts ?? {}).map(([host, number]) => `${number} from ${host}`);
   return [
     paragraph(
       outages.length === 0 ? 'No probe saw an outage.' : `The probes saw ${count(outages.length, 'outage')}.`,
-      ...(watched
-        ? []
-        : [
+      ...(isVipMonitored
+        ? [
             `The VIP had no holder for ${readableTime(vip.noHolderMs)} and more than one for ${readableTime(vip.dualHolderMs)}.`,
-          ]),
+          ]
+        : []),
       ...(vip.staleArpMs === undefined
         ? []
         : [

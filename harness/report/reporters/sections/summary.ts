@@ -21,7 +21,7 @@ export function summaryOfMany(scenarios: readonly ScenarioReport[]): Block {
   return facts(
     ['Faults', `${faults.length} injected`, [...new Set(faults.map(({ kind }) => kind))].join(', ')],
     ['Worst impact on API clients', ...worstImpact(scenarios)],
-    ['Slowest VIP takeover', ...slowestTakeover(results)],
+    ['Slowest VIP takeover', ...slowestTakeover(scenarios)],
     [
       'Verdict',
       failed > 0
@@ -92,8 +92,9 @@ function expectedOf(
   return (promise && promiseCell(promise).note) ?? 'unknown';
 }
 
-function slowestTakeover(results: readonly ScenarioResult[]): string[] {
-  const takeovers = results.flatMap((result) => {
+function slowestTakeover(scenarios: readonly ScenarioReport[]): string[] {
+  if (!scenarios.some(({ isVipMonitored }) => isVipMonitored)) return ['not measured'];
+  const takeovers = scenarios.flatMap(({ result }) => {
     const takeover = takeoverOf(result);
     return takeover ? [{ name: nameOf(result), ...takeover }] : [];
   });

@@ -1,13 +1,17 @@
-// The first lines about a cluster that others changed while holdfast measured it: how long clients were without it.
+// The opening of a report about a cluster that others changed while holdfast measured it: how long clients were without it.
 import { outageLimitMs } from '../../../judge/limits.ts';
 import type { ProbeResult, ScenarioResult } from '../../../judge/result.ts';
 import type { Condition } from '../../../judge/outage-schema.ts';
 import { circumstancesOf, noteAt } from '../../../judge/results/changes.ts';
 import { APISERVER } from '../../../record/cluster-changes.ts';
 import { count, readableBounds, readableTime, utcTime } from '../../../util/text.ts';
+import type { RunReport } from '../../report.ts';
 import { changeText } from '../change-text.ts';
-import { apiImpact, apiProbes, isRagged, stretchText, writesSummary } from '../digest.ts';
-import { type Block, type CostRow, facts } from './blocks.ts';
+import { apiImpact, apiProbes, isJudged, isRagged, stretchText, writesSummary } from '../digest.ts';
+import { type Block, type CostRow, facts, type Opening } from './blocks.ts';
+import { FEW, howItEnded, shortList } from './brief.ts';
+import { bystanderFacts } from './bystanders.ts';
+import { findings, PROBE_NAMES } from './findings.ts';
 import { type Interruption, interruptions, isDeciding } from './interruptions.ts';
 import { notedSteps } from './steps.ts';
 import { PICTURED_MAX } from './survival.ts';
@@ -18,7 +22,28 @@ const SHOWN_MAX = 10;
 /** Longer watches need the date of each outage. */
 const DAY_MS = 24 * 3_600_000;
 
-export function watchedBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
+/** undefined if only holdfast acted on the cluster. @param shared the findings that all scenarios have */
+export function openingOfChanges(report: RunReport, shared: readonly string[]): Opening | undefined {
+  const { scenarios, run, verdict } = report.result;
+  const result = scenarios.find(({ changes }) => changes);
+  if (!result) return undefined;
+  const { exitCode = 0 } = result.command ?? {};
+  const common = [bystanderFacts([result]), ...howItEnded(report)];
+  const others = result.checks.filter((one) => one.verdict !== 'pass' && one.name !== 'limits-kept');
+  const remarks = [...others.map(({ explanation }) => explanation), ...result.findings];
+  return {
+    verdict: !isJudged(result) || (exitCode !== 0 && verdict === 'pass') ? 'watched' : verdict,
+    headline: `${run.topology}${exitCode === 0 ? '' : `; the command failed with exit code ${exitCode}`}`,
+    brief: [
+      ...outageBlocks(result, FEW).filter(({ kind }) => kind !== 'table'),
+      ...common,
+      shortList(remarks.map((one) => [one])),
+    ],
+    summary: [costs(result), ...outageBlocks(result), ...common, ...findings([result], shared), PROBE_NAMES],
+  };
+}
+
+function outageBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
   const all = interruptions(result);
   const longest = byWeight(all, result).slice(0, most);
   const lines = all
@@ -61,7 +86,7 @@ function inWords(outage: Interruption, result: ScenarioResult): string {
 }
 
 /** The longest outages, each beside the limit for its series. */
-export function watchedCosts(result: ScenarioResult): Block {
+function costs(result: ScenarioResult): Block {
   const given = result.checks.find(({ name }) => name === 'limits-kept')?.limit ?? '';
   const limits = given.split('; ').filter((text) => /^\S+ outage \S+$/.test(text));
   const promiseFor = (series: Pick<ProbeResult, 'name' | 'capability'> | undefined): CostRow['promise'] => {
