@@ -1,6 +1,6 @@
 // npm run bench:lint: how long `holdfast lint --cluster` takes on the test cluster, and with 500 nodes whose kubelets never answer.
 import { runLabProgram } from '../fixtures/lab-program.ts';
-import type { Lab } from '../harness/hosts/provider.ts';
+import type { Testbed } from '../harness/hosts/provider.ts';
 import { HoldfastError } from '../harness/util/errors.ts';
 import { makeForeignCluster } from '../test/clusters/foreign-cluster.ts';
 import { User } from '../test/distributions/as-a-user.ts';
@@ -19,7 +19,7 @@ async function secondsOf(user: User): Promise<number> {
   return (performance.now() - fromMs) / 1000;
 }
 
-async function compare(lab: Lab, user: User): Promise<string> {
+async function compare(lab: Testbed, user: User): Promise<string> {
   const few = await secondsOf(user);
   await runScript(lab, 'worker-2', 'drop INPUT -p tcp --dport 9');
   await runScript(lab, 'cp-a', ADD_NODES);

@@ -9,7 +9,7 @@ import { DEFAULT_PROFILE } from '../harness/lab/images/profiles/index.ts';
 import { providerKind } from '../harness/lab/providers/providers.ts';
 import { create } from '../harness/run/labs/create.ts';
 import { findIdleCluster } from '../harness/run/labs/idle-cluster.ts';
-import { claimLab } from '../harness/run/labs/lab-leases.ts';
+import { claimTestbed } from '../harness/run/labs/lab-leases.ts';
 import { prepareImages, withEngine } from '../harness/run/labs/prepare-images.ts';
 import type { Progress } from '../harness/util/terminal-progress.ts';
 import { localHost } from '../test/support/probes/local-host.ts';
@@ -59,7 +59,7 @@ async function besideCluster<T>(
   const idle = await findIdleCluster(provider, topology, DEFAULT_PROFILE.name);
   if (idle) {
     progress.note(`using the cluster of run ${idle.descriptor.runId}, which stays up`);
-    await claimLab(idle.descriptor.runId);
+    await claimTestbed(idle.descriptor.runId);
     return onObserver(idle.observer, work);
   }
   return withNewCluster(provider, { progress, signal }, work);

@@ -31,7 +31,7 @@ export default scenario({
     const victim = (await logapi.pods()).find(
       ({ node, ready, deleting }) => node === node1 && ready && !deleting,
     );
-    await cluster.lab
+    await cluster.testbed
       .host(node1)
       .run(['sh', '-euc', killMainProcessOf(victim?.name ?? '')], { timeoutMs: 10_000 });
     note(`killed the container of pod ${victim?.name ?? '(none found)'} on ${node1}`);

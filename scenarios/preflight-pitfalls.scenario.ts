@@ -14,7 +14,7 @@ export default scenario({
   async body({ cluster, demand, hosts, observe }) {
     const [master = ''] = await hosts('standby');
     await observe(1_000);
-    for (const { what, check, errors } of await reproducePreflightErrors(cluster.lab.host(master))) {
+    for (const { what, check, errors } of await reproducePreflightErrors(cluster.testbed.host(master))) {
       const says = (moment: keyof typeof errors, wanted: boolean): (() => Promise<string | undefined>) => {
         const found = errors[moment].includes(check);
         return () =>

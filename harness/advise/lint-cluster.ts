@@ -5,7 +5,7 @@ import { Coverage } from '../cluster/inspection/coverage.ts';
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
 import { readWebhooks } from '../cluster/inspection/webhooks.ts';
 import { surveyCluster } from '../cluster/survey/survey.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { lossesOf } from '../judge/defects/losses.ts';
 import { knownFrom } from '../judge/lint/known.ts';
 import { dayOf, lintCertificates } from '../judge/lint/lint-certificates.ts';
@@ -64,42 +64,42 @@ function firstLine(thrown: unknown): string {
 }
 
 /** A lab or an attached cluster, whose hosts holdfast reaches. */
-export async function lintCluster(stored: Lab): Promise<LintReport> {
+export async function lintCluster(stored: Testbed): Promise<LintReport> {
   const missed: string[] = [];
-  const lab = await withPresentSettings(stored).catch((thrown: unknown) => {
+  const testbed = await withPresentSettings(stored).catch((thrown: unknown) => {
     missed.push(`whether timers and etcd servers have changed since they were stored: ${firstLine(thrown)}`);
     return stored;
   });
-  const report = await lintLab(lab);
+  const report = await lintTestbed(testbed);
   return { ...report, notChecked: [...report.notChecked, ...missed] };
 }
 
 /** Settings can change after attach. The stored list of programs is kept, to detect those that have stopped. */
-async function withPresentSettings(lab: Lab): Promise<Lab> {
-  const { descriptor } = lab;
+async function withPresentSettings(testbed: Testbed): Promise<Testbed> {
+  const { descriptor } = testbed;
   const { cluster: stored } = descriptor.topology;
-  const { timers, etcd, vip, balancer } = await surveyCluster(lab);
+  const { timers, etcd, vip, balancer } = await surveyCluster(testbed);
   const cluster = {
     ...{ ...stored, timers, etcd: { ...stored.etcd, servers: etcd.servers } },
     vip: { ...stored.vip, ...(vip.lease && { lease: vip.lease }) },
     ...(balancer && { balancer }),
   };
-  return { ...lab, descriptor: { ...descriptor, topology: { ...descriptor.topology, cluster } } };
+  return { ...testbed, descriptor: { ...descriptor, topology: { ...descriptor.topology, cluster } } };
 }
 
-async function lintLab(lab: Lab): Promise<LintReport> {
-  const { topology } = lab.descriptor;
+async function lintTestbed(testbed: Testbed): Promise<LintReport> {
+  const { topology } = testbed.descriptor;
   const lease = topology.cluster.vip.lease;
   const inspection = (coverage: Coverage): Promise<Inspection> =>
-    withCluster(lab, (cluster) => findDefects(cluster, coverage));
+    withCluster(testbed, (cluster) => findDefects(cluster, coverage));
   return inspect(topology.name, inspection, {
     design: () =>
       Promise.resolve({ checked: count(topology.hosts.length, 'host'), findings: lintTopology(topology) }),
     certificates: async () => {
-      const read = await Promise.allSettled(lab.hosts.map(certificatesOn));
+      const read = await Promise.allSettled(testbed.hosts.map(certificatesOn));
       const missed = read.flatMap((result, index) =>
         result.status === 'rejected'
-          ? [`certificates of ${lab.hosts[index]?.name ?? ''}: ${firstLine(result.reason)}`]
+          ? [`certificates of ${testbed.hosts[index]?.name ?? ''}: ${firstLine(result.reason)}`]
           : [],
       );
       return {
@@ -107,10 +107,10 @@ async function lintLab(lab: Lab): Promise<LintReport> {
         missed,
       };
     },
-    ...(hostsWithRole(topology, 'etcd').length > 0 && { etcd: () => lintMembers(lab) }),
-    webhooks: () => withCluster(lab, (cluster) => lintApiWebhooks(cluster.patient)),
+    ...(hostsWithRole(topology, 'etcd').length > 0 && { etcd: () => lintMembers(testbed) }),
+    webhooks: () => withCluster(testbed, (cluster) => lintApiWebhooks(cluster.patient)),
     workloads: () =>
-      withCluster(lab, async (cluster) => lintWorkloads(cluster.patient, await failoverMsOf(cluster))),
+      withCluster(testbed, async (cluster) => lintWorkloads(cluster.patient, await failoverMsOf(cluster))),
     ...(lease &&
       !lease.isGuess && {
         'kube-vip': () =>
@@ -125,7 +125,7 @@ async function lintLab(lab: Lab): Promise<LintReport> {
     }),
     ...(hasVrrp(topology) && {
       keepalived: () =>
-        withCluster(lab, async (cluster) => {
+        withCluster(testbed, async (cluster) => {
           const instances = await cluster.vrrpInstances();
           const file = keepalivedConf(topology);
           return {
@@ -143,8 +143,8 @@ async function failoverMsOf(cluster: Cluster): Promise<number | undefined> {
   return Math.max(0, ...losses.map(({ withinMs = 0 }) => withinMs)) || undefined;
 }
 
-async function lintMembers(lab: Lab): Promise<Part> {
-  const state = await readEtcdState(lab);
+async function lintMembers(testbed: Testbed): Promise<Part> {
+  const state = await readEtcdState(testbed);
   if (state.members.length === 0) throw new EnvironmentError('no member answers');
   return { checked: describeEtcd(state.members), findings: lintEtcd(state) };
 }

@@ -21,7 +21,7 @@ import type { Plan } from '../model/topology/topology.ts';
 import { electMaster } from '../model/vrrp.ts';
 import type { ChangeTried } from '../record/change-tried.ts';
 import type { FaultEffect } from '../record/events.ts';
-import { findLabs, pickCluster, withCluster, withLab } from '../run/labs/labs.ts';
+import { findTestbeds, pickCluster, withCluster, withTestbed } from '../run/labs/labs.ts';
 import { locateFaults } from '../run/scenario-preview.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { type DeclaredFaults, describeTarget } from '../scenario/declared-faults.ts';
@@ -57,9 +57,9 @@ export function designOf(topology: Plan): Design {
 
 /** Of a lab or an attached cluster, with its current keepalived.conf files. */
 export async function designOfCluster(name: string, note: (text: string) => void): Promise<Design> {
-  return withLab(pickCluster(await findLabs(note), name), async (lab) => ({
-    topology: lab.descriptor.topology,
-    instances: await withCluster(lab, (cluster) => cluster.vrrpInstances()),
+  return withTestbed(pickCluster(await findTestbeds(note), name), async (testbed) => ({
+    topology: testbed.descriptor.topology,
+    instances: await withCluster(testbed, (cluster) => cluster.vrrpInstances()),
   }));
 }
 

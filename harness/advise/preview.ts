@@ -4,7 +4,7 @@ import type { Defect } from '../model/finding.ts';
 import type { Design } from '../model/topology/settings.ts';
 import { withDefaults, type Caller } from '../run/caller.ts';
 import { withDefects } from '../run/defects.ts';
-import { findLabs, withCluster, withLab } from '../run/labs/labs.ts';
+import { findTestbeds, withCluster, withTestbed } from '../run/labs/labs.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
 import type { RunRequest } from '../run/options/options.ts';
 import {
@@ -54,18 +54,18 @@ export async function preview(request: RunRequest = {}, hooks: Caller = {}): Pro
 }
 
 async function previewLive(request: CompleteRequest, note: (text: string) => void): Promise<RunPreview> {
-  const found = (await findLabs(note)).find(
+  const found = (await findTestbeds(note)).find(
     ({ descriptor: { provider, topology } }) =>
       provider === request.providerName && topology.name === request.topology.name,
   );
   if (!found) return previewDesign(request, 'no cluster with this topology is running');
   const { descriptor } = found;
   const roles = `resolved on the running cluster (${descriptor.runId}); they are resolved again during the run`;
-  return withLab(found, (lab) =>
-    withCluster(lab, async (cluster) => {
-      const clusterRecord = { ...descriptor, topology: await withDefects(lab, note) };
+  return withTestbed(found, (testbed) =>
+    withCluster(testbed, async (cluster) => {
+      const clusterRecord = { ...descriptor, topology: await withDefects(testbed, note) };
       const design = { topology: clusterRecord.topology, instances: await cluster.vrrpInstances() };
-      return previewOn(request, { clusterRecord, who: cluster, lab, design }, roles);
+      return previewOn(request, { clusterRecord, who: cluster, testbed, design }, roles);
     }),
   );
 }
@@ -86,7 +86,7 @@ async function previewOn(
   {
     design,
     ...on
-  }: Pick<PreviewRequest, 'clusterRecord' | 'who' | 'lab'> & { readonly design: Design | undefined },
+  }: Pick<PreviewRequest, 'clusterRecord' | 'who' | 'testbed'> & { readonly design: Design | undefined },
   roles: string,
 ): Promise<RunPreview> {
   const { scenarios, safety, seed, durationMs, selection, limits, load } = request;
@@ -96,7 +96,7 @@ async function previewOn(
   }
   requireHosts(previews);
   const possible = scenarios.filter((_, index) => previews[index]?.unavailable === undefined);
-  const place = { labs: await countLabs(request), isRunning: on.lab !== undefined };
+  const place = { labs: await countLabs(request), isRunning: on.testbed !== undefined };
   const duration = await durationOfRun({ ...request, scenarios: possible }, place);
   const { provider, topology } = on.clusterRecord;
   const worst = design && (await worstOutage(design, possible));

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import type * as k8s from '@kubernetes/client-node';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../hosts/host.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { call, findAt, listAt, listNodes, listPods, sendTo, unless } from '../kube/calls.ts';
 import { type Api, type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from '../kube/client.ts';
 import { controlPlanePods, type PodStates } from '../model/control-plane-pods.ts';
@@ -65,7 +65,9 @@ export interface Replicas {
 }
 
 export class Cluster {
-  readonly lab: Lab;
+  readonly testbed: Testbed;
+  /** The same, for scenario files that use this name, and for the steps that build a lab. */
+  readonly lab: Testbed;
   readonly topology: Description;
   readonly credentials: KubeCredentials;
   readonly #release: ReleaseFacts;
@@ -73,9 +75,10 @@ export class Cluster {
   readonly clients: readonly { readonly host: string; readonly client: KubeClient }[];
   #hostnames: Readonly<Record<string, string>> | undefined;
 
-  private constructor(lab: Lab, credentials: KubeCredentials) {
-    this.lab = lab;
-    this.topology = lab.descriptor.topology;
+  private constructor(testbed: Testbed, credentials: KubeCredentials) {
+    this.testbed = testbed;
+    this.lab = testbed;
+    this.topology = testbed.descriptor.topology;
     this.credentials = credentials;
     this.#release = releaseOf(this.topology);
     this.clients = this.masters.map((host) => ({
@@ -85,13 +88,15 @@ export class Cluster {
   }
 
   /** Connects to a running cluster; one reachable master is enough. */
-  static async attach(lab: Lab): Promise<Cluster> {
-    const masters = hostsWithRole(lab.descriptor.topology, 'master').map((plan) => lab.host(plan.name));
-    return new Cluster(lab, await readAnyCredentials(masters));
+  static async attach(testbed: Testbed): Promise<Cluster> {
+    const masters = hostsWithRole(testbed.descriptor.topology, 'master').map((plan) =>
+      testbed.host(plan.name),
+    );
+    return new Cluster(testbed, await readAnyCredentials(masters));
   }
 
   get masters(): readonly Host[] {
-    return hostsWithRole(this.topology, 'master').map((plan) => this.lab.host(plan.name));
+    return hostsWithRole(this.topology, 'master').map((plan) => this.testbed.host(plan.name));
   }
 
   async vipHolders(signal?: AbortSignal): Promise<readonly string[]> {
@@ -137,7 +142,7 @@ export class Cluster {
   async nodesWithoutLogapi(nodePort = LOGAPI_NODE_PORT): Promise<readonly string[]> {
     const nodes = hostsWithRole(this.topology, 'node');
     const argv = ['sh', '-c', ASK_LOGAPI, 'sh', String(nodePort), ...nodes.map(({ address }) => address)];
-    const { stdout } = await this.lab.observer.run(argv, { timeoutMs: 20_000 });
+    const { stdout } = await this.testbed.observer.run(argv, { timeoutMs: 20_000 });
     return nodes.filter(({ address }) => stdout.split('\n').includes(address)).map(({ name }) => name);
   }
 
@@ -146,7 +151,7 @@ export class Cluster {
     const url = `${endpointUrl(this.topology)}${this.#release.readyPath}`;
     // If the endpoint requires authentication, HTTP 401 or 403 also proves that the API answers.
     const how = isHealthSecret(this.topology) ? '-sSk' : '-fsSk';
-    const { exitCode, stderr } = await this.lab.observer.run(['curl', how, '-m', '2', url], {
+    const { exitCode, stderr } = await this.testbed.observer.run(['curl', how, '-m', '2', url], {
       acceptExitCodes: [0, 7, 22, 28, 35, 52, 56],
       timeoutMs: 10_000,
     });
@@ -192,12 +197,12 @@ export class Cluster {
 
   /** Endpoints of healthy etcd members. */
   etcdHealthy(): Promise<readonly string[]> {
-    return healthyEtcdEndpoints(this.lab);
+    return healthyEtcdEndpoints(this.testbed);
   }
 
   /** The host of etcd's leader, if there is one. */
   etcdLeader(): Promise<string | undefined> {
-    return etcdLeaderOf(this.lab);
+    return etcdLeaderOf(this.testbed);
   }
 
   /** The master that holds a leader-election lease. */
@@ -296,7 +301,7 @@ export class Cluster {
 
   /** Direct, because the VIP is under test, and through the observer, because this machine cannot reach a lab's network. */
   #clientOf({ address }: Host, limit?: { readonly timeoutMs: number }): KubeClient {
-    const way = { from: this.lab.observer, serverName: serverNameOf(this.topology), ...limit };
+    const way = { from: this.testbed.observer, serverName: serverNameOf(this.topology), ...limit };
     return clientOn({ address, port: this.topology.cluster.apiPort }, this.credentials, way);
   }
 

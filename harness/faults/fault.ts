@@ -1,6 +1,6 @@
 // A fault changes hosts, proves that it did, and can be healed. Everything is identified by name, so that another process can
 // heal it.
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import type { Description } from '../model/description.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 
@@ -21,7 +21,7 @@ export interface FaultPlan {
 }
 
 export interface FaultCall extends FaultPlan {
-  readonly lab: Lab;
+  readonly testbed: Testbed;
   /** Part of the names of everything that the fault creates on hosts: lower-case letters, digits and dashes. */
   readonly id: string;
   /** After this time the fault is undone automatically, even if holdfast is no longer running. */

@@ -37,7 +37,7 @@ async function refusal(
   given: FaultParams = {},
   lab = fakeLab(topology),
 ): Promise<string | undefined> {
-  const call: FaultCall = { ...planOf(fault, topology, given), lab, limitMs: 1_000 };
+  const call: FaultCall = { ...planOf(fault, topology, given), testbed: lab, limitMs: 1_000 };
   return fault.unavailable?.(call);
 }
 
@@ -112,7 +112,9 @@ describe('a fault is unavailable', () => {
       const lab = fakeLab(STACKED);
       lab.host('worker-1').when('sh -c', { stdout });
       const plan = planOf(leaveCluster, STACKED, {}, 'worker-1');
-      return leaveCluster.unavailable?.({ ...plan, lab, limitMs: 1_000 }) ?? Promise.resolve(undefined);
+      return (
+        leaveCluster.unavailable?.({ ...plan, testbed: lab, limitMs: 1_000 }) ?? Promise.resolve(undefined)
+      );
     };
     expect(await call('/etc/kubernetes/kubelet.conf\n')).toBe('worker-1 has no /etc/kubernetes/kubelet.conf');
     expect(await call('')).toBeUndefined();
@@ -139,7 +141,7 @@ test('interface-down stops keepalived only on clusters that have it', () => {
 test('a frozen control-plane node is checked at the detected API port', async () => {
   const lab = fakeLab(STACKED);
   lab.observer.when('curl', { exitCode: 28, stdout: '000', stderr: '* Connected to 10.10.102.91' });
-  const evidence = await freeze.evidence({ ...planOf(freeze, STACKED, {}), lab, limitMs: 1_000 });
+  const evidence = await freeze.evidence({ ...planOf(freeze, STACKED, {}), testbed: lab, limitMs: 1_000 });
   expect(evidence.at(-1)).toMatchObject({ holds: true });
   expect(lab.observer.commands.at(-1)?.argv.at(-1)).toBe('https://10.10.102.91:8443/livez');
 });

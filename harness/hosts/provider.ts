@@ -1,15 +1,16 @@
-// Providers create and remove the hosts of a lab. They do not install Kubernetes.
+// Providers create and remove the hosts of a lab, or reach those that exist. They do not install Kubernetes.
 import type { Readable } from 'node:stream';
-import type { LabDescriptor } from '../model/description.ts';
+import type { TestbedDescriptor } from '../model/description.ts';
 import type { Plan } from '../model/topology/topology.ts';
 import type { ProgressListener } from '../util/progress.ts';
 import type { Host, Power } from './host.ts';
 
-export interface Lab {
-  readonly descriptor: LabDescriptor;
+/** The hosts of a lab or of an attached cluster, and how holdfast reaches them. */
+export interface Testbed {
+  readonly descriptor: TestbedDescriptor;
   /** The cluster's hosts, in the topology's order; the observer is not one of them. */
   readonly hosts: readonly Host[];
-  /** The host on the lab network from which probes run. */
+  /** The host from which probes run. */
   readonly observer: Host;
   host(name: string): Host;
   power(name: string): Power;
@@ -21,14 +22,14 @@ export interface Lab {
   /** The hosts booted from the disks of a finished cluster. */
   readonly isRestored?: true;
   /** Default: on the observer, in folders of root. */
-  readonly places?: LabPlaces;
+  readonly places?: TestbedPlaces;
   /** Closes open connections, which would keep this process running. */
   close?(): void;
 }
 
-/** Where holdfast keeps its own files for a lab. */
-export interface LabPlaces {
-  /** The folder with the records of the lab and its runs, and the host it is on. */
+/** Where holdfast keeps its own files for a testbed. */
+export interface TestbedPlaces {
+  /** The folder with the records of the testbed and its runs, and the host it is on. */
   readonly notes: { readonly host: Host; readonly folder: string };
   /** A folder on the observer for programs, writable without root. */
   readonly programs: string;
@@ -39,7 +40,7 @@ export interface LabPlaces {
  */
 export interface Watchdog {
   /**
-   * Resolves when the watchdog is running. It restores the hosts when the limit is reached, unless it is disarmed or the lab
+   * Resolves when the watchdog is running. It restores the hosts when the limit is reached, unless it is disarmed or the testbed
    * is removed before.
    * @param id lower-case letters, digits and dashes; unique
    */
@@ -96,13 +97,13 @@ export interface Provider {
   unavailable(): Promise<string | undefined>;
   /** Whether the hosts should be made from a box of holdfast's. Absent: no. */
   needsBox?(): Promise<boolean>;
-  provision(options: ProvisionOptions): Promise<Lab>;
+  provision(options: ProvisionOptions): Promise<Testbed>;
   /** Saves the disks of a finished cluster. Absent: not supported. */
-  save?(lab: Lab, name: string): Promise<void>;
-  attach(descriptor: LabDescriptor): Promise<Lab>;
-  /** All existing labs, including incomplete ones and those of other processes. */
-  list(): Promise<readonly LabDescriptor[]>;
-  /** Notes for the user about labs that `list` leaves out because their records are damaged. */
+  save?(testbed: Testbed, name: string): Promise<void>;
+  attach(descriptor: TestbedDescriptor): Promise<Testbed>;
+  /** All existing testbeds, including incomplete ones and those of other processes. */
+  list(): Promise<readonly TestbedDescriptor[]>;
+  /** Notes for the user about testbeds that `list` leaves out because their records are damaged. */
   unreadable?(): Promise<readonly string[]>;
   /** Removes the lab of a run, or all labs. Idempotent. @returns descriptions of what was removed */
   destroy(runId?: string): Promise<readonly string[]>;
@@ -110,8 +111,11 @@ export interface Provider {
 
 const NOTES_FOLDER = '/etc/holdfast';
 
-/** Where the records of a lab are kept. By default on its observer, so that they are removed with the lab. */
-export function labNotes({ places, observer }: Pick<Lab, 'places' | 'observer'>): LabPlaces['notes'] {
+/** Where the records of a testbed are kept. By default on its observer, so that they are removed with the testbed. */
+export function testbedNotes({
+  places,
+  observer,
+}: Pick<Testbed, 'places' | 'observer'>): TestbedPlaces['notes'] {
   return places?.notes ?? { host: observer, folder: NOTES_FOLDER };
 }
 

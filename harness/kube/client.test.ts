@@ -110,7 +110,7 @@ test('a request waits for a busy apiserver as long as that asks', async () => {
 
 test('an inspection gets its answer over connections that open too slowly for polling', async () => {
   const { cluster } = await clusterWithApi();
-  const { observer } = cluster.lab;
+  const { observer } = cluster.testbed;
   const dial = observer.dial.bind(observer);
   observer.dial = async (address, port) => {
     if (address === '127.0.0.1') await letTimePass(stretched(3_500));

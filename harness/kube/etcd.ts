@@ -1,5 +1,5 @@
 // Asks etcd through its JSON gateway. Each host asks its own member, so that certificate and key do not leave the host.
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { etcdShell, NEEDS_CURL } from '../model/etcd-shell.ts';
 import { asError, CommandError } from '../util/errors.ts';
 
@@ -14,13 +14,13 @@ export interface EtcdAnswer {
 
 /** Never rejects. @param path below /v3 */
 export async function askEtcd<Answer = unknown>(
-  lab: Lab,
+  testbed: Testbed,
   host: string,
   path: string,
   body = '{}',
 ): Promise<Partial<Answer> & EtcdAnswer> {
-  const script = `${NEEDS_CURL}\n${etcdShell(lab.descriptor.topology, host)}\netcd ${path} '${body}' || true`;
-  const answer = await lab
+  const script = `${NEEDS_CURL}\n${etcdShell(testbed.descriptor.topology, host)}\netcd ${path} '${body}' || true`;
+  const answer = await testbed
     .host(host)
     .run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })
     .then(
@@ -52,6 +52,6 @@ interface Alarms {
 }
 
 /** Of all members. */
-export function alarmsOn(lab: Lab, host: string): Promise<Alarms & EtcdAnswer> {
-  return askEtcd<Alarms>(lab, host, 'maintenance/alarm', '{"action": "GET"}');
+export function alarmsOn(testbed: Testbed, host: string): Promise<Alarms & EtcdAnswer> {
+  return askEtcd<Alarms>(testbed, host, 'maintenance/alarm', '{"action": "GET"}');
 }

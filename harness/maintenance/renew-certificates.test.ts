@@ -36,7 +36,7 @@ test.each([
       serials.served = '02';
       return { stdout };
     });
-  const renewal = renewCertificates({ lab, topology } as unknown as Cluster, NODE);
+  const renewal = renewCertificates({ testbed: lab, topology } as unknown as Cluster, NODE);
   await renewal.begin();
   const [evidence, restart] = await renewal.finish();
   expect(steps).toEqual(['renewed', 'restarted', 'served 01', 'served 02']);

@@ -22,8 +22,8 @@ const SERIALS = `${STORED}
 openssl s_client -connect "$1" < /dev/null 2> /dev/null | openssl x509 -noout -serial
 curl -fsSk -m 2 "https://$1/readyz" > /dev/null`;
 
-export function renewCertificates({ lab, topology }: Cluster, name: string): Operation {
-  const host = lab.host(name);
+export function renewCertificates({ testbed, topology }: Cluster, name: string): Operation {
+  const host = testbed.host(name);
   const address = `${host.address}:${topology.cluster.apiPort}`;
   // They read their certificates only when they start.
   const programs = [...CONTROL_PLANE, ...stackedEtcd(topology, name)];

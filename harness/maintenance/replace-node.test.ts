@@ -9,7 +9,7 @@ function clusterOf(name?: string): { readonly cluster: Cluster; readonly lab: Fa
   const { topology } = loadTopology(name);
   const request = (): Promise<object> => Promise.resolve({ status: 200, body: '{}' });
   const lab = fakeLab(topology);
-  return { lab, cluster: { lab, topology, request } as unknown as Cluster };
+  return { lab, cluster: { testbed: lab, topology, request } as unknown as Cluster };
 }
 
 test.each([

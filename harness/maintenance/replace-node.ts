@@ -38,8 +38,8 @@ const KUBECONFIGS = ['admin', 'kubelet', 'controller-manager', 'scheduler'];
 
 /** The host does it by itself, so it also finishes without holdfast. */
 export function replaceNode(cluster: Cluster, name: string): Operation {
-  const { lab, topology } = cluster;
-  const host = lab.host(name);
+  const { testbed, topology } = cluster;
+  const host = testbed.host(name);
   const job: HostJob = {
     host,
     name: 'replacement',

@@ -32,7 +32,7 @@ function clusterOf(answers: Answers): { readonly cluster: Cluster; readonly log:
     });
   }
   lab.host(MEMBERS[0] ?? '').files.set(SNAPSHOT, { content: Buffer.from('data'), mode: 0 });
-  return { cluster: { lab, topology } as unknown as Cluster, log };
+  return { cluster: { testbed: lab, topology } as unknown as Cluster, log };
 }
 
 test('every member gets the same snapshot, and none uses it before all are ready', async () => {
@@ -45,7 +45,7 @@ test('every member gets the same snapshot, and none uses it before all are ready
     ...MEMBERS.map((name) => `snapshot restore / on ${name}`),
     ...MEMBERS.map((name) => `mv member on ${name}`),
   ]);
-  const copy = await cluster.lab.host(MEMBERS[1] ?? '').download(SNAPSHOT);
+  const copy = await cluster.testbed.host(MEMBERS[1] ?? '').download(SNAPSHOT);
   expect(copy.toString()).toBe('data');
   expect((await restore.finish()).map(({ holds }) => holds)).toEqual([true, true]);
 });

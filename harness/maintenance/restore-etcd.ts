@@ -49,9 +49,9 @@ export interface EtcdSnapshot {
  * Saves the data of the first member on the hosts of all members. `clearEtcdSnapshot` removes it.
  * @throws EnvironmentError if it could not be restored; then the cluster is unchanged
  */
-export async function saveEtcd({ lab, topology }: Cluster): Promise<EtcdSnapshot> {
+export async function saveEtcd({ testbed, topology }: Cluster): Promise<EtcdSnapshot> {
   const plans = hostsWithRole(topology, 'etcd');
-  const hosts = plans.map(({ name }) => lab.host(name));
+  const hosts = plans.map(({ name }) => testbed.host(name));
   const [first, ...others] = hosts;
   if (!first) throw new EnvironmentError('no host of this cluster runs etcd');
   await Promise.all(hosts.map(copyPrograms));
@@ -87,9 +87,9 @@ async function copyPrograms(host: Host): Promise<void> {
 }
 
 /** Idempotent. The snapshot contains all Secrets of the cluster. */
-export async function clearEtcdSnapshot({ lab, topology }: Cluster): Promise<void> {
+export async function clearEtcdSnapshot({ testbed, topology }: Cluster): Promise<void> {
   const clear = (plan: HostPlan): Promise<unknown> =>
-    lab.host(plan.name).run(['rm', '-rf', FOLDER, restoredData(plan)]);
+    testbed.host(plan.name).run(['rm', '-rf', FOLDER, restoredData(plan)]);
   await Promise.all(hostsWithRole(topology, 'etcd').map(clear));
 }
 
@@ -98,7 +98,7 @@ export async function clearEtcdSnapshot({ lab, topology }: Cluster): Promise<voi
  * @param bump 0 shows what the advice of etcd prevents
  */
 export function restoreEtcd(
-  { lab, topology }: Cluster,
+  { testbed, topology }: Cluster,
   { revision, members }: EtcdSnapshot,
   bump = REVISION_BUMP,
 ): Operation {
@@ -113,12 +113,14 @@ export function restoreEtcd(
       // Members with data of different origin cannot form a cluster, so all have it ready before the first one uses it.
       await Promise.all(
         plans.map((plan) =>
-          lab.host(plan.name).run(['sh', '-euc', unpacking(plan, members, bump)], { timeoutMs: TIMEOUT_MS }),
+          testbed
+            .host(plan.name)
+            .run(['sh', '-euc', unpacking(plan, members, bump)], { timeoutMs: TIMEOUT_MS }),
         ),
       );
       const fromNs = process.hrtime.bigint();
       evidence = await Promise.all(
-        plans.map((plan) => replaceData(lab.host(plan.name), plan, revision, bump)),
+        plans.map((plan) => replaceData(testbed.host(plan.name), plan, revision, bump)),
       );
       return { fromNs, toNs: process.hrtime.bigint() };
     },

@@ -101,10 +101,10 @@ export async function outdatedMasters(
  * @throws EnvironmentError if there is no release to upgrade them to
  */
 export async function prepareUpgrade(cluster: Cluster): Promise<void> {
-  const { lab, topology } = cluster;
+  const { testbed, topology } = cluster;
   const { version, names } = await outdatedMasters(cluster);
   if (topology.upgrade) requireNext(version, topology.upgrade.to);
-  const hosts = names.map((name) => lab.host(name));
+  const hosts = names.map((name) => testbed.host(name));
   // The stages of a failed upgrade must not count for this one.
   const forget = ['sh', '-c', `systemctl reset-failed ${jobUnit(UPGRADE_JOB)} 2> /dev/null || true`];
   await Promise.all(hosts.map((host) => host.run(forget)));

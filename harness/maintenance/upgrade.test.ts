@@ -33,7 +33,11 @@ function upgrading(...looks: readonly string[]): Upgrading {
   host.when('tail', { stdout: 'static pod did not change\n' });
   void host.upload('/opt/holdfast/next/version', 'v1.34.3\n');
   const starts = (): number => host.commands.filter(({ argv }) => argv[0] === 'systemd-run').length;
-  return { lab, cluster: { lab, topology, masters: lab.hosts.slice(0, 3) } as unknown as Cluster, starts };
+  return {
+    lab,
+    cluster: { testbed: lab, topology, masters: lab.hosts.slice(0, 3) } as unknown as Cluster,
+    starts,
+  };
 }
 
 describe('the upgrade of the control-plane pods', () => {
@@ -79,10 +83,13 @@ describe('the upgrade of the control-plane pods', () => {
 describe('the upgrade of an attached cluster', () => {
   function attached(to: string): Upgrading {
     const { cluster, ...rest } = upgrading('');
-    const { lab, masters } = cluster;
+    const { testbed: lab, masters } = cluster;
     for (const host of rest.lab.hosts) host.when('sh -c', {});
     const upgrade = { to, kubeadm: 'install-kubeadm now', kubelet: 'install-kubelet now', flags: '--force' };
-    return { ...rest, cluster: { lab, masters, topology: { ...topology, upgrade } } as unknown as Cluster };
+    return {
+      ...rest,
+      cluster: { testbed: lab, masters, topology: { ...topology, upgrade } } as unknown as Cluster,
+    };
   }
 
   /** @returns what the script ran, on a host whose command installs this kubeadm in a cluster of that release */
@@ -129,6 +136,9 @@ it.each([
 ] as const)('a new kubelet restarts keepalived of %s: %s', (supervisor, restarts) => {
   const components = [{ host: 'cp-1', program: 'keepalived', supervisor }] as const;
   const found = { ...STACKED, cluster: { ...FOUND, vip: { by: 'keepalived' }, components } } as const;
-  const { effect } = upgradeKubelet({ lab: fakeLab(found), topology: found } as unknown as Cluster, 'cp-1');
+  const { effect } = upgradeKubelet(
+    { testbed: fakeLab(found), topology: found } as unknown as Cluster,
+    'cp-1',
+  );
   expect(effect.processesDown?.some(({ process }) => process === 'keepalived')).toBe(restarts);
 });

@@ -27,7 +27,7 @@ const BACK_TIMEOUT_MS = 120_000;
 const RESTARTS_WITHIN_S = 30;
 
 /** Its stage "refused": the apiserver or etcd refuses connections (curl's exit code 7). "settled": the new kubelet restarted nothing. */
-function upgradeJob({ lab, topology }: Cluster, name: string): HostJob {
+function upgradeJob({ testbed, topology }: Cluster, name: string): HostJob {
   const requests = [
     `curl -sk -m 1 https://127.0.0.1:${topology.cluster.apiPort}/livez`,
     ...stackedEtcd(topology, name).map(() => etcdCurl(topology, name, 'version', 1)),
@@ -36,7 +36,7 @@ function upgradeJob({ lab, topology }: Cluster, name: string): HostJob {
     `[ -z "$(find ${KUBELET_UPGRADED} -mmin +${RESTARTS_WITHIN_S / 60} 2> /dev/null)" ] || echo settled`,
     ...requests.map((request) => `${request} > /dev/null || [ $? != 7 ] || echo refused`),
   ].join('\n');
-  const place = { host: lab.host(name), name: UPGRADE_JOB, folder: UPGRADE_FOLDER };
+  const place = { host: testbed.host(name), name: UPGRADE_JOB, folder: UPGRADE_FOLDER };
   return { ...place, lastStage: KUBELET_UPGRADED, canResume: true, look };
 }
 
@@ -46,7 +46,7 @@ function upgradeJob({ lab, topology }: Cluster, name: string): HostJob {
  * @param meanwhile runs after the first of these pods has ended. If the host loses its power, the upgrade is continued afterwards
  */
 export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Promise<void>): Operation {
-  const { lab, topology } = cluster;
+  const { testbed, topology } = cluster;
   const job = upgradeJob(cluster, name);
   return {
     kind: 'kubeadm-upgrade',
@@ -58,7 +58,7 @@ export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Pr
       if (!names.includes(name))
         throw new HoldfastError(`${name} is newer than ${version}: upgrade ${names.join(', ')} first`);
       // No later run may take the lab for one of its former release.
-      if (topology.cluster.isLab) await removeMarker(lab);
+      if (topology.cluster.isLab) await removeMarker(testbed);
       await startJob(job);
       return untilStage(job, ['refused', PODS_UPGRADED]);
     },
@@ -101,7 +101,7 @@ async function apiserverVersion({ topology }: Cluster, host: Host): Promise<Evid
 }
 
 async function kubeletVersion(cluster: Cluster, name: string): Promise<Evidence> {
-  const wanted = await wantedVersion(cluster.lab.host(name));
+  const wanted = await wantedVersion(cluster.testbed.host(name));
   const holds = await reaches(`the version of ${name}`, async () => {
     const node = await call(cluster, ({ core }) => core.readNode({ name }));
     return node.status?.nodeInfo?.kubeletVersion === wanted;

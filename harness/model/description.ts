@@ -255,8 +255,8 @@ export const PROCESSES = [
 
 export type ProcessName = (typeof PROCESSES)[number];
 
-/** Everything another process needs to use a lab; plain JSON. */
-export interface LabDescriptor {
+/** Everything another process needs to use a testbed; plain JSON. */
+export interface TestbedDescriptor {
   readonly provider: string;
   readonly runId: string;
   /** 0: the topology's own addresses. Higher numbers shift them, so that labs do not collide. */

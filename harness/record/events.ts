@@ -1,6 +1,11 @@
 // The events of a run's journal, one JSON object per line. `atMs` is the time since the start of the run (harness/util/clock.ts).
 // Everything that holdfast reports is computed from these events.
-import type { ClusterDescription, Description, LabDescriptor, ProcessName } from '../model/description.ts';
+import type {
+  ClusterDescription,
+  Description,
+  TestbedDescriptor,
+  ProcessName,
+} from '../model/description.ts';
 import type { Answer } from '../model/inspection.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
 import type { ClockOrigin } from '../util/clock.ts';
@@ -57,11 +62,11 @@ export interface StepEvent {
   readonly error?: string;
 }
 
-export interface LabReady {
+export interface TestbedReady {
   readonly type: 'lab.ready';
   readonly atMs: number;
-  readonly descriptor: LabDescriptor;
-  /** Whether the lab existed before this run. */
+  readonly descriptor: TestbedDescriptor;
+  /** Whether the testbed existed before this run. */
   readonly reused: boolean;
 }
 
@@ -329,7 +334,7 @@ export interface RunFinished {
 export type JournalEvent =
   | RunStarted
   | StepEvent
-  | LabReady
+  | TestbedReady
   | ClusterSurveyed
   | ScenarioStarted
   | CommandRan

@@ -6,7 +6,7 @@ import {
   type ClusterTimers,
   type Description,
   hostsWithRole,
-  type LabDescriptor,
+  type TestbedDescriptor,
   type Supervisor,
 } from '../model/description.ts';
 import { DEFAULT_TIMERS_MS } from '../model/facts.ts';
@@ -30,7 +30,7 @@ interface FormerDescription extends Omit<
   readonly vip: ClusterDescription['vip'] & { readonly supervisor?: Supervisor };
 }
 
-export function upgradedLab(stored: LabDescriptor): LabDescriptor {
+export function upgradedTestbed(stored: TestbedDescriptor): TestbedDescriptor {
   return { ...stored, topology: upgradedDescription(stored.topology) };
 }
 
@@ -106,7 +106,7 @@ export function upgradedEvent(event: JournalEvent): JournalEvent {
     case 'run.started':
       return { ...event, topology: upgradedDescription(event.topology) };
     case 'lab.ready':
-      return { ...event, descriptor: upgradedLab(event.descriptor) };
+      return { ...event, descriptor: upgradedTestbed(event.descriptor) };
     case 'scenario.started':
       return 'watched' in event ? { ...event, changedByOthers: true } : event;
     case 'probes.started':

@@ -39,7 +39,7 @@ async function powerOff(lab: FakeLab, forMs: number, hooks: InjectCaller = {}): 
   const folder = makeJournalFolder(reports, '20261123-064501-9f3a');
   const order = {
     ...{
-      lab,
+      testbed: lab,
       fault: faultNamed('power-off'),
       targets: [MASTER1],
       params: {},

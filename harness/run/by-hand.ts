@@ -1,5 +1,5 @@
 // Performs a scenario with one fault without measuring it: recorded, injected, confirmed, active for its time, healed.
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import type { Evidence, JournalEvent, JournalWriter } from '../record/events.ts';
 import { readEvents } from '../record/journal.ts';
 import type { RunFolder } from '../record/run-folder.ts';
@@ -21,7 +21,7 @@ const COUNTDOWN_INTERVAL_MS = 1_000;
 export interface HandOrder extends OneFault {
   /** After this time the hosts undo the fault by themselves. */
   readonly limitMs: number;
-  readonly lab: Lab;
+  readonly testbed: Testbed;
   /** The Kubernetes version, or how the lab was built. */
   readonly profile: string;
   readonly safety: SafetyPolicy;
@@ -45,8 +45,8 @@ export interface InjectCaller extends Caller {
 }
 
 export async function injectByHand(order: HandOrder, caller: Required<InjectCaller>): Promise<HandOutcome> {
-  const { lab, folder, fault, seed, command, profile } = order;
-  const { topology, provider } = lab.descriptor;
+  const { testbed, folder, fault, seed, command, profile } = order;
+  const { topology, provider } = testbed.descriptor;
   const details = { seed, command, topology, profile, provider, plan: [] };
   const { failure, result } = await experiment({ folder, details, caller, isJournalOnly: true }, (frame) =>
     act(frame, order, caller),
@@ -63,7 +63,7 @@ export async function injectByHand(order: HandOrder, caller: Required<InjectCall
 }
 
 async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller>): Promise<void> {
-  const { lab, fault, targets, safety, limitMs } = order;
+  const { testbed, fault, targets, safety, limitMs } = order;
   const { journal, clock } = frame;
   const events: JournalEvent[] = [];
   const recorder: JournalWriter = {
@@ -74,7 +74,7 @@ async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller
   };
   const scenario = scenarioWith(order);
   const losesQuorum = scenario.losesQuorum === true;
-  const injections = new Injections(lab, recorder, clock, { policy: safety, losesQuorum });
+  const injections = new Injections(testbed, recorder, clock, { policy: safety, losesQuorum });
   const inject: Stage['inject'] = async (name) => {
     const known = (): Promise<readonly string[]> => Promise.resolve(targets);
     const wanted = await declaredInjection(scenario.faults, { name, chosen: undefined }, known);
@@ -83,9 +83,9 @@ async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller
     requireEffect(fault.name, events, caller);
     return injection;
   };
-  journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: true });
+  journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: testbed.descriptor, reused: true });
   // From memory, in case the journal is deleted meanwhile.
-  await healAtEnd(frame, lab, () => events);
+  await healAtEnd(frame, testbed, () => events);
   await scenario.body({ inject, observe: (forMs) => countDown(forMs, events, clock, caller) });
 }
 

@@ -1,7 +1,7 @@
 // Finds the hidden defects of a running cluster, through its API and on its hosts. Changes nothing.
 import type * as k8s from '@kubernetes/client-node';
 import { SERVICE_NAME } from '../cluster/survey/certified-name.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { answerCoverage } from '../judge/defects/answers.ts';
 import type { Inspected } from '../judge/defects/inspected.ts';
 import { defectsIn } from '../judge/defects/index.ts';
@@ -71,13 +71,13 @@ export async function findDefects(
   coverage: Coverage,
   mostWorkers = MOST_WORKERS,
 ): Promise<Inspection> {
-  const { topology, credentials, lab } = cluster;
+  const { topology, credentials, testbed } = cluster;
   const { apiPort: port, endpointName = topology.vip.address } = topology.cluster;
   const access: ApiserverAccess = {
     api: cluster.patient,
     apiservers: cluster.masters.map(({ name: host, address }) => ({ host, address, port })),
     endpointNames: [endpointName],
-    clientOf: (server, how) => clientOn(server, credentials, { from: lab.observer, ...how }),
+    clientOf: (server, how) => clientOn(server, credentials, { from: testbed.observer, ...how }),
   };
   const instances = await coverage.part('keepalived', () => cluster.vrrpInstances());
   const [throughApi, onHosts, holders] = await Promise.all([
@@ -107,7 +107,7 @@ export async function findDefects(
 }
 
 async function inspectHosts(
-  { lab, topology }: Cluster,
+  { testbed, topology }: Cluster,
   instances: readonly VrrpInstance[],
   coverage: Coverage,
   mostWorkers: number,
@@ -117,10 +117,10 @@ async function inspectHosts(
     ...topology.hosts.filter((plan) => !workers.includes(plan)),
     ...sampleOf(workers, mostWorkers),
   ];
-  const peers = coverage.part('the paths between the members of etcd', () => etcdPeers(lab));
+  const peers = coverage.part('the paths between the members of etcd', () => etcdPeers(testbed));
   const reading = chosen.map(({ name }) =>
     coverage.part(`the files of ${name}`, async () => {
-      const host = lab.host(name);
+      const host = testbed.host(name);
       const survey = await surveyHost(host);
       if (survey.isRoot)
         return inspectHost({ host, survey, topology, instance: instances.find((one) => one.host === name) });
@@ -131,10 +131,10 @@ async function inspectHosts(
   const trying = [
     ...chosen.map(({ name }) =>
       coverage.part(`the paths from ${name}`, async () =>
-        tryPaths(lab.host(name), topology, (await peers) ?? new Map<string, string>()),
+        tryPaths(testbed.host(name), topology, (await peers) ?? new Map<string, string>()),
       ),
     ),
-    coverage.part('the paths of VRRP', () => tryVrrp(lab, instances)),
+    coverage.part('the paths of VRRP', () => tryVrrp(testbed, instances)),
   ];
   const hosts = (await Promise.all(reading)).flatMap((one) => one ?? []);
   const paths = (await Promise.all(trying)).flatMap((some) => some ?? []);
@@ -155,12 +155,12 @@ async function inspectHosts(
 }
 
 /** The description of the cluster with its present defects. @param note gets what could not be checked */
-export async function withDefects(lab: Lab, note: (text: string) => void): Promise<Description> {
-  const { topology } = lab.descriptor;
+export async function withDefects(testbed: Testbed, note: (text: string) => void): Promise<Description> {
+  const { topology } = testbed.descriptor;
   const coverage = new Coverage();
   const found = await coverage.part('hidden defects', () =>
     // A fault may restart any worker.
-    withCluster(lab, (cluster) => findDefects(cluster, coverage, Infinity)),
+    withCluster(testbed, (cluster) => findDefects(cluster, coverage, Infinity)),
   );
   for (const text of coverage.notChecked) note(`not checked: ${text}`);
   const defects = found?.defects.filter(({ severity }) => severity !== 'note');

@@ -1,5 +1,5 @@
 // The frame of `run`, `watch` and `inject`: record, act, heal, judge. They differ in their action.
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import type { RunResultFile } from '../judge/result.ts';
 import {
   type CleanupFailed,
@@ -108,15 +108,15 @@ export async function experiment<Clock extends RunClock = RunClock>(
 /** Call it before the first fault. If this process dies, the note on the hosts leads `holdfast heal` to the journal. */
 export async function healAtEnd(
   { folder, journal, clock, atEnd }: Frame,
-  lab: Lab,
+  testbed: Testbed,
   recorded = (): readonly JournalEvent[] => readEvents(folder.journal),
 ): Promise<void> {
   const work = async (): Promise<void> => {
-    await healEach(lab, unhealedFaults(recorded()), journal, clock);
-    await forgetRun(lab, folder);
+    await healEach(testbed, unhealedFaults(recorded()), journal, clock);
+    await forgetRun(testbed, folder);
   };
   atEnd({ name: 'healing', what: 'faults', work });
-  await noteRun(lab, folder);
+  await noteRun(testbed, folder);
 }
 
 function cleanUp({ phase, journal, clock }: Frame, cleanups: readonly Cleanup[]): Promise<void> {

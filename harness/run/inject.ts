@@ -4,7 +4,7 @@ import { loadTopology } from '../config/read-topology.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { readMarker } from '../lab/build/marker.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { makeJournalFolder, newRunId } from '../record/run-folder.ts';
@@ -22,8 +22,8 @@ import { type HandOrder, type HandOutcome, type InjectCaller, injectByHand } fro
 import { withDefaults, type Caller } from './caller.ts';
 import { withDefects } from './defects.ts';
 import { requireReachable } from './healing/leftovers.ts';
-import { claimLab, requireUnused } from './labs/lab-leases.ts';
-import { findLabs, pickCluster, withCluster, withLab } from './labs/labs.ts';
+import { claimTestbed, requireUnused } from './labs/lab-leases.ts';
+import { findTestbeds, pickCluster, withCluster, withTestbed } from './labs/labs.ts';
 import { INJECT_OPTIONS, type InjectRequest, REPORTS, SAFETY_OPTIONS } from './options/options.ts';
 import { commandFor, partOf, requireOptions } from './options/request.ts';
 import { previewDefinition } from './scenario-preview.ts';
@@ -51,59 +51,59 @@ const SEED_LIMIT = 2 ** 31;
 export async function inject(request: InjectRequest, hooks: InjectCaller = {}): Promise<Injected> {
   const intended = intendedFault(request);
   const caller = { evidence: () => undefined, ...hooks, ...withDefaults(hooks) };
-  const found = pickCluster(await findLabs(caller.note), request.cluster);
+  const found = pickCluster(await findTestbeds(caller.note), request.cluster);
   const { descriptor } = found;
   const { topology } = descriptor;
   const named = namedTargets(topology, request.target);
   const safety = partOf(SAFETY_OPTIONS, request);
   requireConsent(descriptor, safety, `${request.fault} on ${request.target}`);
   if (!request.force) await requireUnused([found]);
-  return withLab(found, async (lab) => {
+  return withTestbed(found, async (testbed) => {
     const seed = randomInt(SEED_LIMIT);
-    const targets = await targetsOn(lab, named ?? request.target, seed);
-    const params = await withHosts(intended.params, (role) => targetsOn(lab, role, seed));
+    const targets = await targetsOn(testbed, named ?? request.target, seed);
+    const params = await withHosts(intended.params, (role) => targetsOn(testbed, role, seed));
     const plan = { topology, targets, params };
     const circumstances = { clusterRecord: descriptor, policy: safety, standing: [], losesQuorum: true };
     const planned = plannedFault(intended.fault, plan);
     requireAllowed(planned, circumstances);
-    if (needsConsent(descriptor)) await withCluster(lab, requireHealthy);
+    if (needsConsent(descriptor)) await withCluster(testbed, requireHealthy);
     requireAllowed(planned, {
       ...circumstances,
-      clusterRecord: await inspectedFor(planned.effect, lab, caller),
+      clusterRecord: await inspectedFor(planned.effect, testbed, caller),
     });
     caller.signal.throwIfAborted();
-    return injectOn(lab, request, { ...intended, targets, params, safety, seed }, caller);
+    return injectOn(testbed, request, { ...intended, targets, params, safety, seed }, caller);
   });
 }
 
 /** With its hidden defects, if they could forbid the fault. */
 async function inspectedFor(
   { hostsDown, processesDown = [] }: FaultEffect,
-  lab: Lab,
+  testbed: Testbed,
   { note }: Required<Caller>,
 ): Promise<ClusterRecord> {
   const isRestart = hostsDown !== undefined || processesDown.some(({ how }) => how !== 'paused');
-  if (!isRestart || !needsConsent(lab.descriptor)) return lab.descriptor;
-  return { ...lab.descriptor, topology: await withDefects(lab, note) };
+  if (!isRestart || !needsConsent(testbed.descriptor)) return testbed.descriptor;
+  return { ...testbed.descriptor, topology: await withDefects(testbed, note) };
 }
 
 async function injectOn(
-  lab: Lab,
+  testbed: Testbed,
   request: InjectRequest,
   intended: Intended & Pick<HandOrder, 'safety' | 'seed'>,
   caller: Required<InjectCaller>,
 ): Promise<Injected> {
-  const { topology, runId } = lab.descriptor;
+  const { topology, runId } = testbed.descriptor;
   const { fault, targets, params, forMs, limitMs } = intended;
   const profile = topology.cluster.isLab
-    ? ((await readMarker(lab)) ?? 'unfinished')
+    ? ((await readMarker(testbed)) ?? 'unfinished')
     : topology.cluster.kubernetesVersion;
-  await claimLab(runId);
+  await claimTestbed(runId);
   const folder = makeJournalFolder(request.reports ?? REPORTS, newRunId(new Date()));
   caller.note(`${faultHeadline(fault.name, targets, params)}; journal: ${folder.journal}`);
   const command =
     request.command ?? commandFor(['inject', request.fault, request.target], INJECT_OPTIONS, request);
-  const outcome = await injectByHand({ ...intended, lab, profile, folder, command }, caller);
+  const outcome = await injectByHand({ ...intended, testbed, profile, folder, command }, caller);
   const applied = { fault: fault.name, targets, params, forMs, limitMs };
   return { run: folder.id, record: folder.journal, ...applied, ...outcome };
 }
@@ -132,21 +132,21 @@ export async function previewInjection(
     const note = 'roles are taken from the topology, not from a running cluster';
     return { ...(await previewOn(clusterRecord, { ...intended, targets }, request)), note };
   }
-  const found = pickCluster(await findLabs(withDefaults(hooks).note), request.cluster);
+  const found = pickCluster(await findTestbeds(withDefaults(hooks).note), request.cluster);
   const named = namedTargets(found.descriptor.topology, target);
-  return withLab(found, async (lab) => {
-    const targets = await targetsOn(lab, named ?? target, seed);
+  return withTestbed(found, async (testbed) => {
+    const targets = await targetsOn(testbed, named ?? target, seed);
     const { fault, limitMs } = intended;
-    const params = await withHosts(intended.params, (role) => targetsOn(lab, role, seed));
+    const params = await withHosts(intended.params, (role) => targetsOn(testbed, role, seed));
     const call = { topology: found.descriptor.topology, targets, params, limitMs };
-    const unavailable = await fault.unavailable?.({ ...call, id: `${fault.name}-00000000`, lab });
+    const unavailable = await fault.unavailable?.({ ...call, id: `${fault.name}-00000000`, testbed });
     if (unavailable !== undefined) {
       throw new EnvironmentError(`${fault.name} is not supported here: ${unavailable}`);
     }
     const note = named
       ? undefined
       : `${target} is currently ${targets.join(', ')}; it is resolved again at injection`;
-    const inspected = await inspectedFor(fault.effect(call), lab, withDefaults(hooks));
+    const inspected = await inspectedFor(fault.effect(call), testbed, withDefaults(hooks));
     return { ...(await previewOn(inspected, { ...intended, targets, params }, request)), note };
   });
 }
@@ -183,12 +183,12 @@ function intendedFault(request: InjectRequest): Omit<Intended, 'targets'> {
 
 /** @param target the names of hosts, or roles, which need a cluster that responds */
 async function targetsOn(
-  lab: Lab,
+  testbed: Testbed,
   target: readonly string[] | string,
   seed: number,
 ): Promise<readonly string[]> {
-  await requireReachable(lab);
+  await requireReachable(testbed);
   if (typeof target !== 'string') return target;
   const random = seededRandom(seed);
-  return withCluster(lab, (cluster) => resolveTargets({ cluster, random }, target));
+  return withCluster(testbed, (cluster) => resolveTargets({ cluster, random }, target));
 }

@@ -1,6 +1,6 @@
 // The load of --load: clients beside the scenarios of a run, in a namespace of their own.
 import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { databaseSize, lintSize, mebibytes } from '../judge/lint/lint-etcd.ts';
 import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import { requireRights, type Right } from '../kube/rights.ts';
@@ -27,7 +27,7 @@ const FOR_EACH_OBJECT_MS = 10;
 const OBJECT_BYTES = 4_096;
 
 export interface LoadedRun {
-  readonly lab: Lab;
+  readonly testbed: Testbed;
   readonly load: Load;
   readonly journal: Journal;
   /** Path of the same journal. */
@@ -45,11 +45,11 @@ export interface LoadedRun {
  * @throws EnvironmentError if the user may not create these objects, or etcd has no space for them
  */
 export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>> {
-  const { lab, load, journal, clock, signal } = loaded;
+  const { testbed, load, journal, clock, signal } = loaded;
   const { name: level, ...work } = load;
   const objects = work.objects + work.stored;
   const note = (text: string): void => journal.append({ type: 'note', atMs: clock.now(), text });
-  const cluster = await attachCluster(lab);
+  const cluster = await attachCluster(testbed);
   const namespace = new OwnNamespace(cluster, ofThisProcess('load'));
   const [following, ending] = [new AbortController(), new AbortController()];
   let clients: Clients | undefined;
@@ -71,7 +71,7 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
   };
   try {
     await requireRights(cluster, '--load', work.stored > 0 ? [...RIGHTS, STORING] : RIGHTS);
-    await requireSpace(lab, objects);
+    await requireSpace(testbed, objects);
     isCreated = true;
     await namespace.create();
     const { caPem, ...client } = cluster.credentials;
@@ -83,7 +83,7 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
       namespace: namespace.name,
       maxDurationMs: LONGEST_MS,
     };
-    clients = await startClients(lab, config, (report) => {
+    clients = await startClients(testbed, config, (report) => {
       reports.push(report);
       journal.append({ type: 'load', atMs: clock.now(), level, perS: work.perS, ...report });
     });
@@ -106,8 +106,8 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
 }
 
 /** A full etcd refuses the writes of all clients. */
-async function requireSpace(lab: Lab, objects: number): Promise<void> {
-  const { members } = await readEtcdState(lab);
+async function requireSpace(testbed: Testbed, objects: number): Promise<void> {
+  const { members } = await readEtcdState(testbed);
   const addedBytes = objects * OBJECT_BYTES;
   const full = members.find(
     (member) =>

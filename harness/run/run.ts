@@ -1,7 +1,7 @@
 // One run: get a cluster, perform the scenarios, heal, judge, report, clean up.
 import { join } from 'node:path';
 import { collectHostLogs } from '../cluster/state/host-logs.ts';
-import type { Lab, Provider } from '../hosts/provider.ts';
+import type { Testbed, Provider } from '../hosts/provider.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
 import { providerKind } from '../lab/providers/providers.ts';
 import { describeLoad } from '../measure/load/levels.ts';
@@ -23,7 +23,7 @@ import { removeLoadRemains } from './healing/load-remains.ts';
 import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
 import { requireCapacity } from './labs/capacity.ts';
 import { findIdleCluster } from './labs/idle-cluster.ts';
-import { claimFound, claimLab, isLabBusy } from './labs/lab-leases.ts';
+import { claimFound, claimTestbed, isTestbedBusy } from './labs/lab-leases.ts';
 import { withCluster } from './labs/labs.ts';
 import { withEngine } from './labs/prepare-images.ts';
 import { requireComingBack, surveyed, takeBaseline } from './labs/surveyed.ts';
@@ -77,14 +77,14 @@ export async function perform(request: CompleteRequest, caller: Required<Caller>
       act({ ...frame, request, caller, signal: caller.signal }, open),
     );
   } finally {
-    open.lab?.close?.();
+    open.testbed?.close?.();
     await open.page?.close();
   }
 }
 
 /** What outlasts the action: the cleanup needs the hosts, and the live page shows the last report. */
 interface Open {
-  lab?: Lab;
+  testbed?: Testbed;
   page?: Served | undefined;
 }
 
@@ -98,25 +98,25 @@ async function act(context: RunContext, open: Open): Promise<void> {
   const recorder = new RecorderProcess();
   try {
     const found = await clusterFor(context, provider);
-    open.lab = found;
+    open.testbed = found;
     if (found.descriptor.runId === folder.id && !request.keep)
       context.atEnd({ name: 'removing the cluster', what: 'lab', work: () => provider.destroy(folder.id) });
-    const lab = await surveyed(context, found, provider);
-    open.lab = lab;
-    await requireComingBack(lab, request);
+    const testbed = await surveyed(context, found, provider);
+    open.testbed = testbed;
+    await requireComingBack(testbed, request);
     context.atEnd({
       name: "hosts' logs",
-      work: () => collectHostLogs(lab.hosts, join(folder.path, 'hosts')),
+      work: () => collectHostLogs(testbed.hosts, join(folder.path, 'hosts')),
     });
     if (request.attached)
       context.atEnd({
         name: 'removing the namespace holdfast',
         what: 'namespace',
-        work: () => withCluster(lab, dismantleLedger),
+        work: () => withCluster(testbed, dismantleLedger),
       });
-    await healAtEnd(context, lab);
-    requireConsent(lab.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
-    await performScenarios(context, lab, { performer, recorder });
+    await healAtEnd(context, testbed);
+    requireConsent(testbed.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
+    await performScenarios(context, testbed, { performer, recorder });
   } finally {
     await recorder.stop();
     performer.close();
@@ -147,10 +147,10 @@ async function serveLive(folder: RunFolder, note: Caller['note']): Promise<Serve
 }
 
 /** A running cluster to use; undefined if one has to be created. */
-async function standingCluster({ request }: RunContext, provider: Provider): Promise<Lab | undefined> {
+async function standingCluster({ request }: RunContext, provider: Provider): Promise<Testbed | undefined> {
   const { attached, fresh, isOnOwnLab, topology, build } = request;
   if (attached) {
-    if (!(await isLabBusy(attached.runId))) return provider.attach(attached);
+    if (!(await isTestbedBusy(attached.runId))) return provider.attach(attached);
     throw new UsageError(`${topology.name} is in use by another holdfast process`, {
       hint: 'wait for it to finish, or stop it',
     });
@@ -158,7 +158,7 @@ async function standingCluster({ request }: RunContext, provider: Provider): Pro
   return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name);
 }
 
-async function clusterFor(context: RunContext, provider: Provider): Promise<Lab> {
+async function clusterFor(context: RunContext, provider: Provider): Promise<Testbed> {
   const { request, phase, signal, folder, journal, clock } = context;
   const { topology, build, instance } = request;
   const idle = await claimFound(signal, () => standingCluster(context, provider));
@@ -168,7 +168,7 @@ async function clusterFor(context: RunContext, provider: Provider): Promise<Lab>
     return idle;
   }
   if (!request.force) await requireCapacity(providerKind(provider.name), topology);
-  await claimLab(folder.id);
+  await claimTestbed(folder.id);
   const { lab } = await phase('cluster', (progress) =>
     build.make({
       provider,
@@ -186,13 +186,13 @@ async function clusterFor(context: RunContext, provider: Provider): Promise<Lab>
 }
 
 /** Heals what killed runs left, so that this run does not measure it. */
-async function healDeadRuns({ phase, caller, signal, note }: RunContext, lab: Lab): Promise<void> {
+async function healDeadRuns({ phase, caller, signal, note }: RunContext, testbed: Testbed): Promise<void> {
   const healing = await phase('healing leftovers of earlier runs', (progress) =>
-    healLeftovers({ lab, progress, signal }),
+    healLeftovers({ testbed, progress, signal }),
   );
   for (const text of describeHealing(healing)) note(text);
   signal.throwIfAborted();
-  if (healing.problems.length === 0) return removeLoadRemains(lab, caller.note);
+  if (healing.problems.length === 0) return removeLoadRemains(testbed, caller.note);
   throw (
     unreachableError(healing) ??
     new HoldfastError('the running cluster has unhealed faults of earlier runs', {
@@ -203,18 +203,18 @@ async function healDeadRuns({ phase, caller, signal, note }: RunContext, lab: La
 
 async function performScenarios(
   context: RunContext,
-  lab: Lab,
+  testbed: Testbed,
   { performer, recorder }: OwnProcesses,
 ): Promise<void> {
   const { folder, request, origin: clock } = context;
   const { journal } = folder;
   const { durationMs, seed, safety, limits, ownProbes, probeImage: podImage } = request;
-  const pace = await takeBaseline(context, lab, request);
-  const measured = { pace, lab: lab.descriptor, journal, clock, durationMs, ownProbes, podImage };
+  const pace = await takeBaseline(context, testbed, request);
+  const measured = { pace, descriptor: testbed.descriptor, journal, clock, durationMs, ownProbes, podImage };
   const plan = planOf(request);
   let endLoad: (() => Promise<void>) | undefined;
   try {
-    endLoad = await loadOf(context, lab);
+    endLoad = await loadOf(context, testbed);
     for (const [index, scenario] of plan.entries()) {
       const iteration = Math.floor(index / request.scenarios.length) + 1;
       const name = scenarioName(scenario);
@@ -233,12 +233,12 @@ async function performScenarios(
           journal,
           recorder: await recorder.socket(measured),
           clock,
-          lab: lab.descriptor,
+          descriptor: testbed.descriptor,
         };
         context.caller.note(`scenario ${title}`);
         await context.caller.scenario(journal, context.clock, () => performer.perform(order));
         await recorder.settled();
-        const outcome = await judgeScenario(context, lab, name, fromByte);
+        const outcome = await judgeScenario(context, testbed, name, fromByte);
         if (outcome === 'stopped') return;
         if (outcome === 'done' || attempt > request.retries) break;
         context.caller.note(`${name}: ${outcome}; retrying`);
@@ -254,10 +254,10 @@ async function performScenarios(
 /** undefined without --load. */
 async function loadOf(
   { request: { load }, folder, phase, journal, clock, signal, caller }: RunContext,
-  lab: Lab,
+  testbed: Testbed,
 ): Promise<(() => Promise<void>) | undefined> {
   if (load === undefined) return undefined;
-  const loaded = { lab, load, journal, path: folder.journal, clock, signal, say: caller.note };
+  const loaded = { testbed, load, journal, path: folder.journal, clock, signal, say: caller.note };
   return phase(`load (${describeLoad(load)})`, () => startLoad(loaded));
 }
 
@@ -268,13 +268,13 @@ async function loadOf(
  */
 async function judgeScenario(
   { caller, signal, folder, journal, clock, reports, interrupt }: RunContext,
-  lab: Lab,
+  testbed: Testbed,
   scenario: string,
   fromByte: number,
 ): Promise<Verdict | 'done' | 'stopped'> {
   const events = readEvents(folder.journal, fromByte);
   const unhealed = unhealedFaults(events);
-  await healEach(lab, unhealed, journal, clock);
+  await healEach(testbed, unhealed, journal, clock);
   const started = events.find((event) => event.type === 'scenario.started');
   const hasStarted = started !== undefined;
   // An interrupted scenario is killed if its last measurements take long, and cannot record its end then.
@@ -288,7 +288,7 @@ async function judgeScenario(
   const last = hasStarted ? judged.result.scenarios.at(-1) : undefined;
   const isFinal = last?.unavailable !== undefined || events.some(isLasting);
   const needsLogs = last && last.verdict !== 'pass' && !isFinal && !signal.aborted;
-  if (needsLogs) journal.append(await collectScenarioLogs(lab, last, clock));
+  if (needsLogs) journal.append(await collectScenarioLogs(testbed, last, clock));
   reports.update(needsLogs ? reports.judge() : judged);
   signal.throwIfAborted();
   const abort = events.find((event) => event.type === 'safety.abort');

@@ -1,7 +1,7 @@
 // Records what the programs of the cluster logged during a scenario that did not pass.
 import { type ProgramLogs, readProgramLogs } from '../cluster/state/program-logs.ts';
 import type { Host } from '../hosts/host.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { closestLines, foldRepeated, isTelling } from '../judge/log-lines.ts';
 import type { ScenarioResult } from '../judge/result.ts';
 import { type HostClock, MeasuredClocks } from '../measure/clock/host-clocks.ts';
@@ -23,7 +23,7 @@ const HOST_TIMEOUT_MS = 10_000;
 
 /** From shortly before the fault until the cluster had recovered. Reads all hosts at once; never throws. */
 export async function collectScenarioLogs(
-  lab: Lab,
+  testbed: Testbed,
   result: ScenarioResult,
   clock: RunClock,
 ): Promise<LogsCollected> {
@@ -31,10 +31,15 @@ export async function collectScenarioLogs(
   const clocks = new MeasuredClocks({ journal: { append: () => undefined }, clock });
   const period = periodOf(result);
   const found = await Promise.all(
-    lab.hosts.map((host) =>
-      withTimeout('reading its logs', HOST_TIMEOUT_MS, linesOf(host, lab, period, { clock, clocks })).catch(
-        (thrown: unknown): FoundLines => ({ lines: [], missing: [`${host.name}: ${reasonOf(thrown)}`] }),
-      ),
+    testbed.hosts.map((host) =>
+      withTimeout(
+        'reading its logs',
+        HOST_TIMEOUT_MS,
+        linesOf(host, testbed, period, { clock, clocks }),
+      ).catch((thrown: unknown): FoundLines => ({
+        lines: [],
+        missing: [`${host.name}: ${reasonOf(thrown)}`],
+      })),
     ),
   );
   // Not awaited, because a host that does not answer would delay it.
@@ -82,7 +87,7 @@ function periodOf({ checks, faults, startedAtMs, recoveredAtMs, finishedAtMs }: 
 
 async function linesOf(
   host: Host,
-  { descriptor: { topology } }: Lab,
+  { descriptor: { topology } }: Testbed,
   { faultMs, toMs }: Period,
   { clock, clocks }: { readonly clock: RunClock; readonly clocks: MeasuredClocks },
 ): Promise<FoundLines> {

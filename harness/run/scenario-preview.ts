@@ -2,7 +2,7 @@
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import { missingRequirement } from '../model/facts.ts';
 import { type DeclaredFault, describeFault, describeTarget, withHosts } from '../scenario/declared-faults.ts';
@@ -39,7 +39,7 @@ export interface PreviewRequest {
   readonly policy: SafetyPolicy;
   readonly who: RoleLookup;
   /** Used to check which faults the hosts support. */
-  readonly lab?: Lab;
+  readonly testbed?: Testbed;
   readonly seed: number;
   readonly durationMs?: number | undefined;
 }
@@ -173,14 +173,14 @@ async function previewFault(
   { name, declared, params, choices }: LocatedFault,
   others: readonly PlannedFault[],
   definition: ScenarioDefinition,
-  { clusterRecord, policy, lab, durationMs }: PreviewRequest,
+  { clusterRecord, policy, testbed, durationMs }: PreviewRequest,
 ): Promise<DeclaredFaultPreview> {
   const fault = faultNamed(declared.fault);
   const limitMs = faultLimitMs({ definition, durationMs });
   const { topology } = clusterRecord;
   const targets = choices.flatMap((choice) => choice.targets);
   const call = { topology, targets, params, id: `${fault.name}-00000000`, limitMs };
-  const unavailable = lab && (await fault.unavailable?.({ ...call, lab }));
+  const unavailable = testbed && (await fault.unavailable?.({ ...call, testbed }));
   const { losesQuorum = false, sameHost = false } = definition;
   const refusals = choices.flatMap((choice) => {
     // A scenario can inject a fault while another one is in force, so every pair is checked.

@@ -1,8 +1,8 @@
 // The inputs for running one scenario: as the run sends them to the process of the scenarios, and as that uses them.
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import type { Measuring } from '../measure/recorder/cluster-recorder.ts';
 import type { Processes } from '../measure/recorder/cpu.ts';
-import type { LabDescriptor } from '../model/description.ts';
+import type { TestbedDescriptor } from '../model/description.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { ClockOrigin, RunClock } from '../util/clock.ts';
 import type { ScenarioDefinition } from './definition.ts';
@@ -31,7 +31,7 @@ export interface ScenarioContext extends Settings {
   /** Socket of the recorder that measures the cluster. */
   readonly recorder: string;
   readonly clock: ClockOrigin;
-  readonly lab: LabDescriptor;
+  readonly descriptor: TestbedDescriptor;
 }
 
 export interface ExecuteOptions extends Settings {
@@ -39,7 +39,7 @@ export interface ExecuteOptions extends Settings {
   readonly definition: ScenarioDefinition;
   /** The scenario after this one, if it finds the cluster as this one leaves it. */
   readonly next?: ScenarioDefinition | undefined;
-  readonly lab: Lab;
+  readonly testbed: Testbed;
   readonly recorder: JournalWriter;
   readonly measuring: Measuring;
   readonly clock: RunClock;

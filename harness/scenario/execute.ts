@@ -73,7 +73,7 @@ export async function executeScenario(
     },
   };
   const options = { ...executed, recorder };
-  const { name, iteration, attempt = 1, definition, lab, clock } = options;
+  const { name, iteration, attempt = 1, definition, testbed, clock } = options;
   const limits = [...(definition.limits ?? []), ...(options.limits ?? [])];
   const named = [...(definition.checks ?? []), ...(limits.length > 0 ? ['limits-kept'] : [])];
   recorder.append({
@@ -87,7 +87,7 @@ export async function executeScenario(
     ...(limits.length > 0 && { limits }),
     ...(isFaultless(definition) && { faultless: true }),
   });
-  const { topology } = lab.descriptor;
+  const { topology } = testbed.descriptor;
   const missing = missingRequirement(topology, definition.needs);
   const { failure, questionnaire }: Outcome =
     missing === undefined ? await attempted(options, known) : { failure: new EnvironmentError(missing) };
@@ -120,8 +120,8 @@ interface Outcome {
 }
 
 async function attempted(options: ExecuteOptions, known?: Handover): Promise<Outcome> {
-  const { lab, definition } = options;
-  const cluster = await Cluster.attach(lab);
+  const { testbed, definition } = options;
+  const cluster = await Cluster.attach(testbed);
   try {
     return await inSetting(options, cluster, () =>
       perform(options, cluster, definition.setting ? undefined : known),
@@ -185,14 +185,18 @@ async function prepareNext(options: ExecuteOptions, cluster: Cluster): Promise<Q
 }
 
 async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handover): Promise<Outcome> {
-  const { name, recorder, clock, signal, measuring, definition, lab, safety = {} } = options;
+  const { name, recorder, clock, signal, measuring, definition, testbed, safety = {} } = options;
   const survivor = await begin(options, cluster, known);
-  const conditions = abortConditions(lab.descriptor, safety, definition.losesApi && options.durationMs);
+  const conditions = abortConditions(testbed.descriptor, safety, definition.losesApi && options.durationMs);
   const guard = new AbortMonitor({ live: measuring.live, recorder, clock, signal, conditions });
   const guarded = { ...options, signal: guard.signal };
   const losesQuorum = definition.losesQuorum === true;
   const hasLastingChanges = definition.lastingChanges !== undefined;
-  const injections = new Injections(lab, recorder, clock, { policy: safety, losesQuorum, hasLastingChanges });
+  const injections = new Injections(testbed, recorder, clock, {
+    policy: safety,
+    losesQuorum,
+    hasLastingChanges,
+  });
   const errors: Error[] = [];
   const note = (thrown: unknown): undefined => void errors.push(asError(thrown));
   try {
@@ -224,10 +228,12 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handov
 
 /** A fault lasts as long as its promise needs to be tested. */
 async function untilTested(
-  { measuring, lab, signal, clock }: ExecuteOptions,
+  { measuring, testbed, signal, clock }: ExecuteOptions,
   survivor: Survivor,
 ): Promise<void> {
-  await outlastOutage({ live: measuring.live, topology: lab.descriptor.topology, signal }, () => clock.now());
+  await outlastOutage({ live: measuring.live, topology: testbed.descriptor.topology, signal }, () =>
+    clock.now(),
+  );
   await survivor.ask();
 }
 

@@ -2,7 +2,7 @@
 // scenario. A cluster that was repaired did not recover: the check nodes-ready-afterwards fails.
 import { endConnectionsFromVip, withDeadConnections } from '../cluster/state/dead-connections.ts';
 import { findMisled, flushVipArpEntries } from '../cluster/state/vip-neighbours.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import type { Description } from '../model/description.ts';
 import { hasVipHolder } from '../model/facts.ts';
 import type { JournalWriter, SteadyState } from '../record/events.ts';
@@ -17,8 +17,8 @@ interface Flaw {
   /** By then the hosts would have recovered by themselves. */
   readonly longestMs: number;
   /** The hosts that have the flaw now. */
-  find(lab: Lab): Promise<Found | undefined>;
-  repair(lab: Lab, hosts: readonly string[]): Promise<unknown>;
+  find(testbed: Testbed): Promise<Found | undefined>;
+  repair(testbed: Testbed, hosts: readonly string[]): Promise<unknown>;
 }
 
 interface Found {
@@ -31,8 +31,8 @@ interface Found {
 const MISLED: Flaw = {
   // The kernel replaces outdated entries after 5 s and three probes (arp(7)), if it ever does.
   longestMs: 20_000,
-  find: async (lab) => {
-    const misled = await findMisled(lab);
+  find: async (testbed) => {
+    const misled = await findMisled(testbed);
     return misled && { event: { type: 'vip.misled', holder: misled.holder }, hosts: misled.hosts };
   },
   repair: flushVipArpEntries,
@@ -42,11 +42,14 @@ const MISLED: Flaw = {
 const DEAD_CONNECTIONS: Flaw = {
   // Clients in Go notice after 30 s without data and 15 s without an answer to their PING, if they send one.
   longestMs: 50_000,
-  find: async (lab) => ({ event: { type: 'connections.ended' }, hosts: await withDeadConnections(lab) }),
-  repair: (lab, hosts) =>
+  find: async (testbed) => ({
+    event: { type: 'connections.ended' },
+    hosts: await withDeadConnections(testbed),
+  }),
+  repair: (testbed, hosts) =>
     endConnectionsFromVip(
-      hosts.map((host) => lab.host(host)),
-      lab.descriptor.topology.vip.address,
+      hosts.map((host) => testbed.host(host)),
+      testbed.descriptor.topology.vip.address,
     ),
 };
 
@@ -66,15 +69,15 @@ export const POSSIBLE_REPAIR =
   'the VIP, or ends their connections from it. The scenario then fails';
 
 export class FlawRepair {
-  readonly #lab: Lab;
+  readonly #testbed: Testbed;
   readonly #recorder: JournalWriter;
   readonly #clock: RunClock;
   /** For each flaw the hosts that have it, and when that was first seen. */
   readonly #since = new Map<Flaw, ReadonlyMap<string, number>>();
   #lookedMs = -Infinity;
 
-  constructor(lab: Lab, recorder: JournalWriter, clock: RunClock) {
-    this.#lab = lab;
+  constructor(testbed: Testbed, recorder: JournalWriter, clock: RunClock) {
+    this.#testbed = testbed;
     this.#recorder = recorder;
     this.#clock = clock;
   }
@@ -88,7 +91,7 @@ export class FlawRepair {
   }
 
   async #lookFor(flaw: Flaw, nowMs: number): Promise<void> {
-    const found = await flaw.find(this.#lab);
+    const found = await flaw.find(this.#testbed);
     const before = this.#since.get(flaw);
     const since = new Map((found?.hosts ?? []).map((host) => [host, before?.get(host) ?? nowMs]));
     this.#since.set(flaw, since);
@@ -97,7 +100,7 @@ export class FlawRepair {
     const hosts = lasting.map(([host]) => host);
     const forMs = nowMs - Math.max(...lasting.map(([, sinceMs]) => sinceMs));
     try {
-      await flaw.repair(this.#lab, hosts);
+      await flaw.repair(this.#testbed, hosts);
       this.#recorder.append({ ...found.event, atMs: nowMs, hosts, forMs });
     } catch (thrown) {
       const text = `could not restore the path to the VIP on ${hosts.join(', ')}: ${asError(thrown).message}`;

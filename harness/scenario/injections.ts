@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import type { Fault, FaultCall, FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import type { Operation } from '../maintenance/operation.ts';
 import type { FaultEffect, FaultPrepared, JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
@@ -42,7 +42,7 @@ export interface Wanted {
 export class UnavailableFaultError extends EnvironmentError {}
 
 export class Injections {
-  readonly #lab: Lab;
+  readonly #testbed: Testbed;
   readonly #recorder: JournalWriter;
   readonly #clock: RunClock;
   readonly #safety: Safety;
@@ -53,8 +53,8 @@ export class Injections {
   #isClosed = false;
   #settledAtMs = 0;
 
-  constructor(lab: Lab, recorder: JournalWriter, clock: RunClock, safety: Safety) {
-    this.#lab = lab;
+  constructor(testbed: Testbed, recorder: JournalWriter, clock: RunClock, safety: Safety) {
+    this.#testbed = testbed;
     this.#recorder = recorder;
     this.#clock = clock;
     this.#safety = safety;
@@ -79,8 +79,8 @@ export class Injections {
     const fault = faultNamed(kind);
     const params = completeParams(fault, given);
     const id = `${kind}-${randomBytes(4).toString('hex')}`;
-    const { topology } = this.#lab.descriptor;
-    const call: FaultCall = { lab: this.#lab, topology, id, targets, params, limitMs };
+    const { topology } = this.#testbed.descriptor;
+    const call: FaultCall = { testbed: this.#testbed, topology, id, targets, params, limitMs };
     const target = targets.join(',');
     const planned = plannedFault(fault, call);
     await this.#admit(fault, call, planned);
@@ -118,7 +118,7 @@ export class Injections {
     const planned: PlannedFault = { kind, targets, effect, actions: undefined, isLasting: true };
     const standing = [...this.#standing.values()];
     this.#requireOpen(kind);
-    requireAllowed(planned, { ...this.#safety, clusterRecord: this.#lab.descriptor, standing });
+    requireAllowed(planned, { ...this.#safety, clusterRecord: this.#testbed.descriptor, standing });
     const id = `${kind}-${randomBytes(4).toString('hex')}`;
     const parts = targets.flatMap((one) => changes.map((aspect) => `${one} ${aspect}`));
     const prepared = { id, kind, target: targets.join(','), params: {}, effect, changes: parts };
@@ -165,12 +165,12 @@ export class Injections {
     const standing = [...this.#standing.values()];
     try {
       this.#requireOpen(intended.kind);
-      requireAllowed(intended, { ...this.#safety, clusterRecord: this.#lab.descriptor, standing });
+      requireAllowed(intended, { ...this.#safety, clusterRecord: this.#testbed.descriptor, standing });
       this.#standing.set(id, intended);
       const reason = await fault.unavailable?.(call);
       if (reason !== undefined)
         throw new UnavailableFaultError(`${fault.name} cannot be injected here: ${reason}`);
-      await requireUndoable(intended, this.#lab, standing);
+      await requireUndoable(intended, this.#testbed, standing);
       this.#requireOpen(intended.kind);
     } catch (thrown) {
       this.#standing.delete(id);
@@ -187,7 +187,7 @@ export class Injections {
 
   /** `healAll` ran before the fault took effect, so it is healed again here. */
   async #undoLate(fault: Prepared): Promise<void> {
-    await healFault(this.#lab, this.#recorder, this.#clock, fault, 'scenario');
+    await healFault(this.#testbed, this.#recorder, this.#clock, fault, 'scenario');
     this.#requireOpen(fault.kind);
   }
 
@@ -196,8 +196,8 @@ export class Injections {
     const heal = async (): Promise<void> => {
       const fromMs = this.#clock.now();
       try {
-        await healFault(this.#lab, this.#recorder, this.#clock, fault, 'scenario');
-        const lateMs = lateExitMs(this.#lab.descriptor.topology, effect);
+        await healFault(this.#testbed, this.#recorder, this.#clock, fault, 'scenario');
+        const lateMs = lateExitMs(this.#testbed.descriptor.topology, effect);
         this.#settledAtMs = Math.max(this.#settledAtMs, this.#clock.now() + lateMs);
         this.#standing.delete(fault.id);
       } catch (thrown) {
@@ -216,14 +216,14 @@ type Prepared = Pick<FaultPrepared, 'id' | 'kind' | 'target' | 'params' | 'limit
 
 /** Needs nothing but the journal entry, so that any process can heal the fault. */
 export async function healFault(
-  lab: Lab,
+  testbed: Testbed,
   recorder: JournalWriter,
   clock: RunClock,
   { id, kind, target, params, limitMs = 0 }: Prepared,
   by: 'scenario' | 'harness',
 ): Promise<void> {
-  const { topology } = lab.descriptor;
+  const { topology } = testbed.descriptor;
   const fromMs = clock.now();
-  await faultNamed(kind).heal({ lab, topology, id, targets: target.split(','), params, limitMs });
+  await faultNamed(kind).heal({ testbed, topology, id, targets: target.split(','), params, limitMs });
   recorder.append({ type: 'fault.healed', fromMs, atMs: clock.now(), id, by });
 }

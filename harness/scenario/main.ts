@@ -26,7 +26,7 @@ async function end(reason: Error): Promise<void> {
 }
 
 async function perform(context: ScenarioContext): Promise<void> {
-  const { scenario, next: nextName, recorder, lab, clock, ...settings } = context;
+  const { scenario, next: nextName, recorder, descriptor, clock, ...settings } = context;
   const definition = await loadScenario(scenario);
   // The next measurement begins when the cluster is as before.
   const next = nextName === undefined || definition.setting ? undefined : await loadScenario(nextName);
@@ -38,13 +38,13 @@ async function perform(context: ScenarioContext): Promise<void> {
   try {
     // The baseline begins while the steady state is checked.
     await measuring.prepare(definition.probes ?? {});
-    const provider = await providerKind(lab.provider).open();
+    const provider = await providerKind(descriptor.provider).open();
     const options = {
       ...settings,
       name: scenarioName(scenario),
       definition,
       next,
-      lab: await provider.attach(lab),
+      testbed: await provider.attach(descriptor),
       recorder: journal,
       measuring,
       clock: runClock(clock),

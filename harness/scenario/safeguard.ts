@@ -4,7 +4,7 @@ import { inspectSteadyState } from '../cluster/state/steady.ts';
 import { pendingUndosOn } from '../faults/undo/on-host.ts';
 import { UNDO_REHEARSAL } from '../faults/undo/own-undo.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
-import type { Lab } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { asError, EnvironmentError, UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
@@ -32,17 +32,17 @@ export function requireAllowed(intended: PlannedFault, circumstances: Circumstan
  */
 export async function requireUndoable(
   intended: PlannedFault,
-  lab: Lab,
+  testbed: Testbed,
   standing: readonly PlannedFault[],
 ): Promise<void> {
-  if (!needsConsent(lab.descriptor)) return;
+  if (!needsConsent(testbed.descriptor)) return;
   const affected = new Set(standing.flatMap(affectedHosts));
   // Only before the first fault: later ones are our own, and hosts may be unreachable.
-  const others = standing.length > 0 ? [] : await Promise.all(lab.hosts.map(findFaultsInForce));
+  const others = standing.length > 0 ? [] : await Promise.all(testbed.hosts.map(findFaultsInForce));
   const timers = await Promise.all(
     [...groupedBy(intended.actions ?? [], ({ host }) => host)].map(([host, actions]) => {
       const trials = actions.flatMap(({ trial = [] }) => trial);
-      return checkUndo(lab.host(host), [...trials, ...(affected.has(host) ? [] : [UNDO_REHEARSAL])]);
+      return checkUndo(testbed.host(host), [...trials, ...(affected.has(host) ? [] : [UNDO_REHEARSAL])]);
     }),
   );
   const reasons = [...others, ...timers].flat();
@@ -55,7 +55,7 @@ export async function requireUndoable(
 
 /** For `holdfast inject`; scenarios wait for steady state instead. @throws EnvironmentError */
 export async function requireHealthy(cluster: Cluster): Promise<void> {
-  if (!needsConsent(cluster.lab.descriptor)) return;
+  if (!needsConsent(cluster.testbed.descriptor)) return;
   const { ok, broken } = await inspectSteadyState(cluster);
   if (ok) return;
   const reasons = broken.map(({ line }) => line).join('; ');

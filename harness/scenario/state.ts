@@ -23,10 +23,10 @@ export async function awaitSteady(
   when: SteadyState['when'],
   timeoutMs = STEADY_TIMEOUT_MS,
 ): Promise<HostStates | undefined> {
-  const { recorder, clock, signal, definition, lab } = options;
+  const { recorder, clock, signal, definition, testbed } = options;
   const limit = { timeoutMs, intervalMs: STEADY_INTERVAL_MS, signal };
   const isAllowed = mayRepair(cluster.topology, definition, when);
-  const flawRepair = isAllowed ? new FlawRepair(lab, recorder, clock) : undefined;
+  const flawRepair = isAllowed ? new FlawRepair(testbed, recorder, clock) : undefined;
   const waitedMs: Record<string, number> = {};
   let sinceMs = clock.now();
   const mending = async <A extends Attempt<unknown> & { readonly condition?: string }>(

@@ -107,11 +107,11 @@ export class Survivor {
 
   /** A failure counts if it repeats between two answers to the control question. Silence ends the round, to keep the fault short. */
   async #round(questions: readonly Question[]): Promise<readonly Answer[]> {
-    const { topology, credentials, lab } = this.#cluster;
+    const { topology, credentials, testbed } = this.#cluster;
     const endpoint = { address: topology.vip.address, port: endpointPort(topology) };
     const serverName = topology.cluster.endpointName ?? releaseOf(topology).serverName;
     const client = clientOn(endpoint, credentials, {
-      from: lab.observer,
+      from: testbed.observer,
       serverName,
       timeoutMs: TIMEOUT_MS,
       sockets: 1,

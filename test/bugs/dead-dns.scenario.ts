@@ -19,7 +19,7 @@ export default scenario({
   async body({ cluster, hosts, inject, observe }) {
     const [[worker = ''], [holder]] = [await hosts('nodes'), await hosts('vip-holder')];
     const onWorker = async (script: string): Promise<string> =>
-      (await cluster.lab.host(worker).run(['sh', '-c', script])).stdout.trim();
+      (await cluster.testbed.host(worker).run(['sh', '-c', script])).stdout.trim();
     // With the VIP's holder, kube-proxy would lose its watch too.
     for (let attempt = 0; attempt < 15; attempt += 1) {
       await observe(3_000);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { UNDO_FOLDER } from '../../harness/faults/undo/own-undo.ts';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { runResultSchema } from '../../harness/judge/result.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
@@ -46,7 +46,7 @@ describe('a cluster that holdfast did not build', () => {
   const folder = keptFolder('attach');
   const runId = newRunId(new Date());
   let provider: Provider;
-  let lab: Lab;
+  let lab: Testbed;
   let inventory: string;
   let stranger: Stranger;
   // A separate state folder, so that other labs on this machine are not affected.
@@ -72,7 +72,7 @@ describe('a cluster that holdfast did not build', () => {
     const { exitCode, stdout } = await holdfast('attach', inventory, '--json');
     expect(exitCode).toBe(0);
     const { topology } = JSON.parse(stdout) as {
-      topology: Lab['descriptor']['topology'] & { readonly found: object };
+      topology: Testbed['descriptor']['topology'] & { readonly found: object };
     };
     const { hosts, vip, keepalived } = lab.descriptor.topology;
     expect(topology.vip).toEqual(vip);

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
 import { loadTopology } from '../../harness/config/read-topology.ts';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { type Plan, planIn } from '../../harness/model/topology/topology.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 import { openToSsh, powerCommands, type SshWay, task, writeSshConfig } from '../hosts/ssh-lab.ts';
@@ -25,7 +25,7 @@ export interface BareHostsOptions {
 
 export interface BareHosts {
   /** The same hosts through docker exec, with power control. */
-  readonly lab: Lab;
+  readonly lab: Testbed;
   /** Path of the topology, as `holdfast up --provider inventory` reads it. */
   readonly topology: string;
   /** The same with the observer as jump host, so that SSH uses the cluster's own network. */
@@ -62,7 +62,7 @@ interface Reaching {
 }
 
 /** Common SSH settings are written only once, as users would do it. */
-function topologyOf({ descriptor }: Lab, { config, sudo, jump }: Reaching): object {
+function topologyOf({ descriptor }: Testbed, { config, sudo, jump }: Reaching): object {
   const { topology, runId } = descriptor;
   const { network, vip, podNetwork, serviceNetwork, observer } = planIn(topology);
   return {

@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
 import type { Host } from '../../harness/hosts/host.ts';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { hostsWithRole } from '../../harness/model/description.ts';
 import { describePlan, type Plan } from '../../harness/model/topology/topology.ts';
 import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
@@ -104,7 +104,7 @@ export interface ForeignClusterOptions {
 
 export interface ForeignCluster {
   /** The same hosts through docker exec, with power control. */
-  readonly lab: Lab;
+  readonly lab: Testbed;
   /** Path of the inventory for `holdfast attach`. */
   readonly inventory: string;
 }
@@ -157,7 +157,11 @@ export async function makeForeignHosts(
   return { lab, inventory: writeInventory(lab, ssh, options) };
 }
 
-function writeInventory(lab: Lab, ssh: SshFiles, options: Omit<ForeignClusterOptions, 'variant'>): string {
+function writeInventory(
+  lab: Testbed,
+  ssh: SshFiles,
+  options: Omit<ForeignClusterOptions, 'variant'>,
+): string {
   const config = writeSshConfig(lab, ssh, options);
   const { topology, runId } = lab.descriptor;
   const place = ({ name, address }: { readonly name: string; readonly address: string }): object => ({
@@ -183,7 +187,7 @@ async function install(file: string | undefined, path: string, hosts: readonly H
 
 /** Runs on the observer, which acts as the administrator's machine. */
 async function build(
-  { descriptor, observer }: Lab,
+  { descriptor, observer }: Testbed,
   program: string,
   { variant, progress, signal }: ForeignClusterOptions,
 ): Promise<void> {

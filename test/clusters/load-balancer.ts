@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import Docker from 'dockerode';
 import { DockerExecHost } from '../../harness/hosts/docker/docker-exec.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { followEngine, imageExists } from '../../harness/lab/images/engine.ts';
 import { observerContainer } from '../../harness/lab/providers/containers/host-container.ts';
 import { startLabContainer } from '../../harness/lab/providers/containers/lab-container.ts';
@@ -28,7 +28,7 @@ const FOR_KUBEADM: Balancing = { port: 8443, apiPort: 6443, check: 'readyz' };
 
 /** Gets the address that the VIP would have. Removed with the lab. */
 export async function startLoadBalancer(
-  { descriptor }: Lab,
+  { descriptor }: Testbed,
   { port, apiPort, check } = FOR_KUBEADM,
 ): Promise<void> {
   const { runId, topology } = descriptor;
@@ -47,7 +47,7 @@ export async function startLoadBalancer(
 }
 
 /** Copies the programs and their libraries to the hosts, which cannot install packages. */
-export async function installProxies(lab: Lab): Promise<void> {
+export async function installProxies(lab: Testbed): Promise<void> {
   const { runId, topology } = lab.descriptor;
   const image = await proxyImage(new Docker(), topology.observer.name, runId);
   const pack = `tar -chz ${PROGRAMS} $(ldd ${PROGRAMS} | grep -o ' /[^ ]*' | sort -u) | base64 -w 0`;
@@ -57,7 +57,7 @@ export async function installProxies(lab: Lab): Promise<void> {
 }
 
 /** Like routers, the observer then chooses one of several routes for each connection. It may not change this setting itself. */
-export async function spreadConnections({ descriptor: { runId, topology } }: Lab): Promise<void> {
+export async function spreadConnections({ descriptor: { runId, topology } }: Testbed): Promise<void> {
   const { State } = await new Docker().getContainer(containerName(runId, topology.observer.name)).inspect();
   const set = 'echo 1 > /proc/sys/net/ipv4/fib_multipath_hash_policy';
   await runLocal(['nsenter', '--target', String(State.Pid), '--net', 'sh', '-c', set]);

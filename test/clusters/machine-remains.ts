@@ -1,7 +1,7 @@
 // What holdfast could leave on this machine and on the hosts of a lab, read independently of holdfast.
 import Docker from 'dockerode';
 import { runLocal } from '../../harness/hosts/local.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { readInotifyLimits } from '../../harness/lab/providers/engine/inotify.ts';
 
 const docker = new Docker();
@@ -32,7 +32,7 @@ export async function requireNoLab(): Promise<void> {
 }
 
 /** Rules, undo scripts and timers of faults. @throws CommandError if a host is off */
-export function faultsOn({ hosts }: Lab): Promise<readonly string[]> {
+export function faultsOn({ hosts }: Testbed): Promise<readonly string[]> {
   return linesOn(
     hosts,
     `iptables-save | grep -i holdfast; arptables-save | grep -i holdfast
@@ -41,11 +41,11 @@ ls /var/lib/holdfast/undo; systemctl list-timers --no-legend 'holdfast*'`,
 }
 
 /** Processes that holdfast starts to measure, and must end. */
-export function watchesOn({ hosts, observer }: Lab): Promise<readonly string[]> {
+export function watchesOn({ hosts, observer }: Testbed): Promise<readonly string[]> {
   return linesOn([...hosts, observer], "pgrep -af '^(ip .* monitor|tcpdump|node .*prober)'");
 }
 
-async function linesOn(hosts: Lab['hosts'], script: string): Promise<readonly string[]> {
+async function linesOn(hosts: Testbed['hosts'], script: string): Promise<readonly string[]> {
   const found = hosts.map(async (host) => {
     const { stdout } = await host.run(['sh', '-c', `${script}; true`]);
     return stdout.split('\n').flatMap((line) => (line === '' ? [] : `${host.name}: ${line}`));

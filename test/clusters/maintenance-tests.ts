@@ -1,6 +1,6 @@
 // Load and maintenance on the cluster of attach.test.ts.
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { type Ended } from './holdfast-command.ts';
 import { expectPassed, NO_RETRIES } from './expect-passed.ts';
 
@@ -12,7 +12,7 @@ interface Attached {
   /** For reports. */
   readonly folder: string;
   /** These exist only once the tests run. */
-  readonly lab: () => Lab;
+  readonly lab: () => Testbed;
   readonly inventory: () => string;
 }
 

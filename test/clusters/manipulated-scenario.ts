@@ -1,7 +1,7 @@
 // Runs a scenario with one manipulated part: the lab, the recorder or the body.
 import { join } from 'node:path';
 import { expect, onTestFailed } from 'vitest';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { judgeRun } from '../../harness/judge/results/judge.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
@@ -21,7 +21,7 @@ import { keptFolder } from '../support/kept-folder.ts';
 const SCENARIO_LIMIT_MS = 5 * 60_000;
 
 export interface Manipulation {
-  readonly lab?: (lab: Lab) => Lab;
+  readonly lab?: (lab: Testbed) => Testbed;
   readonly recorder?: (recorder: JournalWriter) => JournalWriter;
   /** Replaces the scenario's body, which it may call. */
   readonly body?: (original: ScenarioDefinition['body']) => (stage: Stage) => Promise<void>;
@@ -34,7 +34,7 @@ export interface JudgedScenario {
 }
 
 export async function perform(
-  lab: Lab,
+  lab: Testbed,
   name: string,
   definition: ScenarioDefinition,
   manipulation: Manipulation = {},
@@ -67,10 +67,14 @@ export async function perform(
     const original: ScenarioDefinition['body'] = (stage) => definition.body(stage);
     const body = manipulation.body?.(original) ?? original;
     const manipulated = {
-      lab: manipulation.lab?.(lab) ?? lab,
+      testbed: manipulation.lab?.(lab) ?? lab,
       recorder: manipulation.recorder?.(journal) ?? journal,
     };
-    const measuring = new ClusterRecorder({ lab: manipulated.lab, journal: manipulated.recorder, clock });
+    const measuring = new ClusterRecorder({
+      testbed: manipulated.testbed,
+      journal: manipulated.recorder,
+      clock,
+    });
     await executeScenario({
       name,
       iteration: 1,

@@ -2,7 +2,7 @@
 // record of a correct one.
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import type { Verdict } from '../../harness/judge/verdict.ts';
 import powerOffVipHolder from '../../scenarios/power-off-vip-holder.scenario.ts';
@@ -16,7 +16,7 @@ function verdicts(result: ScenarioResult, ...checks: readonly string[]): Record<
   );
 }
 
-export function testManipulations(lab: () => Lab): void {
+export function testManipulations(lab: () => Testbed): void {
   const resultWith = async (manipulation: Manipulation): Promise<ScenarioResult> =>
     (await perform(lab(), 'power-off-vip-holder', powerOffVipHolder, manipulation)).result;
 

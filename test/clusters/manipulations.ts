@@ -1,6 +1,6 @@
 // Manipulations while a scenario runs, which holdfast must notice.
 import type { Host } from '../../harness/hosts/host.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import type { Stage } from '../../harness/scenario/definition.ts';
 import type { Injection } from '../../harness/scenario/injections.ts';
 import type { Manipulation } from './manipulated-scenario.ts';
@@ -95,10 +95,10 @@ export function severalAtOnce(): Manipulation {
     body: (original) => async (stage) => {
       const { cluster, observe } = stage;
       const [, , third] = cluster.masters;
-      const node = cluster.lab.hosts.at(-1);
+      const node = cluster.testbed.hosts.at(-1);
       if (!third || !node) throw new Error('no third master or no node');
       await tamperWithLedger(stage, acknowledged);
-      await freezeProber(cluster.lab.observer);
+      await freezeProber(cluster.testbed.observer);
       await runOutOfMemory(node);
       await carryVipTwice(third, cluster.topology.vip.address, observe);
       await third.run(['iptables', '-w', '-N', 'holdfast-left']);
@@ -180,7 +180,7 @@ function withWrites(host: Host, rewrite: (text: string) => string): Host {
 }
 
 /** A lab's methods as plain properties, so that single ones can be replaced. */
-function bound(lab: Lab): Lab {
+function bound(lab: Testbed): Testbed {
   return {
     descriptor: lab.descriptor,
     hosts: lab.hosts,

@@ -1,7 +1,7 @@
 // The state of a cluster's hosts and API, read through docker exec and independently of holdfast's own fingerprint. It must be
 // the same before and after holdfast was used.
 import type { Host } from '../../harness/hosts/host.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { hostsWithRole } from '../../harness/model/description.ts';
 import { KUBECONFIG } from '../../harness/model/facts.ts';
 
@@ -35,7 +35,7 @@ ETCDCTL_API=3 etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/kubernete
   --cert /etc/kubernetes/pki/etcd/server.crt --key /etc/kubernetes/pki/etcd/server.key member list`;
 
 /** Host, or "API" → its lines, sorted. */
-export async function stateOf(lab: Lab): Promise<Readonly<Record<string, readonly string[]>>> {
+export async function stateOf(lab: Testbed): Promise<Readonly<Record<string, readonly string[]>>> {
   const { descriptor, hosts } = lab;
   const [master] = hostsWithRole(descriptor.topology, 'master');
   const entries = await Promise.all([

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
 import { hostsWithRole } from '../../harness/model/description.ts';
 import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
@@ -15,7 +15,7 @@ const SHELL = 'localhost/shell:stand-in';
 const IMAGE_OF_PROGRAMS = new URL('../../fixtures/foreign-cluster/image-of-programs.sh', import.meta.url);
 export const POD_FLAGS = ['--pod-image', SHELL, '--yes'];
 
-export async function addPodImage({ hosts }: Lab): Promise<void> {
+export async function addPodImage({ hosts }: Testbed): Promise<void> {
   const script = await readFile(IMAGE_OF_PROGRAMS);
   await Promise.all(
     hosts.map((host) =>
@@ -31,13 +31,13 @@ export interface PodAccess {
 }
 
 /** For a cluster of kubeadm. */
-export async function shellAccess(lab: Lab, folder: string): Promise<PodAccess> {
+export async function shellAccess(lab: Testbed, folder: string): Promise<PodAccess> {
   await addPodImage(lab);
   return throughProxy(lab, folder, '/etc/kubernetes/admin.conf', POD_FLAGS);
 }
 
 /** With the image of holdfast. */
-export async function talosAccess(lab: Lab, folder: string): Promise<PodAccess> {
+export async function talosAccess(lab: Testbed, folder: string): Promise<PodAccess> {
   await buildImage();
   const archive = join(folder, 'image.tar');
   await run('docker', 'save', '--output', archive, IMAGE);
@@ -54,7 +54,7 @@ export async function talosAccess(lab: Lab, folder: string): Promise<PodAccess> 
  * @param path of a kubeconfig on the first master
  */
 export async function throughProxy(
-  lab: Lab,
+  lab: Testbed,
   folder: string,
   path: string,
   flags: readonly string[],

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildMirror } from '../../fixtures/release-mirror/build-mirror.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { runResultSchema } from '../../harness/judge/result.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
@@ -54,7 +54,7 @@ describe('a cluster that is up', () => {
     ...NO_RETRIES,
   ] as const;
   let before: readonly string[];
-  let lab: Lab;
+  let lab: Testbed;
 
   /** Starts `run`, or another command. */
   const startAndBreak = (...words: readonly string[]): ReturnType<typeof untilFault> =>

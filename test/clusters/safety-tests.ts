@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
 import { pendingUndosOn } from '../../harness/faults/undo/on-host.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { ClusterRecorder } from '../../harness/measure/recorder/cluster-recorder.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
 import type { ScenarioDefinition } from '../../harness/scenario/definition.ts';
@@ -24,7 +24,7 @@ const AN_HOUR_MS = 3_600_000;
 const AT_ONCE_MS = 1_000;
 
 /** The same hosts, marked as an attached cluster. */
-function asAttached(lab: Lab): Lab {
+function asAttached(lab: Testbed): Testbed {
   return {
     descriptor: { ...lab.descriptor, provider: 'inventory' },
     hosts: lab.hosts,
@@ -40,17 +40,17 @@ interface Recording {
   readonly injections: Injections;
 }
 
-function recording(lab: Lab, policy: SafetyPolicy): Recording {
+function recording(lab: Testbed, policy: SafetyPolicy): Recording {
   const events: JournalEvent[] = [];
   const recorder = { append: (event: JournalEvent): void => void events.push(event) };
   const injections = new Injections(lab, recorder, runClock(clockOriginNow()), { policy, losesQuorum: true });
   return { events, injections };
 }
 
-export function testSafety(created: () => Lab): void {
+export function testSafety(created: () => Testbed): void {
   describe('an attached cluster', () => {
-    let lab: Lab;
-    let attached: Lab;
+    let lab: Testbed;
+    let attached: Testbed;
 
     const shell = async (script: string, host = NODE): Promise<string> =>
       (await lab.host(host).run(['sh', '-eu', '-c', script])).stdout.trim();
@@ -182,13 +182,13 @@ export function testSafety(created: () => Lab): void {
       };
       const recorder = { append: (event: JournalEvent) => void events.push(event) };
       const clock = runClock(clockOriginNow());
-      const measuring = new ClusterRecorder({ lab: attached, journal: recorder, clock });
+      const measuring = new ClusterRecorder({ testbed: attached, journal: recorder, clock });
       await executeScenario({
         name: 'ignores-abort',
         iteration: 1,
         seed: 1,
         definition,
-        lab: attached,
+        testbed: attached,
         safety: { ...CONSENT, abortWhen: ['api down 2s'] },
         recorder,
         measuring,

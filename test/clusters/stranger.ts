@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
 import { ESBUILD_FOR_LINUX, likeMacOsScript, likeMacOsVariables } from '../support/like-macos.ts';
 import { installPackage } from '../support/npm-package.ts';
@@ -33,7 +33,7 @@ export interface Stranger {
 }
 
 /** @param access the output of `holdfast attach --print-access` */
-export async function settleStranger(lab: Lab, access: string): Promise<Stranger> {
+export async function settleStranger(lab: Testbed, access: string): Promise<Stranger> {
   const { descriptor, hosts, observer } = lab;
   const container = containerName(descriptor.runId, observer.name);
   await observer.run(['sh', '-euc', `useradd -m -s /bin/bash ${STRANGER}; mkdir -p ${FOLDER} ${HOME}/.ssh`]);
@@ -76,7 +76,7 @@ async function copyPackage(container: string): Promise<void> {
   await rm(folder, { recursive: true });
 }
 
-function inventoryOf({ descriptor: { topology } }: Lab): object {
+function inventoryOf({ descriptor: { topology } }: Testbed): object {
   return {
     name: topology.name,
     ssh: { user: STRANGER, identityFile: KEY, sudo: true },

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
@@ -27,7 +27,7 @@ describe('the stand-in for Talos', () => {
   const reports = join(folder, 'reports');
   const runId = newRunId(new Date());
   let provider: Provider;
-  let lab: Lab;
+  let lab: Testbed;
   let inventory: string;
   let access: PodAccess | undefined;
   let user: User;

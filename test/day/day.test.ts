@@ -5,7 +5,7 @@ import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { LintReport } from '../../harness/advise/lint-files.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { type RunResultFile, runResultSchema } from '../../harness/judge/result.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { readRun } from '../../harness/record/journal.ts';
@@ -28,7 +28,7 @@ describe("a user's day", () => {
   const folder = keptFolder('day');
   const reports = join(folder, 'reports');
   let before: readonly string[];
-  let lab: Lab;
+  let lab: Testbed;
 
   const start = (...words: readonly string[]): Started => startHoldfast(join(folder, 'state'), ...words);
   const run = (...names: readonly string[]): Started =>

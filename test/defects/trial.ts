@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import type { Verdict } from '../../harness/judge/verdict.ts';
 import { throughProxy } from '../clusters/pod-access.ts';
 import type { User } from '../distributions/as-a-user.ts';
@@ -21,13 +21,13 @@ export interface DefectTrial {
   readonly entry: CatalogueEntry;
 }
 
-export async function runScript(lab: Lab, host: string, script: string): Promise<void> {
+export async function runScript(lab: Testbed, host: string, script: string): Promise<void> {
   const vip = `VIP=${lab.descriptor.topology.vip.address}`;
   await lab.host(host).run(['bash', '-c', `${HELPERS}\n${vip}\n${script}`], { timeoutMs: 400_000 });
 }
 
 /** An aggregated API and a webhook, served by the observer. */
-export async function addExtensions(lab: Lab): Promise<void> {
+export async function addExtensions(lab: Testbed): Promise<void> {
   const { observer } = lab;
   const { address } = observer;
   const first = lab.host('cp-a');
@@ -64,7 +64,7 @@ export async function addExtensions(lab: Lab): Promise<void> {
 
 /** @throws HoldfastError if a defect is found after it has been taken out */
 export async function tryDefects(
-  lab: Lab,
+  lab: Testbed,
   user: User,
   entries: readonly CatalogueEntry[],
 ): Promise<readonly DefectTrial[]> {
@@ -97,7 +97,7 @@ export async function tryDefects(
 }
 
 export async function withKubeconfig<T>(
-  lab: Lab,
+  lab: Testbed,
   work: (flags: readonly string[]) => Promise<T>,
 ): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-defects-'));
@@ -110,7 +110,7 @@ export async function withKubeconfig<T>(
   }
 }
 
-export function awaitCalm(lab: Lab): Promise<void> {
+export function awaitCalm(lab: Testbed): Promise<void> {
   const script = `holds() { ip address | grep -q " $VIP/"; }; eventually holds
     eventually kubectl -n kube-system wait --for condition=Ready --timeout 0 pods --all`;
   return runScript(lab, 'cp-a', script);

@@ -7,7 +7,7 @@ import { faultNamed } from '../../harness/faults/index.ts';
 import { completeParams } from '../../harness/faults/parameters.ts';
 import { undoPath } from '../../harness/faults/undo/own-undo.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { KUBELET_SETTINGS } from '../../harness/lab/providers/containers/host-container.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
@@ -42,7 +42,7 @@ const FREE_DISKS = 'rm -f /run/filler /var/filler /var/lib/holdfast/more; mount 
 describe('a hostile host', () => {
   const runId = newRunId(new Date());
   let provider: Provider;
-  let lab: Lab;
+  let lab: Testbed;
   const shell = async (script: string): Promise<string> =>
     (await lab.host(TARGET).run(['sh', '-euc', script])).stdout;
   const state = async (): Promise<unknown> => (await inspectHosts(lab, [TARGET])).get(TARGET)?.parts;
@@ -58,7 +58,7 @@ describe('a hostile host', () => {
   function callOf(name: string, given: FaultParams = {}): FaultCall {
     const params = completeParams(faultNamed(name), given);
     return {
-      lab,
+      testbed: lab,
       topology: lab.descriptor.topology,
       targets: [TARGET],
       params,

@@ -7,11 +7,11 @@ import type { FaultCall, FaultParams } from '../../harness/faults/fault.ts';
 import { faultNamed } from '../../harness/faults/index.ts';
 import { completeParams } from '../../harness/faults/parameters.ts';
 import type { Host } from '../../harness/hosts/host.ts';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
-import type { LabDescriptor } from '../../harness/model/description.ts';
+import type { TestbedDescriptor } from '../../harness/model/description.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { FOREIGN_TOPOLOGY, makeForeignHosts } from '../clusters/foreign-cluster.ts';
@@ -29,10 +29,10 @@ describe('SSH over the network with the fault', () => {
   const runId = newRunId(new Date());
   const found = new InventoryProvider(new LabNotes(join(folder, 'notes')));
   let provider: Provider;
-  let outside: Lab;
-  let descriptor: LabDescriptor;
+  let outside: Testbed;
+  let descriptor: TestbedDescriptor;
   /** A lab with new connections, which are opened on demand. */
-  const overSsh = (): Promise<Lab> => found.attach(descriptor);
+  const overSsh = (): Promise<Testbed> => found.attach(descriptor);
 
   beforeAll(async () => {
     provider = await providerKind('containers').open(await testImages());
@@ -55,7 +55,14 @@ describe('SSH over the network with the fault', () => {
   async function callOf(fault: string, given: FaultParams = {}): Promise<FaultCall> {
     const params = completeParams(faultNamed(fault), given);
     const { topology } = descriptor;
-    return { lab: await overSsh(), topology, targets: [TARGET], params, id: `${fault}-1`, limitMs: LIMIT_MS };
+    return {
+      testbed: await overSsh(),
+      topology,
+      targets: [TARGET],
+      params,
+      id: `${fault}-1`,
+      limitMs: LIMIT_MS,
+    };
   }
 
   /** Injects the fault, checks its evidence, runs `look` and heals the fault. */
@@ -69,7 +76,7 @@ describe('SSH over the network with the fault', () => {
       expect(silent).toEqual([]);
       await look();
     } finally {
-      await one.heal({ ...call, lab: await overSsh() });
+      await one.heal({ ...call, testbed: await overSsh() });
     }
     const { stdout } = await outside.host(TARGET).run(['sh', '-c', NO_REMAINS]);
     expect(stdout).toBe('');
@@ -166,7 +173,7 @@ ip address del ${vip}/32 dev eth0`;
     expect(refused).toBe(
       `${TARGET}: SSH comes by its interface eth0, which would be gone: reach it by an address of another network (host: of its ssh: in the inventory)`,
     );
-    const past = { ...(await callOf('interface-down')), lab: outside };
+    const past = { ...(await callOf('interface-down')), testbed: outside };
     expect(await faultNamed('interface-down').unavailable?.(past)).toBeUndefined();
   });
 });

@@ -1,7 +1,7 @@
 // The contract that the labs of every provider must fulfil.
 import { expect, test } from 'vitest';
 import type { Host, Power } from '../../harness/hosts/host.ts';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import type { HostPlan } from '../../harness/model/description.ts';
 import { planIn } from '../../harness/model/topology/topology.ts';
 import { UsageError } from '../../harness/util/errors.ts';
@@ -10,7 +10,7 @@ import { waitFor } from '../../harness/util/wait.ts';
 
 export interface ProviderUnderTest {
   /** An existing lab. The tests switch its first two hosts off and on. */
-  lab(): Lab;
+  lab(): Testbed;
   /** A provider without knowledge of the lab, as in another process. */
   freshProvider(): Promise<Provider>;
   /** Errors of commands on a host that is off or frozen. */

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Host } from '../../harness/hosts/host.ts';
-import type { Lab, ProvisionOptions } from '../../harness/hosts/provider.ts';
+import type { Testbed, ProvisionOptions } from '../../harness/hosts/provider.ts';
 import { ContainersProvider } from '../../harness/lab/providers/containers/containers.ts';
 import { bridgeName } from '../../harness/lab/providers/containers/labels.ts';
 import { type ProgressListener, silentProgress } from '../../harness/util/progress.ts';
@@ -24,7 +24,7 @@ async function newProvider(): Promise<ContainersProvider> {
   return new ContainersProvider({ docker, images: await testImages() });
 }
 
-async function provision(runId: string, more: Partial<ProvisionOptions> = {}): Promise<Lab> {
+async function provision(runId: string, more: Partial<ProvisionOptions> = {}): Promise<Testbed> {
   return (await newProvider()).provision({ topology, runId, progress: silentProgress, ...more });
 }
 
@@ -54,9 +54,9 @@ async function volumesOf(runId: string): Promise<string[]> {
 }
 
 describe('two labs at the same time', () => {
-  const labs: Lab[] = [];
+  const labs: Testbed[] = [];
   const [one, two] = [newRunId(), newRunId()];
-  const lab = (index: number): Lab => {
+  const lab = (index: number): Testbed => {
     const found = labs[index];
     if (!found) throw new Error('the lab was not provisioned');
     return found;

@@ -2,7 +2,7 @@
 // commands. Tests can still use docker exec to check the hosts independently.
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
 import { asError } from '../../harness/util/errors.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
@@ -40,7 +40,7 @@ const LET_CAPTURE = 'setcap cap_net_raw=ep /usr/bin/tcpdump';
  * Every host accepts the key of this lab, which is created on the observer.
  * @param user default: root
  */
-export async function openToSsh({ hosts, observer }: Lab, user = 'root'): Promise<SshFiles> {
+export async function openToSsh({ hosts, observer }: Testbed, user = 'root'): Promise<SshFiles> {
   await observer.run(['sh', '-euc', SSH_ON_OBSERVER]);
   const [key, publicKey] = await Promise.all([observer.download(KEY), observer.download(`${KEY}.pub`)]);
   const lines = [...hosts, observer].map(async (host) => {
@@ -70,7 +70,7 @@ export interface SshConfigOptions {
  * @returns path of the ssh_config
  */
 export function writeSshConfig(
-  { descriptor }: Lab,
+  { descriptor }: Testbed,
   { key, known }: SshFiles,
   { folder, way = 'lab', user = 'root' }: SshConfigOptions,
 ): string {

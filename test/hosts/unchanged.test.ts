@@ -11,7 +11,7 @@ import {
   undoPath,
   undoScript,
 } from '../../harness/faults/undo/own-undo.ts';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { planIn } from '../../harness/model/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
@@ -45,7 +45,7 @@ tc qdisc replace dev eth0 root handle 8001: pfifo limit 500`;
 describe('a host with IPv6, static routes and a queueing discipline of its own', () => {
   const runId = newRunId(new Date());
   let provider: Provider;
-  let lab: Lab;
+  let lab: Testbed;
   const shell = async (script: string): Promise<string> =>
     (await lab.host(TARGET).run(['sh', '-euc', script], { timeoutMs: 60_000 })).stdout;
   const state = async (): Promise<HostState['parts']> => (await inspectHosts(lab)).get(TARGET)?.parts ?? {};
@@ -53,7 +53,7 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
   function callOf(name: string, given: FaultParams): FaultCall {
     const params = completeParams(faultNamed(name), given);
     const { topology } = lab.descriptor;
-    return { lab, topology, targets: [TARGET], params, id: `${name}-1`, limitMs: LIMIT_MS };
+    return { testbed: lab, topology, targets: [TARGET], params, id: `${name}-1`, limitMs: LIMIT_MS };
   }
 
   beforeAll(async () => {

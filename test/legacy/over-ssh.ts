@@ -1,14 +1,14 @@
 // Connects to the hosts of a lab over SSH instead of docker exec. Their sshd is reachable only from inside the lab.
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 
 const KEY = '/run/holdfast-test-key';
 
-export async function overSsh({ hosts, observer, descriptor }: Lab, folder: string): Promise<Lab> {
+export async function overSsh({ hosts, observer, descriptor }: Testbed, folder: string): Promise<Testbed> {
   await observer.run(['ssh-keygen', '-q', '-N', '', '-t', 'ed25519', '-f', KEY]);
   const publicKey = await observer.download(`${KEY}.pub`);
   const keyFile = join(folder, 'id_ed25519');

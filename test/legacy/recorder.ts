@@ -7,7 +7,7 @@ import type {
   StreamOptions,
   UploadOptions,
 } from '../../harness/hosts/host.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 
 export interface Recorded {
   /** The shell script, or "write <path>". */
@@ -90,7 +90,10 @@ function actionOf(argv: readonly string[]): string {
   return argv.join(' ');
 }
 
-export function recordedLab(lab: Lab, afterwards: Afterwards): { lab: Lab; hosts: readonly RecordedHost[] } {
+export function recordedLab(
+  lab: Testbed,
+  afterwards: Afterwards,
+): { lab: Testbed; hosts: readonly RecordedHost[] } {
   const hosts = lab.hosts.map((host) => new RecordedHost(host, afterwards));
   const host = (name: string): Host => hosts.find((one) => one.name === name) ?? lab.host(name);
   return { lab: { ...lab, hosts, host }, hosts };

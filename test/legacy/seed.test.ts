@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { loadTopology } from '../../harness/config/read-topology.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { readMarker } from '../../harness/lab/build/marker.ts';
 import { ensureImages, workloadArchives } from '../../harness/lab/images/index.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
@@ -40,14 +40,14 @@ async function newProvider(): Promise<ContainersProvider> {
 }
 
 /** Provokes the known errors: firewalld on every host, leftover files and a running etcd on the first master. */
-async function provokeErrors(lab: Lab): Promise<void> {
+async function provokeErrors(lab: Testbed): Promise<void> {
   await Promise.all(lab.hosts.map((host) => host.run(['systemctl', 'enable', '--now', 'firewalld'])));
   const leftovers = 'mkdir -p /etc/kubernetes /var/lib/etcd/member; echo left > /etc/kubernetes/kubelet.conf';
   await lab.host(MASTER1).run(['sh', '-c', leftovers]);
 }
 
 /** What a restart of keepalived does now and then: the second master holds the VIP, and its kubelet connects from that address. */
-async function lendVip(lab: Lab): Promise<void> {
+async function lendVip(lab: Testbed): Promise<void> {
   const vip = lab.descriptor.topology.vip.address;
   const connect = `until ip address | grep -qF ' ${vip}/'; do sleep 0.2; done
 systemctl restart kubelet
@@ -61,10 +61,10 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
   const runId = newRunId(new Date());
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-legacy-'));
   /** Reached through docker exec, for the checks of the test. */
-  let lab: Lab;
+  let lab: Testbed;
   /** The same hosts, reached over the tested transport. */
-  let target: Lab;
-  let recorded: { lab: Lab; hosts: readonly RecordedHost[] };
+  let target: Testbed;
+  let recorded: { lab: Testbed; hosts: readonly RecordedHost[] };
   let bundle: BundleFolder;
   let plan: SeedPlan;
   let cluster: SeedCluster;

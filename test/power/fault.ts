@@ -34,7 +34,7 @@ export async function commandsOf(
   const lab = fakeLab(topology);
   const target = topology.hosts.find(({ roles }) => roles.includes('etcd'))?.name ?? '';
   const host = lab.host(target).when('', {});
-  const call = { lab, topology, targets: [target], params, id: `${name}-1`, limitMs: 60_000 };
+  const call = { testbed: lab, topology, targets: [target], params, id: `${name}-1`, limitMs: 60_000 };
   await faultNamed(name).inject(call);
   const uploads = [...host.files].map(
     ([path, { content }]) =>

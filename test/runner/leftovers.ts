@@ -2,7 +2,7 @@
 import { labelFilter, RUN_LABEL } from '../../harness/lab/providers/containers/labels.ts';
 import { findEngine, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
-import { isLabBusy } from '../../harness/run/labs/lab-leases.ts';
+import { isTestbedBusy } from '../../harness/run/labs/lab-leases.ts';
 
 /** Keeps older labs, and those that a process is using. @returns the names of what was removed */
 export async function removeLabsSince(start: Date): Promise<readonly string[]> {
@@ -11,7 +11,7 @@ export async function removeLabsSince(start: Date): Promise<readonly string[]> {
   const removed: string[] = [];
   for (const { Created: created, Labels: labels } of networks) {
     const runId = labels?.[RUN_LABEL];
-    if (runId === undefined || new Date(created) < start || (await isLabBusy(runId))) continue;
+    if (runId === undefined || new Date(created) < start || (await isTestbedBusy(runId))) continue;
     await (await providerKind('containers').open()).destroy(runId);
     removed.push(runId);
   }

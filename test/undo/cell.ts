@@ -1,5 +1,5 @@
 // One cell of the table: injects a fault, ends the harness in one of the ways, and compares the lab with its previous state.
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { readRun } from '../../harness/record/journal.ts';
 import { healLeftovers } from '../../harness/run/healing/leftovers.ts';
 import { asError, EXIT_CODES } from '../../harness/util/errors.ts';
@@ -134,7 +134,7 @@ async function endHarness(
 }
 
 /** Cuts the power, so that the host loses its memory without a shutdown. */
-async function powerCycle(lab: Lab, host: string): Promise<void> {
+async function powerCycle(lab: Testbed, host: string): Promise<void> {
   const power = lab.power(host);
   await power.off();
   await power.on();
@@ -160,14 +160,14 @@ async function endProblems(child: Injecting, column: Column): Promise<readonly s
 }
 
 /** After a normal end the fault must be recorded as healed. After a kill, `heal` must have nothing left to undo on the hosts. */
-async function recordProblems(child: Injecting, lab: Lab, column: Column): Promise<readonly string[]> {
+async function recordProblems(child: Injecting, lab: Testbed, column: Column): Promise<readonly string[]> {
   const journal = child.journal();
   if (journal === undefined) return ['no journal'];
   const isRecordedAsHealed = (): boolean =>
     readRun(journal).events.some(({ type }) => type === 'fault.healed');
   const problems: string[] = [];
   if (ENDINGS[column].unhealed) {
-    const healing = await healLeftovers({ lab, progress: silentProgress });
+    const healing = await healLeftovers({ testbed: lab, progress: silentProgress });
     problems.push(
       ...healing.problems,
       ...healing.hosts.flatMap(({ host, done }) =>

@@ -157,7 +157,7 @@ async function tryOn(place: Place, subject: Subject, column: Column, signal: Abo
 
 /** Restores the lab, so that a failure does not affect the next cell. */
 async function restoreLab(place: Place, progress: Progress, signal: AbortSignal): Promise<void> {
-  const { problems } = await healLeftovers({ lab: place.reached.lab, progress: silentProgress });
+  const { problems } = await healLeftovers({ testbed: place.reached.lab, progress: silentProgress });
   for (const problem of problems) progress.note(`not healed: ${problem}`);
   try {
     await steadyState(place.lab, STEADY_TIMEOUT_MS, signal);

@@ -2,7 +2,7 @@
 // traffic on the cluster's network continues, and `docker exec` still reaches the hosts.
 import type { Host } from '../../harness/hosts/host.ts';
 import { ACCESS_PORT } from '../../harness/hosts/pod-access/host-access.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import type { SshWay } from '../hosts/ssh-lab.ts';
 
 /** Handle of the queueing disciplines, by which test/undo/state.ts ignores them. */
@@ -31,7 +31,7 @@ const RESTORE = `for device in "$@"; do
 done`;
 
 /** @param lab reached without SSH */
-export function networkOf(lab: Lab, way: SshWay): Network {
+export function networkOf(lab: Testbed, way: SshWay): Network {
   const ends: readonly (readonly [Host, readonly string[]])[] =
     way === 'lab'
       ? [[lab.observer, ['eth0', 'lo']]]

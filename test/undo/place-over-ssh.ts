@@ -5,12 +5,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
-import { hostsWithRole, type LabDescriptor } from '../../harness/model/description.ts';
+import { hostsWithRole, type TestbedDescriptor } from '../../harness/model/description.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
-import { claimLab } from '../../harness/run/labs/lab-leases.ts';
+import { claimTestbed } from '../../harness/run/labs/lab-leases.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { shellAccess } from '../clusters/pod-access.ts';
@@ -20,7 +20,7 @@ import { type Network, networkOf } from './network-loss.ts';
 import type { Place, PlaceOptions, Reached } from './place.ts';
 
 interface Made {
-  readonly lab: Lab;
+  readonly lab: Testbed;
   readonly reached: Reached;
   readonly network: Network;
 }
@@ -62,7 +62,7 @@ async function attachNew(
   folder: string,
 ): Promise<Made> {
   const runId = newRunId(new Date());
-  await claimLab(runId);
+  await claimTestbed(runId);
   try {
     const { lab, inventory } = await progress.phase('foreign cluster', (listener) =>
       makeForeignCluster({ provider, runId, variant: 'systemd', way, folder, progress: listener, signal }),
@@ -94,7 +94,7 @@ async function attachNew(
 }
 
 /** Same setting and reason as in test/undo/topology.yaml. */
-async function repeatGratuitousArp(lab: Lab): Promise<void> {
+async function repeatGratuitousArp(lab: Testbed): Promise<void> {
   const script = `sed -i 's/^ *advert_int .*/&\\n    garp_master_refresh 5/' /etc/keepalived/keepalived.conf
 systemctl reload keepalived`;
   const masters = hostsWithRole(lab.descriptor.topology, 'master').map(({ name }) => lab.host(name));
@@ -106,7 +106,7 @@ async function attach(
   inventory: string,
   state: string,
   flags: readonly string[] = [],
-): Promise<LabDescriptor> {
+): Promise<TestbedDescriptor> {
   const env = { ...process.env, HOLDFAST_STATE_DIR: state };
   await promisify(execFile)(process.execPath, [HOLDFAST, 'attach', inventory, '--json', ...flags], { env });
   const [descriptor] = await new LabNotes(join(state, 'inventory')).list();

@@ -1,14 +1,14 @@
 // The labs for the tests: an idle one, which is kept, or new ones, which are removed at the end.
 import { fileURLToPath } from 'node:url';
 import { loadTopology } from '../../harness/config/read-topology.ts';
-import type { Lab, Provider } from '../../harness/hosts/provider.ts';
+import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { hostsWithRole } from '../../harness/model/description.ts';
 import { create } from '../../harness/run/labs/create.ts';
 import { findIdleCluster } from '../../harness/run/labs/idle-cluster.ts';
-import { claimLab, isLabBusy } from '../../harness/run/labs/lab-leases.ts';
-import { findLabs, pickCluster } from '../../harness/run/labs/labs.ts';
+import { claimTestbed, isTestbedBusy } from '../../harness/run/labs/lab-leases.ts';
+import { findTestbeds, pickCluster } from '../../harness/run/labs/labs.ts';
 import { prepareImages, withEngine } from '../../harness/run/labs/prepare-images.ts';
 import type { SafetyPolicy } from '../../harness/scenario/safety/policy.ts';
 import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
@@ -21,7 +21,7 @@ const TOPOLOGY = fileURLToPath(new URL('./topology.yaml', import.meta.url));
 
 /** How the harness reaches the hosts, and the options that it needs. */
 export interface Reached {
-  readonly lab: Lab;
+  readonly lab: Testbed;
   /** Additional environment variables for the harness. */
   readonly environment: Readonly<Record<string, string>>;
   readonly safety: SafetyPolicy;
@@ -29,7 +29,7 @@ export interface Reached {
 
 export interface Place {
   /** For this program's own checks and power cuts, independent of any network. */
-  readonly lab: Lab;
+  readonly lab: Testbed;
   readonly reached: Reached;
   /** Only if the harness uses a network. */
   readonly network?: Network;
@@ -77,21 +77,21 @@ async function atPlace<T>(
 }
 
 /** @throws UsageError when the given lab does not exist or is in use */
-async function existingLab(provider: Provider, run: string | undefined): Promise<Lab | undefined> {
+async function existingLab(provider: Provider, run: string | undefined): Promise<Testbed | undefined> {
   const { topology } = loadTopology(TOPOLOGY);
   if (run === undefined) return findIdleCluster(provider, topology, DEFAULT_PROFILE.name);
-  const { descriptor, attach } = pickCluster(await findLabs(console.error), run);
-  if (!(await isLabBusy(descriptor.runId))) return attach();
+  const { descriptor, attach } = pickCluster(await findTestbeds(console.error), run);
+  if (!(await isTestbedBusy(descriptor.runId))) return attach();
   throw new UsageError(`the lab of run ${run} is in use by another holdfast process`);
 }
 
 async function onIdleLab<T>(
-  lab: Lab,
+  lab: Testbed,
   { progress }: PlaceOptions,
   work: (place: Place) => Promise<T>,
 ): Promise<T> {
   const { runId } = lab.descriptor;
-  await claimLab(runId);
+  await claimTestbed(runId);
   progress.note(`using the cluster of run ${runId}, which stays up`);
   const renew = (): Promise<void> =>
     Promise.reject(
@@ -107,7 +107,7 @@ async function onNewLab<T>(
   options: PlaceOptions,
   work: (place: Place) => Promise<T>,
 ): Promise<T> {
-  const make = async (): Promise<Lab> => {
+  const make = async (): Promise<Testbed> => {
     const phase: Progress['phase'] = (title, inside) => options.progress.phase(title, inside);
     const request = { topology: TOPOLOGY, profile: DEFAULT_PROFILE.name, force: true };
     const created = await create(request, { phase, signal: options.signal });
@@ -135,12 +135,12 @@ async function onNewLab<T>(
 }
 
 /** By its administrator, so faults must leave it cordoned. */
-async function cordonMaster2(lab: Lab): Promise<void> {
+async function cordonMaster2(lab: Testbed): Promise<void> {
   const [, master2] = hostsWithRole(lab.descriptor.topology, 'master').map(({ name }) => name);
   const argv = ['kubectl', '--kubeconfig', '/etc/kubernetes/admin.conf', 'cordon', master2 ?? ''];
   await lab.host(master2 ?? '').run(argv, { timeoutMs: 20_000 });
 }
 
-function directly(lab: Lab): Reached {
+function directly(lab: Testbed): Reached {
   return { lab, environment: {}, safety: {} };
 }

@@ -4,7 +4,7 @@ import { Cluster } from '../../harness/cluster/cluster.ts';
 import { takeFingerprint } from '../../harness/cluster/state/fingerprint.ts';
 import { type SteadyFindings, steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
 import { pidsOf } from '../../harness/faults/process/processes.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { type Attempt, waitFor } from '../../harness/util/wait.ts';
 import { LOSS_HANDLE } from './network-loss.ts';
 
@@ -30,7 +30,7 @@ const NOT_RUNNING = (['kube-apiserver', 'kube-controller-manager', 'kube-schedul
 export type LabState = Readonly<Record<string, string>>;
 
 /** Waits for steady state, then returns the state of the lab. */
-export async function steadyState(lab: Lab, timeoutMs: number, signal: AbortSignal): Promise<LabState> {
+export async function steadyState(lab: Testbed, timeoutMs: number, signal: AbortSignal): Promise<LabState> {
   const cluster = await attached(lab, timeoutMs, signal);
   try {
     const limit = { timeoutMs, intervalMs: INTERVAL_MS, signal };
@@ -55,7 +55,7 @@ export async function steadyState(lab: Lab, timeoutMs: number, signal: AbortSign
 
 /** Waits until the lab is steady and in its previous state. @throws WaitTimeoutError that lists the differences */
 export async function waitUntilRestored(
-  lab: Lab,
+  lab: Testbed,
   before: LabState,
   timeoutMs: number,
   signal: AbortSignal,
@@ -100,13 +100,13 @@ async function missingProcesses({ masters }: Cluster): Promise<readonly string[]
 }
 
 /** Connects through any master that answers. Right after a fault there may be none. */
-async function attached(lab: Lab, timeoutMs: number, signal: AbortSignal): Promise<Cluster> {
+async function attached(lab: Testbed, timeoutMs: number, signal: AbortSignal): Promise<Cluster> {
   const limit = { timeoutMs, intervalMs: INTERVAL_MS, signal };
   return waitFor('a master with credentials', limit, async () => ({ done: await Cluster.attach(lab) }));
 }
 
 async function takeState(cluster: Cluster): Promise<LabState> {
-  const { hosts, observer } = cluster.lab;
+  const { hosts, observer } = cluster.testbed;
   const remains = [...hosts, observer].map(async (host) => {
     const { stdout } = await host.run(['sh', '-s'], { stdin: REMAINS, timeoutMs: 20_000 });
     return [`${host.name} remains`, stdout.trim()] as const;

@@ -4,7 +4,7 @@ import type { FaultParams } from '../../harness/faults/fault.ts';
 import type { FaultName } from '../../harness/faults/index.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { ClusterRecorder } from '../../harness/measure/recorder/cluster-recorder.ts';
-import type { LabDescriptor } from '../../harness/model/description.ts';
+import type { TestbedDescriptor } from '../../harness/model/description.ts';
 import { readRun } from '../../harness/record/journal.ts';
 import { startRun } from '../../harness/run/experiment.ts';
 import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';
@@ -14,7 +14,7 @@ import type { Target } from '../../harness/scenario/targets.ts';
 import { EnvironmentError, EXIT_CODES } from '../../harness/util/errors.ts';
 
 export interface ThrowingOrder {
-  readonly lab: LabDescriptor;
+  readonly lab: TestbedDescriptor;
   readonly safety: SafetyPolicy;
   readonly journal: string;
   readonly fault: FaultName;
@@ -47,7 +47,7 @@ async function perform({
   let isUnavailable = false;
   const provider = await providerKind(descriptor.provider).open();
   const lab = await provider.attach(descriptor);
-  const measuring = new ClusterRecorder({ lab, journal, clock });
+  const measuring = new ClusterRecorder({ testbed: lab, journal, clock });
   await executeScenario({
     name: 'throwing-body',
     iteration: 1,
@@ -66,7 +66,7 @@ async function perform({
         throw new Error(THROWN_MESSAGE);
       },
     },
-    lab,
+    testbed: lab,
     recorder: journal,
     measuring,
     clock,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { loadTopology } from '../../harness/config/read-topology.ts';
-import type { Lab } from '../../harness/hosts/provider.ts';
+import type { Testbed } from '../../harness/hosts/provider.ts';
 import { type BundleFolder, openBundle, withImages } from '../../harness/lab/v1.4.5/install/bundle-folder.ts';
 import { createSeedCluster } from '../../harness/lab/v1.4.5/install/create.ts';
 import { planFor } from '../../harness/lab/v1.4.5/install/plan.ts';
@@ -88,7 +88,7 @@ async function goThrough(isDone: boolean): Promise<{
   const host = (name: string): FakeHost => fakes.find((one) => one.name === name) ?? new FakeHost(name);
   const observer = new FakeHost('observer').when(() => true, {});
   const { lab, hosts } = recordedLab(
-    { descriptor: { topology }, hosts: fakes, host, observer } as unknown as Lab,
+    { descriptor: { topology }, hosts: fakes, host, observer } as unknown as Testbed,
     () => Promise.resolve(),
   );
   return {

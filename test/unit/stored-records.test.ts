@@ -9,13 +9,13 @@ import { parseRun } from '../../fixtures/runs/record-of.ts';
 import { asExpectation, expectationsOf } from '../../harness/judge/expectations/expectations.ts';
 import { descriptorOf } from '../../harness/lab/providers/containers/labels.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
-import { type LabDescriptor, vipHosts } from '../../harness/model/description.ts';
+import { type TestbedDescriptor, vipHosts } from '../../harness/model/description.ts';
 import * as facts from '../../harness/model/facts.ts';
 import { planIn } from '../../harness/model/topology/topology.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
-import { upgradedLab } from '../../harness/record/upgrade.ts';
+import { upgradedTestbed } from '../../harness/record/upgrade.ts';
 import { healEach, unhealedFaults } from '../../harness/run/healing/recorded-faults.ts';
-import { attachedCluster, findLabs, isAttached, pickCluster } from '../../harness/run/labs/labs.ts';
+import { attachedCluster, findTestbeds, isAttached, pickCluster } from '../../harness/run/labs/labs.ts';
 import { previewScenario } from '../../harness/run/scenario-preview.ts';
 import { rolesByDesign } from '../../harness/scenario/by-design.ts';
 import { scenarioNames } from '../../harness/scenario/files.ts';
@@ -31,7 +31,7 @@ function eventsOf(recording: string): readonly JournalEvent[] {
   return parseRun(journal.toString()).events;
 }
 
-function recordIn(events: readonly JournalEvent[]): LabDescriptor {
+function recordIn(events: readonly JournalEvent[]): TestbedDescriptor {
   const ready = events.find((event) => event.type === 'lab.ready');
   if (!ready) throw new Error('the journal has no lab');
   return ready.descriptor;
@@ -41,14 +41,14 @@ const SEED = eventsOf('v1.36.2-power-off-vip-holder');
 const [INSTANCES = []] = SEED.flatMap((event) => (event.type === 'vrrp.configured' ? [event.instances] : []));
 
 /** As LabNotes opens it. */
-function attachedRecord(): LabDescriptor {
-  const record = JSON.parse(readFileSync(ATTACHED, 'utf8')) as LabDescriptor;
-  return upgradedLab(record);
+function attachedRecord(): TestbedDescriptor {
+  const record = JSON.parse(readFileSync(ATTACHED, 'utf8')) as TestbedDescriptor;
+  return upgradedTestbed(record);
 }
 
 interface Stored {
   readonly what: string;
-  readonly record: LabDescriptor;
+  readonly record: TestbedDescriptor;
   /** Where they differ from those of a lab. */
   readonly facts?: object;
   /** How long the API may be away when the first control-plane node is switched off. */
@@ -152,7 +152,7 @@ test('an attached cluster is found by its name and its run ID', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   mkdirSync(join(state, 'inventory'));
   copyFileSync(ATTACHED, join(state, 'inventory/20261224-034805-8981.json'));
-  const labs = await findLabs(() => undefined, [new InventoryProvider()]);
+  const labs = await findTestbeds(() => undefined, [new InventoryProvider()]);
   for (const name of ['foreign', '20261224-034805-8981']) {
     expect(await isAttached(name)).toBe(true);
     expect((await attachedCluster(name, () => undefined)).topology.cluster?.kubernetesVersion).toBe(

@@ -1,10 +1,10 @@
-// holdfast exec: runs a command on a lab host and passes on its input, output and exit code.
+// holdfast exec: runs a command on a testbed host and passes on its input, output and exit code.
 import { fstatSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
 import { resolveHostName } from '../../model/topology/host-names.ts';
-import { findLabs, pickCluster } from '../../run/labs/labs.ts';
+import { findTestbeds, pickCluster } from '../../run/labs/labs.ts';
 import { HoldfastError, InterruptedError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, CLUSTER_HELP } from '../flags/options.ts';
 import { noteUnless } from '../terminal/outputs.ts';
@@ -34,8 +34,8 @@ export function defineCommand(command: Command): void {
     .option(CLUSTER_FLAG, CLUSTER_HELP)
     .addHelpText('after', HELP)
     .action(async (typed: string, argv: readonly string[], { cluster, quiet }: ExecFlags) => {
-      const lab = await pickCluster(await findLabs(noteUnless(quiet)), cluster).attach();
-      const host = lab.host(resolveHostName(lab.descriptor.topology, typed));
+      const testbed = await pickCluster(await findTestbeds(noteUnless(quiet)), cluster).attach();
+      const host = testbed.host(resolveHostName(testbed.descriptor.topology, typed));
       process.exitCode = isInputPiped()
         ? await execWithInput(host, argv, await readInput())
         : await execStreaming(host, argv);

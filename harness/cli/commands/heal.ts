@@ -1,4 +1,4 @@
-// holdfast heal: heals faults that crashed runs left behind on the labs.
+// holdfast heal: heals faults that crashed runs left behind on the testbeds.
 import type { Command } from 'commander';
 import { heal, type HealedLab } from '../../run/healing/heal.ts';
 import { describeHealing, type HostHealing, UNREACHABLE_HINT } from '../../run/healing/leftovers.ts';

@@ -1,4 +1,4 @@
-// holdfast inject: injects one fault into a running lab. The undo is recorded and installed on the hosts first.
+// holdfast inject: injects one fault into a running testbed. The undo is recorded and installed on the hosts first.
 import { type Command } from 'commander';
 import type { Evidence } from '../../record/events.ts';
 import { inject, type Injected, previewInjection } from '../../run/inject.ts';

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { lint, type LintReport } from '../../advise/lint-files.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
-import { findLabs, pickCluster, withLab } from '../../run/labs/labs.ts';
+import { findTestbeds, pickCluster, withTestbed } from '../../run/labs/labs.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
@@ -76,9 +76,9 @@ async function lintRunning(
     const { lintKubeconfig } = await import('../../advise/lint-kubeconfig.ts');
     return lintKubeconfig({ context, kubeconfig });
   }
-  const found = pickCluster(await findLabs(noteUnless(quiet)), cluster);
+  const found = pickCluster(await findTestbeds(noteUnless(quiet)), cluster);
   const { lintCluster } = await import('../../advise/lint-cluster.ts');
-  return withLab(found, lintCluster);
+  return withTestbed(found, lintCluster);
 }
 
 function hasFailed({ findings, hosts = [] }: LintReport): boolean {

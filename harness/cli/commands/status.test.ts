@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import type { Power, PowerState } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
-import type { LabDescriptor } from '../../model/description.ts';
-import { labStatus, type LabStatus, renderStatus } from './status.ts';
+import type { Testbed } from '../../hosts/provider.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
+import { statusOf, type TestbedStatus, renderStatus } from './status.ts';
 
 const { topology } = loadTopology();
-const descriptor: LabDescriptor = {
+const descriptor: TestbedDescriptor = {
   provider: 'containers',
   runId: '20261123-064501-9f3a',
   instance: 0,
@@ -18,7 +18,7 @@ const descriptor: LabDescriptor = {
 const ON: readonly string[] = ['10-10-102-92.master', '10-10-103-96.node', 'observer'];
 
 /** master2 holds the VIP; hosts that are not in ON are powered off. */
-function halfDownLab(): Lab {
+function halfDownLab(): Testbed {
   const hosts = topology.hosts.map(({ name, address }) => {
     const host = new FakeHost(name, address);
     if (name === '10-10-102-92.master') {
@@ -40,7 +40,7 @@ function halfDownLab(): Lab {
 
 describe('the status of a lab', () => {
   it('that is partly down shows the known values, and the reason for the unknown ones', async () => {
-    const status = await labStatus({ descriptor, attach: () => Promise.resolve(halfDownLab()) });
+    const status = await statusOf({ descriptor, attach: () => Promise.resolve(halfDownLab()) });
     expect(status).toMatchObject({
       run: '20261123-064501-9f3a',
       instance: 0,
@@ -64,7 +64,7 @@ describe('the status of a lab', () => {
   });
 
   it('that is unreachable shows its ID and the reason', async () => {
-    const status = await labStatus({
+    const status = await statusOf({
       descriptor,
       attach: () => Promise.reject(new Error('observer missing')),
     });
@@ -74,7 +74,7 @@ describe('the status of a lab', () => {
 });
 
 describe('status in words', () => {
-  const whole: LabStatus = {
+  const whole: TestbedStatus = {
     run: 'r',
     provider: 'containers',
     instance: 1,

@@ -1,12 +1,18 @@
-// holdfast status: shows the state of all labs, even if some of their hosts are down.
+// holdfast status: shows the state of all testbeds, even if some of their hosts are down.
 import type { Command } from 'commander';
 import type { NodeStates } from '../../cluster/cluster.ts';
 import { vipHolders } from '../../cluster/state/vip.ts';
 import type { PowerState } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import { etcdEndpoints } from '../../model/etcd-shell.ts';
-import { attachCluster, clustersNamed, findLabs, type FoundLab, noLabText } from '../../run/labs/labs.ts';
+import {
+  attachCluster,
+  clustersNamed,
+  findTestbeds,
+  type FoundTestbed,
+  noLabText,
+} from '../../run/labs/labs.ts';
 import { explainError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
@@ -19,7 +25,7 @@ interface Unknown {
   readonly unknown: string;
 }
 
-export interface LabStatus {
+export interface TestbedStatus {
   readonly run: string;
   readonly provider: string;
   /** Number of the address range; 0 uses the addresses of the topology. */
@@ -56,38 +62,39 @@ export function defineCommand(command: Command): void {
       '\nExamples:\n  holdfast status\n  holdfast status --json | jq ".labs[].vip.holders"',
     )
     .action(async ({ cluster, output, quiet }: StatusFlags) => {
-      const found = await findLabs(noteUnless(quiet));
-      const labs = await Promise.all(clustersNamed(found, cluster).map(labStatus));
+      const found = await findTestbeds(noteUnless(quiet));
+      const labs = await Promise.all(clustersNamed(found, cluster).map(statusOf));
       print(output, { labs }, labs.length > 0 ? renderStatus(labs) : await noLabText(found, cluster));
     });
 }
 
 /** Queries everything in parallel. Values that time out are unknown, with the reason. */
-export async function labStatus({ descriptor, attach }: FoundLab): Promise<LabStatus> {
+export async function statusOf({ descriptor, attach }: FoundTestbed): Promise<TestbedStatus> {
   const { runId: run, provider, instance, createdAt, topology } = descriptor;
   const head = { run, provider, instance, topology: topology.name, createdAt };
   const { address } = topology.vip;
-  const lab = await valueOf('connecting to the lab', attach());
-  if (isUnknown(lab)) return { ...head, hosts: [], vip: { address, holders: [] }, nodes: lab, etcd: lab };
+  const testbed = await valueOf('connecting to the lab', attach());
+  if (isUnknown(testbed))
+    return { ...head, hosts: [], vip: { address, holders: [] }, nodes: testbed, etcd: testbed };
   const machines = [...topology.hosts, { ...topology.observer, roles: ['observer'] }];
   const hosts = machines.map(async ({ name, address: own, roles }) => {
-    const power = await valueOf('reading the power state', lab.power(name).state());
+    const power = await valueOf('reading the power state', testbed.power(name).state());
     return { name, address: own, roles, power };
   });
-  const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
-  const [holders, cluster] = await Promise.all([vipHolders(masters, address), clusterStatus(lab)]);
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => testbed.host(name));
+  const [holders, cluster] = await Promise.all([vipHolders(masters, address), clusterStatus(testbed)]);
   return { ...head, hosts: await Promise.all(hosts), vip: { address, holders }, ...cluster };
 }
 
-async function clusterStatus(lab: Lab): Promise<Pick<LabStatus, 'nodes' | 'etcd'>> {
-  const cluster = await valueOf('connecting to the Kubernetes API', attachCluster(lab));
+async function clusterStatus(testbed: Testbed): Promise<Pick<TestbedStatus, 'nodes' | 'etcd'>> {
+  const cluster = await valueOf('connecting to the Kubernetes API', attachCluster(testbed));
   if (isUnknown(cluster)) return { nodes: cluster, etcd: cluster };
   const [nodes, healthy] = await Promise.all([
     valueOf('listing the nodes', cluster.nodeStates()),
     valueOf('checking etcd', cluster.etcdHealthy()),
   ]);
   cluster.close();
-  return { nodes, etcd: isUnknown(healthy) ? healthy : etcdMembers(lab.descriptor.topology, healthy) };
+  return { nodes, etcd: isUnknown(healthy) ? healthy : etcdMembers(testbed.descriptor.topology, healthy) };
 }
 
 function etcdMembers(topology: Description, healthy: readonly string[]): EtcdMemberStatus[] {
@@ -111,18 +118,18 @@ function isUnknown(value: object | string): value is Unknown {
   return typeof value === 'object' && 'unknown' in value;
 }
 
-export function renderStatus(labs: readonly LabStatus[]): string {
-  return labs.map((lab) => `${renderLab(lab).join('\n')}\n`).join('\n');
+export function renderStatus(all: readonly TestbedStatus[]): string {
+  return all.map((one) => `${renderTestbed(one).join('\n')}\n`).join('\n');
 }
 
-function renderLab({ hosts, vip, nodes, etcd, ...lab }: LabStatus): string[] {
+function renderTestbed({ hosts, vip, nodes, etcd, ...one }: TestbedStatus): string[] {
   const width = Math.max(0, ...hosts.map(({ name }) => name.length));
   const holders =
     vip.holders.length === 0
       ? 'not held by any reachable control-plane node'
       : `held by ${vip.holders.join(' AND ')}`;
   return [
-    `run ${lab.run}: topology ${lab.topology}, provider ${lab.provider}, instance ${lab.instance}, created ${lab.createdAt}`,
+    `run ${one.run}: topology ${one.topology}, provider ${one.provider}, instance ${one.instance}, created ${one.createdAt}`,
     ...hosts.map(({ name, address, roles, power }) => {
       const state = textOf(power, (known) => known).padEnd(3);
       return `  ${name.padEnd(width)}  ${address.padEnd(15)}  ${state}  ${roles.join(', ')}`;

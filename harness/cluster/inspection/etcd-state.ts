@@ -1,5 +1,5 @@
 // Version, size, quota, alarms and members of etcd, through its JSON gateway. Each host queries its own member.
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { alarmsOn, askEtcd } from '../../kube/etcd.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import { etcdCurl, NEEDS_CURL } from '../../model/etcd-shell.ts';
@@ -19,15 +19,18 @@ interface Members {
 }
 
 /** @throws HoldfastError if a host cannot run a command */
-export async function readEtcdState(lab: Lab): Promise<EtcdState> {
-  const hosts = hostsWithRole(lab.descriptor.topology, 'etcd').map(({ name }) => name);
-  const answers = await Promise.all(hosts.map((host) => askMember(lab, host)));
+export async function readEtcdState(testbed: Testbed): Promise<EtcdState> {
+  const hosts = hostsWithRole(testbed.descriptor.topology, 'etcd').map(({ name }) => name);
+  const answers = await Promise.all(hosts.map((host) => askMember(testbed, host)));
   const found = answers.filter((answer) => answer !== undefined);
   const asked = found[0]?.state.host;
   const [{ members: listed = [] }, { alarms = [] }] =
     asked === undefined
       ? [{}, {}]
-      : await Promise.all([askEtcd<Members>(lab, asked, 'cluster/member/list'), alarmsOn(lab, asked)]);
+      : await Promise.all([
+          askEtcd<Members>(testbed, asked, 'cluster/member/list'),
+          alarmsOn(testbed, asked),
+        ]);
   return {
     members: found.map(({ state }) => state),
     alarms: alarms.map(({ alarm = '', memberID }) => ({
@@ -42,13 +45,13 @@ export async function readEtcdState(lab: Lab): Promise<EtcdState> {
 
 /** undefined if the member does not answer. */
 async function askMember(
-  lab: Lab,
+  testbed: Testbed,
   host: string,
 ): Promise<{ id: string | undefined; state: EtcdMemberState } | undefined> {
-  const metric = `${NEEDS_CURL}\n${etcdCurl(lab.descriptor.topology, host, 'metrics')} | awk '/^etcd_server_quota_backend_bytes / { print $2 }'`;
+  const metric = `${NEEDS_CURL}\n${etcdCurl(testbed.descriptor.topology, host, 'metrics')} | awk '/^etcd_server_quota_backend_bytes / { print $2 }'`;
   const [{ header, version, dbSize, dbSizeInUse }, quota] = await Promise.all([
-    askEtcd<Status>(lab, host, 'maintenance/status'),
-    lab.host(host).run(['sh', '-c', metric], { timeoutMs: 30_000 }),
+    askEtcd<Status>(testbed, host, 'maintenance/status'),
+    testbed.host(host).run(['sh', '-c', metric], { timeoutMs: 30_000 }),
   ]);
   if (version === undefined) return undefined;
   const quotaBytes = Number(quota.stdout);

@@ -1,6 +1,6 @@
 // Tries the connections between hosts that only a failure uses.
 import type { Host } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { askEtcd } from '../../kube/etcd.ts';
 import type { NetworkPath } from '../../model/inspection.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
@@ -34,11 +34,11 @@ done)
 ${SCRIPT}`;
 
 /** Host → address and port at which the other members of etcd reach it. */
-export async function etcdPeers(lab: Lab): Promise<ReadonlyMap<string, string>> {
-  const plans = hostsWithRole(lab.descriptor.topology, 'etcd');
+export async function etcdPeers(testbed: Testbed): Promise<ReadonlyMap<string, string>> {
+  const plans = hostsWithRole(testbed.descriptor.topology, 'etcd');
   for (const { name: asked } of plans) {
     const { members } = await askEtcd<{ members: { name?: string; peerURLs: string[] }[] }>(
-      lab,
+      testbed,
       asked,
       'cluster/member/list',
     );

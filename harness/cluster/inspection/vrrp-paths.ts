@@ -1,7 +1,7 @@
 // Whether the hosts of the VIP would hear each other's adverts. Standbys send none, so each host sends ten packets of VRRP's protocol
 // to where its adverts would go. Their version and virtual router are 0, which every router discards (RFC 5798, section 7.1). A raw
 // socket receives them behind the firewall, as that of keepalived does.
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import type { NetworkPath } from '../../model/inspection.ts';
 import type { VrrpInstance } from '../../model/vrrp.ts';
 import { EnvironmentError } from '../../util/errors.ts';
@@ -41,7 +41,7 @@ exec python3 -c "$python" "$own" "$source" "$@"`;
 
 /** @param instances one of each host. @throws EnvironmentError if a host cannot take part */
 export async function tryVrrp(
-  lab: Pick<Lab, 'host'>,
+  testbed: Pick<Testbed, 'host'>,
   instances: readonly VrrpInstance[],
 ): Promise<readonly NetworkPath[]> {
   const signal = AbortSignal.timeout(20_000);
@@ -50,7 +50,7 @@ export async function tryVrrp(
   const started = instances.map(async (instance, index) => {
     const source = instance.sourceAddress ?? instance.interface ?? instance.address;
     const argv = ['sh', '-c', SCRIPT, 'sh', PERL, PYTHON, String(index), source, ...destinations(instance)];
-    const stream = await lab.host(instance.host).stream(argv, { signal });
+    const stream = await testbed.host(instance.host).stream(argv, { signal });
     const lines = stream.lines[Symbol.asyncIterator]();
     await lines.next();
     return { host: instance.host, stream, lines };

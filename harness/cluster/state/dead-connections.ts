@@ -1,6 +1,6 @@
 // Ends connections that are dead, but that their client or the kernel would keep for minutes after a fault.
 import type { Host } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import { endpointPort } from '../../model/facts.ts';
 import { filterAsync } from '../../util/filter-async.ts';
@@ -32,11 +32,11 @@ export async function endConnectionsFromVip(hosts: readonly Host[], vip: string)
  * Masters with a client that waits on a connection from the VIP, although they no longer hold it. Leaves out hosts that do not answer.
  * Every former holder has other sockets with that address for minutes: those that its server accepted, and those that clients closed.
  */
-export async function withDeadConnections(lab: Lab): Promise<readonly string[]> {
-  const { topology } = lab.descriptor;
+export async function withDeadConnections(testbed: Testbed): Promise<readonly string[]> {
+  const { topology } = testbed.descriptor;
   const script = `${HOLDS_VIP} || ss --no-header --tcp --numeric state established src "$1" dst "$1:$2"`;
   const argv = ['sh', '-c', script, 'sh', topology.vip.address, String(endpointPort(topology))];
-  const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => testbed.host(name));
   const found = await filterAsync(masters, (host) =>
     host.run(argv, { timeoutMs: TIMEOUT_MS }).then(
       ({ stdout }) => stdout !== '',

@@ -1,5 +1,5 @@
 // Compares what etcd's members store. Each host queries its own member.
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { askEtcd } from '../../kube/etcd.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import type { EtcdHashes } from '../../record/observations.ts';
@@ -17,19 +17,22 @@ interface Hash {
 }
 
 /** @returns undefined if there is nothing to compare, as with a single member */
-export async function compareEtcdMembers(lab: Lab, pauseMs = PAUSE_MS): Promise<Compared | undefined> {
-  const hosts = hostsWithRole(lab.descriptor.topology, 'etcd').map(({ name }) => name);
+export async function compareEtcdMembers(
+  testbed: Testbed,
+  pauseMs = PAUSE_MS,
+): Promise<Compared | undefined> {
+  const hosts = hostsWithRole(testbed.descriptor.topology, 'etcd').map(({ name }) => name);
   if (hosts.length < 2) return undefined;
   for (let attempt = 1; ; attempt += 1) {
-    const compared = await hashesOf(lab, hosts);
+    const compared = await hashesOf(testbed, hosts);
     const hashes = compared?.members.flatMap(({ hash }) => hash ?? []) ?? [];
     if (new Set(hashes).size <= 1 || attempt === ATTEMPTS) return compared;
     await letTimePass(pauseMs);
   }
 }
 
-async function hashesOf(lab: Lab, hosts: readonly string[]): Promise<Compared | undefined> {
-  const states = await Promise.all(hosts.map((host) => askEtcd(lab, host, 'maintenance/status')));
+async function hashesOf(testbed: Testbed, hosts: readonly string[]): Promise<Compared | undefined> {
+  const states = await Promise.all(hosts.map((host) => askEtcd(testbed, host, 'maintenance/status')));
   const revisions = states.flatMap(({ header }) => (header?.revision ? [Number(header.revision)] : []));
   // The newest one that all members have. Kubernetes before v1.6 stores nothing there.
   const revision = Math.min(...revisions);
@@ -38,7 +41,7 @@ async function hashesOf(lab: Lab, hosts: readonly string[]): Promise<Compared | 
     hosts.map(async (host, index): Promise<EtcdHashes['members'][number]> => {
       const state = states[index];
       if (!state?.header) return { host, unknown: state?.message ?? 'no answer' };
-      const answer = await askEtcd<Hash>(lab, host, 'maintenance/hashkv', `{"revision": "${revision}"}`);
+      const answer = await askEtcd<Hash>(testbed, host, 'maintenance/hashkv', `{"revision": "${revision}"}`);
       const { hash, compact_revision: compacted, message = 'no answer' } = answer;
       return hash === undefined ? { host, unknown: message } : { host, hash, compacted: Number(compacted) };
     }),

@@ -1,7 +1,7 @@
 // Queries the health and leader of etcd members. With plain HTTP the observer sends the requests. Otherwise each host
 // queries its own member, so that certificate and key do not leave the host.
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { answerIn, type EtcdAnswer } from '../../kube/etcd.ts';
 import { type Description, hostsWithRole } from '../../model/description.ts';
@@ -24,29 +24,32 @@ function isAskedOnHosts(topology: Description): boolean {
 }
 
 /** Endpoints of healthy members. etcd's health check includes committing a proposal. */
-export async function healthyEtcdEndpoints(lab: Lab): Promise<readonly string[]> {
-  const { topology } = lab.descriptor;
+export async function healthyEtcdEndpoints(testbed: Testbed): Promise<readonly string[]> {
+  const { topology } = testbed.descriptor;
   const healthy = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
     const { name } = plan;
     const health = `${etcdCurl(topology, name, 'health', ANSWER_S)} -f`;
     const answer = await (isAskedOnHosts(topology)
-      ? onHost(lab.host(name), `${health} || curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/health || true`)
-      : fromObserver(lab, ['-fsS', '-m', '3', `${etcdEndpoint(topology, plan)}/health`]));
+      ? onHost(
+          testbed.host(name),
+          `${health} || curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/health || true`,
+        )
+      : fromObserver(testbed, ['-fsS', '-m', '3', `${etcdEndpoint(topology, plan)}/health`]));
     return /"health"\s*:\s*"?true/.test(answer);
   });
   return healthy.map((plan) => etcdEndpoint(topology, plan));
 }
 
 /** The host whose member reports itself as the leader, if any. */
-export async function etcdLeaderOf(lab: Lab): Promise<string | undefined> {
-  const { topology } = lab.descriptor;
+export async function etcdLeaderOf(testbed: Testbed): Promise<string | undefined> {
+  const { topology } = testbed.descriptor;
   const [leader] = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
     const path = 'v3/maintenance/status';
     const status = `${etcdCurl(topology, plan.name, path, ANSWER_S)} -f -d '{}'`;
     const metric = `curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/metrics | grep '^etcd_server_is_leader ' || true`;
     const answer = await (isAskedOnHosts(topology)
-      ? onHost(lab.host(plan.name), `${status} || ${metric}`)
-      : fromObserver(lab, ['-s', '-m', '2', '-d', '{}', `${etcdEndpoint(topology, plan)}/${path}`]));
+      ? onHost(testbed.host(plan.name), `${status} || ${metric}`)
+      : fromObserver(testbed, ['-s', '-m', '2', '-d', '{}', `${etcdEndpoint(topology, plan)}/${path}`]));
     const { header, leader: id }: EtcdAnswer & { readonly leader?: string } = answerIn(answer);
     const isLeader = id !== undefined && id === header?.member_id;
     return isLeader || /^etcd_server_is_leader 1$/m.test(answer);
@@ -55,11 +58,11 @@ export async function etcdLeaderOf(lab: Lab): Promise<string | undefined> {
 }
 
 /** Credentials for a client on the lab network; undefined without TLS, or when no host provides them. */
-export async function readEtcdCredentials(lab: Lab): Promise<KubeCredentials | undefined> {
-  const { topology } = lab.descriptor;
+export async function readEtcdCredentials(testbed: Testbed): Promise<KubeCredentials | undefined> {
+  const { topology } = testbed.descriptor;
   const tls = topology.cluster.etcd.tls;
   if (!tls) return undefined;
-  const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => lab.host(name));
+  const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => testbed.host(name));
   return Promise.any(
     hosts.map(async (host) => {
       const files = await Promise.all([tls.ca, tls.cert, tls.key].map((path) => host.download(path)));
@@ -70,19 +73,19 @@ export async function readEtcdCredentials(lab: Lab): Promise<KubeCredentials | u
 }
 
 /** Members whose client port the observer cannot connect to, for example because of a firewall. */
-export async function unreachableMembers(lab: Lab): Promise<readonly string[]> {
-  const { topology } = lab.descriptor;
+export async function unreachableMembers(testbed: Testbed): Promise<readonly string[]> {
+  const { topology } = testbed.descriptor;
   const unreachable = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
     // Only the connection matters; a TLS error means that the member is reachable.
     const argv = ['curl', '-sk', '-o', '/dev/null', '-m', '2', `${etcdEndpoint(topology, plan)}/version`];
     const options = { acceptExitCodes: ANY_EXIT_CODE, timeoutMs: TIMEOUT_MS };
-    return [7, 28].includes((await lab.observer.run(argv, options)).exitCode);
+    return [7, 28].includes((await testbed.observer.run(argv, options)).exitCode);
   });
   return unreachable.map(({ name }) => name);
 }
 
 /** Returns '' when the member does not answer within curl's own limit. On a busy machine, curl may take longer than that to start. */
-async function fromObserver({ observer }: Lab, words: readonly string[]): Promise<string> {
+async function fromObserver({ observer }: Testbed, words: readonly string[]): Promise<string> {
   const options = { acceptExitCodes: [0, 7, 22, 28, 52, 56] };
   return (await observer.run(['curl', ...words], options)).stdout;
 }

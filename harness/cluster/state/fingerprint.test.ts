@@ -24,7 +24,7 @@ function attachedCluster(failures = 0): Cluster {
   for (const host of lab.hosts) host.when('sh -s', { stdout: '@@ boot\n1 (init) S 0\nabc\n' });
   let asked = 0;
   return {
-    lab,
+    testbed: lab,
     topology: STACKED,
     request: () => Promise.resolve({ status: 200, body: JSON.stringify({ items: NODES }), host: 'cp-1' }),
     controlPlanePods: () =>

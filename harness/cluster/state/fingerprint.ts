@@ -17,7 +17,7 @@ export async function takeFingerprint(
   const [ofCluster, states] = await Promise.all([
     // A cluster that has just recovered may answer too late once. Without a fingerprint, the whole scenario would be invalid.
     pRetry(() => fingerprintCluster(cluster), { retries: 2, minTimeout: 500 }),
-    hosts ?? inspectHosts(cluster.lab),
+    hosts ?? inspectHosts(cluster.testbed),
   ]);
   const ofHosts = [...states].flatMap(([name, { parts }]) =>
     Object.entries(parts).map(([aspect, text]) => [`${name} ${aspect}`, text] as const),

@@ -1,7 +1,7 @@
 // The state of one host: what a scenario must leave unchanged, when processes started, and what steady state needs. One command
 // reads it all, and hosts only print, because each command and process costs CPU time on the cluster under test.
 import { YIELD } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { type Description, PROCESSES, type ProcessName } from '../../model/description.ts';
 import { MANIFEST_FOLDERS, PARENT_UNITS } from '../../model/distributions.ts';
 import { hasVrrp, keepalivedConf, supervisorOf } from '../../model/facts.ts';
@@ -99,7 +99,7 @@ export type HostStates = ReadonlyMap<string, HostState>;
  * @throws CommandError when a host does not answer
  */
 export async function inspectHosts(
-  { hosts, descriptor: { topology } }: Lab,
+  { hosts, descriptor: { topology } }: Testbed,
   only?: readonly string[],
 ): Promise<HostStates> {
   const stdin = hostStateScript(topology);

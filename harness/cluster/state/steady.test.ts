@@ -70,7 +70,7 @@ ${RUNNING_CONTAINER}
     const names = topology.hosts.map(({ name }) => name);
     const cluster = {
       topology,
-      lab,
+      testbed: lab,
       nodeStates: () => Promise.resolve({ ready: names, notReady: [] }),
       heartbeatsMs: () =>
         Promise.resolve(new Map(names.map((name) => [name, (seen.leaseRenewedS?.[name] ?? 1_099) * 1000]))),

@@ -102,8 +102,8 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'API answers through the VIP': { check: (cluster) => cluster.vipError() },
   'every host sends to the holder of the VIP': {
     needs: ['vip'],
-    check: async ({ lab }, inspected) => {
-      const observer = await askForVip(lab.observer, lab.descriptor.topology.vip.address);
+    check: async ({ testbed }, inspected) => {
+      const observer = await askForVip(testbed.observer, testbed.descriptor.topology.vip.address);
       const views = [...(await inspected)].map(([name, { vip }]) => [name, vip] as const);
       const misled = misledBy(new Map([...views, observer]));
       return misled ? without('outdated ARP entry on', misled.hosts) : 'not exactly one master holds it';
@@ -198,7 +198,7 @@ export interface SteadyFindings {
 
 /** Checks every condition once. A condition that cannot be checked does not hold. */
 export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindings> {
-  const inspected = inspectHosts(cluster.lab);
+  const inspected = inspectHosts(cluster.testbed);
   const conditions = conditionsFor(cluster);
   const inspectWhere = (asksApi: boolean): Promise<readonly Inspected[]> =>
     Promise.all(
@@ -228,7 +228,7 @@ export function steadyStateAttempts(cluster: Cluster): () => Promise<SteadyAttem
     }
     const condition = conditions.find(([name]) => name === awaited?.condition);
     if (condition && awaited?.host !== undefined) {
-      const found = await inspect(cluster, condition, inspectHosts(cluster.lab, [awaited.host]));
+      const found = await inspect(cluster, condition, inspectHosts(cluster.testbed, [awaited.host]));
       if (!found.ok) return missing(found);
     }
     const findings = await inspectSteadyState(cluster);

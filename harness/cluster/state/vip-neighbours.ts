@@ -2,7 +2,7 @@
 // gratuitous ARP, so clients may go on sending to the other one. Such an entry can last forever: the old master forwards the
 // handshakes, whose answers confirm the entry (arp(7)), and drops the packets that follow (kube-proxy, "ctstate INVALID").
 import type { Host } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { sectionsOf } from '../sections.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -56,7 +56,7 @@ export function misledBy(views: ReadonlyMap<string, VipView>): Misled | undefine
 }
 
 /** Asks every host and the observer. */
-export async function findMisled({ hosts, observer, descriptor }: Lab): Promise<Misled | undefined> {
+export async function findMisled({ hosts, observer, descriptor }: Testbed): Promise<Misled | undefined> {
   const views = [...hosts, observer].map((host) => askForVip(host, descriptor.topology.vip.address));
   return misledBy(new Map(await Promise.all(views)));
 }
@@ -69,10 +69,10 @@ export async function askForVip(host: Host, vip: string): Promise<readonly [host
 }
 
 /** Deletes the entries, so that the next packet triggers a new ARP request. */
-export async function flushVipArpEntries(lab: Lab, hosts: readonly string[]): Promise<void> {
-  const { address } = lab.descriptor.topology.vip;
+export async function flushVipArpEntries(testbed: Testbed, hosts: readonly string[]): Promise<void> {
+  const { address } = testbed.descriptor.topology.vip;
   await Promise.all(
-    [...lab.hosts, lab.observer]
+    [...testbed.hosts, testbed.observer]
       .filter(({ name }) => hosts.includes(name))
       .map((host) => host.run(['ip', '-4', 'neigh', 'flush', 'to', address], { timeoutMs: TIMEOUT_MS })),
   );

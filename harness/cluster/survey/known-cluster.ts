@@ -1,6 +1,6 @@
-// The latest description of a cluster: surveyed now, else as it was stored with the lab.
+// The latest description of a cluster: surveyed now, else as it was stored with the testbed.
 import { posix } from 'node:path';
-import { type Lab, labNotes } from '../../hosts/provider.ts';
+import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
 import type { ClusterDescription } from '../../model/description.ts';
 import { explainError } from '../../util/errors.ts';
 import { surveyCluster } from './survey.ts';
@@ -13,18 +13,18 @@ export interface KnownCluster {
   readonly problem?: string;
 }
 
-export async function knownCluster(lab: Lab): Promise<KnownCluster> {
-  const { host, folder } = labNotes(lab);
+export async function knownCluster(testbed: Testbed): Promise<KnownCluster> {
+  const { host, folder } = testbedNotes(testbed);
   const path = posix.join(folder, FILE);
   try {
-    const cluster = await surveyCluster(lab);
+    const cluster = await surveyCluster(testbed);
     await host.upload(path, `${JSON.stringify(cluster)}\n`);
     return { cluster };
   } catch (thrown) {
     const stored = await host.download(path).catch(() => undefined);
     const cluster = stored
       ? (JSON.parse(stored.toString()) as ClusterDescription)
-      : lab.descriptor.topology.cluster;
+      : testbed.descriptor.topology.cluster;
     return { cluster, problem: explainError(thrown) };
   }
 }

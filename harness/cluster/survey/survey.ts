@@ -1,6 +1,6 @@
 // Surveys a running cluster: how it is built, from its hosts and its API. Read-only.
 import type { Host } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { clientOn } from '../../kube/client.ts';
 import type { ClusterDescription, HostPlan, ProcessName } from '../../model/description.ts';
 import { DISTRIBUTIONS } from '../../model/distributions.ts';
@@ -129,8 +129,8 @@ export async function describeCluster(
 }
 
 /** The cluster of a lab, or an attached one, as it is now. */
-export async function surveyCluster(lab: Lab): Promise<ClusterDescription> {
-  const { hosts, observer, descriptor } = lab;
+export async function surveyCluster(testbed: Testbed): Promise<ClusterDescription> {
+  const { hosts, observer, descriptor } = testbed;
   const { topology } = descriptor;
   const endpoint = `${inUrl(topology.vip.address)}:${endpointPort(topology)}`;
   const { serverName } = releaseOf(topology);

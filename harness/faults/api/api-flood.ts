@@ -106,13 +106,13 @@ function listing(id: string, path: string): string {
   return `curl -s -m ${ANSWER_S} --unix-socket ${socketOf(id)} 'http://localhost/${path}'`;
 }
 
-async function checkAnswers({ lab, id, params }: FaultCall, target: string): Promise<Evidence> {
+async function checkAnswers({ testbed, id, params }: FaultCall, target: string): Promise<Evidence> {
   const sum = `cat ${folderOf(id)}/*.count 2> /dev/null | awk '{ answered += $1; waited += $2 } END { print answered + 0, waited + 0 }'`;
   // Each loop pauses before its first round.
   const pauseS = MEASURED_S + (AT_ONCE * LISTS.length) / Number(params['perS']);
   const script = `sleep 1; ${sum}; date +%s.%N; sleep ${pauseS.toFixed(1)}; ${sum}; date +%s.%N`;
   const timeoutMs = 20_000 + 1_000 * pauseS;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs });
   const [answered0 = NaN, , fromS = NaN, answered1 = NaN, waited = NaN, toS = NaN] = stdout
     .trim()
     .split(/\s+/)
@@ -127,13 +127,13 @@ async function checkAnswers({ lab, id, params }: FaultCall, target: string): Pro
 }
 
 /** The level at which the API handles the client, and what became of all requests of that level since the apiserver started. */
-async function checkPriority({ lab, topology, id }: FaultCall, target: string): Promise<Evidence> {
+async function checkPriority({ testbed, topology, id }: FaultCall, target: string): Promise<Evidence> {
   const script = `uid=$(${listing(id, LISTS[0] ?? '')} -D - -o /dev/null | tr -d '\\r' | sed -n 's/^X-Kubernetes-Pf-Prioritylevel-Uid: //Ip')
 [ -n "$uid" ] || exit 0
 ${kubectl(topology)} get prioritylevelconfigurations -o "jsonpath={.items[?(@.metadata.uid==\\"$uid\\")].metadata.name}"
 echo
 ${kubectl(topology)} get --raw /debug/api_priority_and_fairness/dump_priority_levels || true`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
   return { witness: 'priority and fairness', holds: true, detail: priorityInWords(stdout) };
 }
 

@@ -67,7 +67,7 @@ describe.each([
   test('is unavailable on workers and without rights', async () => {
     const lab = fakeLab(STACKED);
     const reason = (target: string) =>
-      fault.unavailable?.({ ...planOf(fault, {}, target), lab, limitMs: 1_000 });
+      fault.unavailable?.({ ...planOf(fault, {}, target), testbed: lab, limitMs: 1_000 });
     expect(await reason('worker-1')).toContain('worker-1 is not a control-plane node');
     lab.host('cp-1').when('sh -c', { stdout: `its kubeconfig may not create ${type}\n` });
     expect(await reason('cp-1')).toBe(`cp-1: its kubeconfig may not create ${type}`);

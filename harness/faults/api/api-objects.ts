@@ -70,7 +70,7 @@ ask_api || {
 
 /** Why a host cannot create and delete such objects, or lacks a program. */
 export async function whyNoObjects(
-  { lab, topology }: FaultCall,
+  { testbed, topology }: FaultCall,
   target: string,
   kind: Kind,
   ...programs: readonly string[]
@@ -85,6 +85,6 @@ ${kubectl(topology)} get ${type} -o name > /dev/null 2>&1 || { echo "its kubecon
 for verb in create delete; do
   [ "$(${kubectl(topology)} auth can-i $verb ${type} 2> /dev/null)" != no ] || { echo "its kubeconfig may not $verb ${type}"; exit; }
 done`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 3_500 * TIMEOUT_S });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 3_500 * TIMEOUT_S });
   return stdout.trim() === '' ? undefined : `${target}: ${stdout.trim()}`;
 }

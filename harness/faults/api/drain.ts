@@ -23,12 +23,12 @@ export const drain = onHosts({
     const workers = targets.filter((target) => drainedBy(target, topology) !== target);
     return workers.length > 0 ? impaired(workers, 'its pods are evicted') : {};
   },
-  unavailable: firstReason(async ({ topology, lab }, target) => {
+  unavailable: firstReason(async ({ topology, testbed }, target) => {
     if (!clusterMembers(topology).some(({ name }) => name === target))
       return `${target} is not a node of the cluster`;
     const host = drainedBy(target, topology);
     const script = `command -v ${kubectlProgram(topology)} > /dev/null && [ -r "${kubeconfigOf(topology)}" ] || echo missing`;
-    const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    const { stdout } = await testbed.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout === '' ? undefined : `${host} has no kubectl or no kubeconfig`;
   }),
   scripts: ({ targets, topology, id }) => {
@@ -49,9 +49,9 @@ rm -f ${cordoned(node)}`;
       timeoutMs: nodes.length * (DRAIN_TIMEOUT_S + 10) * 1000,
     }));
   },
-  evidence: onEachTarget(async ({ lab, topology }, target) => {
+  evidence: onEachTarget(async ({ testbed, topology }, target) => {
     const script = isUnschedulable(target, topology);
-    const host = lab.host(drainedBy(target, topology));
+    const host = testbed.host(drainedBy(target, topology));
     const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
     const holds = stdout === 'true';
     return { witness: 'the API', holds, detail: `${target} ${holds ? 'accepts no' : 'accepts'} new pods` };

@@ -41,10 +41,10 @@ export const expiredCerts = onHosts({
   name: 'expired-certs',
   summary: 'Replaces the certificates of a control-plane node, as kubeadm makes them, by expired ones.',
   effect: ({ targets }) => impaired(targets, 'its certificates have expired'),
-  unavailable: firstReason(async ({ lab }, target) => {
+  unavailable: firstReason(async ({ testbed }, target) => {
     const script = `for file in ${NEEDED.join(' ')}; do [ -e $file ] || echo "has no $file"; done
 openssl version | grep -q '^OpenSSL [3-9]' || echo 'needs OpenSSL 3'`;
-    const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout === '' ? undefined : `${target} ${stdout.trim().replaceAll('\n', ', ')}`;
   }),
   scripts: ({ targets, id }) => {
@@ -94,8 +94,8 @@ rm -rf ${kept}`,
   evidence: onEachTarget(checkServed),
 });
 
-async function checkServed({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
-  const host = lab.host(target);
+async function checkServed({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
+  const host = testbed.host(target);
   const address = `${host.address}:${topology.cluster.apiPort}`;
   const script = `openssl s_client -connect ${address} -CAfile ${PKI}/ca.crt < /dev/null 2> /dev/null | grep -m 1 'Verify return code'`;
   const limit = { timeoutMs: SERVED_WITHIN_MS, intervalMs: 1_000 };

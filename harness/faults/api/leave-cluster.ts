@@ -16,12 +16,12 @@ export const leaveCluster = onHosts({
     // kubelet runs again as soon as the host has joined.
     processesDown: targets.map((host) => ({ host, process: 'kubelet', how: 'stopped', comesBack: true })),
   }),
-  unavailable: firstReason(async ({ topology, lab }, target) => {
+  unavailable: firstReason(async ({ topology, testbed }, target) => {
     if (hostsWithRole(topology, 'master').some(({ name }) => name === target))
       return `${target} is a control-plane node; only workers can leave the cluster and join again`;
     // A kubelet may keep its credentials elsewhere.
     const script = `for path in ${IDENTITY.join(' ')}; do [ -e $path ] || echo $path; done`;
-    const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout === '' ? undefined : `${target} has no ${stdout.trim().replaceAll('\n', ', ')}`;
   }),
   scripts: ({ targets, id }) => {
@@ -39,9 +39,9 @@ for path in ${IDENTITY.join(' ')}; do rm -rf ${kept}; done`;
       undo: independently(restore, startUnit('kubelet')),
     }));
   },
-  evidence: onEachTarget(async ({ lab }, target) => {
+  evidence: onEachTarget(async ({ testbed }, target) => {
     const script = `systemctl is-active kubelet; [ -e ${KUBELET_CONF} ] && echo kept || echo gone`;
-    const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+    const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
     const [state = '', identity = ''] = stdout.trim().split('\n');
     return {
       witness: `systemd and disk of ${target}`,

@@ -57,7 +57,7 @@ function webhookAt(address: string): object {
 }
 
 /** A dry run, so that no pod remains if the API accepts it. */
-async function checkNewPod({ lab, topology, targets: [target = ''], id }: FaultCall): Promise<Evidence> {
+async function checkNewPod({ testbed, topology, targets: [target = ''], id }: FaultCall): Promise<Evidence> {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -66,7 +66,7 @@ async function checkNewPod({ lab, topology, targets: [target = ''], id }: FaultC
   };
   const create = `${kubectl(topology, 4 * ANSWER_S)} create --raw '${NEW_POD}' -f -`;
   const script = `${create} 2>&1 <<'POD' || true\n${JSON.stringify(pod)}\nPOD`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 5_000 * ANSWER_S });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 5_000 * ANSWER_S });
   const [refusal] = /failed calling webhook[^\n]*/.exec(stdout) ?? [];
   return {
     witness: 'a new pod',

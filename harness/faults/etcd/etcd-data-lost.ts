@@ -120,10 +120,10 @@ function pathsOf(
   };
 }
 
-async function checkNothingLeft({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
+async function checkNothingLeft({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
   const { etcdDataDir = '' } = memberPlan(topology, target);
   const script = `{ ${pidsOf('etcd', topology)}; } 2> /dev/null | wc -l; ls -A ${etcdDataDir} | wc -l`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
   const [processes = NaN, files = NaN] = stdout.trim().split('\n').map(Number);
   return {
     witness: `kernel of ${target}`,
@@ -132,9 +132,9 @@ async function checkNothingLeft({ lab, topology }: FaultCall, target: string): P
   };
 }
 
-async function checkNoAnswer({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
+async function checkNoAnswer({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
   const url = `http://${memberPlan(topology, target).address}:${CLIENT_PORT}/health`;
-  const { exitCode } = await lab.observer.run(['curl', '-s', '-m', '2', url], {
+  const { exitCode } = await testbed.observer.run(['curl', '-s', '-m', '2', url], {
     acceptExitCodes: [0, 7, 28, 52, 56],
     timeoutMs: 5_000,
   });

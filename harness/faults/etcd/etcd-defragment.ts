@@ -38,14 +38,14 @@ function defragmentations(topology: FaultCall['topology'], host: string): string
   return `${etcdCurl(topology, host, 'metrics')} | awk '/^etcd_disk_backend_defrag_duration_seconds_count/ { count = $2 } /^etcd_disk_backend_defrag_duration_seconds_sum/ { sum = $2 } END { print count + 0, sum + 0 }'`;
 }
 
-async function whyNot({ lab, topology }: FaultCall, target: string): Promise<string | undefined> {
+async function whyNot({ testbed, topology }: FaultCall, target: string): Promise<string | undefined> {
   if (topology.hosts.find(({ name }) => name === target)?.etcdDataDir === undefined)
     return `${target} does not run etcd`;
-  const { header } = await askEtcd(lab, target, 'maintenance/status');
+  const { header } = await askEtcd(testbed, target, 'maintenance/status');
   return header ? undefined : `${target}: etcd does not answer requests in JSON (/v3)`;
 }
 
-async function checkDuration({ lab, topology, id }: FaultCall, target: string): Promise<Evidence> {
+async function checkDuration({ testbed, topology, id }: FaultCall, target: string): Promise<Evidence> {
   const script = `cat ${countBefore(id)}
 for second in $(seq ${FINISHED_WITHIN_S}); do
   now=$(${defragmentations(topology, target)})
@@ -54,7 +54,7 @@ for second in $(seq ${FINISHED_WITHIN_S}); do
 done
 echo "$now"`;
   const timeoutMs = 2_000 * FINISHED_WITHIN_S;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs });
   const [count0 = NaN, sum0 = NaN, count1 = NaN, sum1 = NaN] = stdout.trim().split(/\s+/).map(Number);
   const finished = count1 - count0;
   return {

@@ -46,16 +46,16 @@ function change(action: 'ACTIVATE' | 'DEACTIVATE', id: string): string {
 }
 
 /** An alarm that exists must not be disarmed afterwards. */
-async function whyNot({ lab, topology }: FaultCall, target: string): Promise<string | undefined> {
+async function whyNot({ testbed, topology }: FaultCall, target: string): Promise<string | undefined> {
   if (topology.hosts.find(({ name }) => name === target)?.etcdDataDir === undefined)
     return `${target} does not run etcd`;
-  const { alarms = [], message } = await alarmsOn(lab, target);
+  const { alarms = [], message } = await alarmsOn(testbed, target);
   if (message !== undefined) return `${target}: etcd does not answer requests in JSON (/v3): ${message}`;
   return alarms.length > 0 ? `${target}: etcd already has an alarm` : undefined;
 }
 
-async function checkAlarm({ lab }: FaultCall, target: string): Promise<Evidence> {
-  const { alarms = [] } = await alarmsOn(lab, target);
+async function checkAlarm({ testbed }: FaultCall, target: string): Promise<Evidence> {
+  const { alarms = [] } = await alarmsOn(testbed, target);
   const holds = alarms.some(({ alarm }) => alarm === 'NOSPACE');
   return {
     witness: `etcd on ${target}`,
@@ -65,8 +65,8 @@ async function checkAlarm({ lab }: FaultCall, target: string): Promise<Evidence>
 }
 
 /** A lease of a second is a write that leaves nothing behind. */
-async function checkWrite({ lab }: FaultCall, target: string): Promise<Evidence> {
-  const { message = 'succeeded' } = await askEtcd(lab, target, 'lease/grant', '{"TTL": "1"}');
+async function checkWrite({ testbed }: FaultCall, target: string): Promise<Evidence> {
+  const { message = 'succeeded' } = await askEtcd(testbed, target, 'lease/grant', '{"TTL": "1"}');
   return {
     witness: `a write on ${target}`,
     holds: message.includes('space exceeded'),

@@ -29,9 +29,9 @@ export const clockStep = onHosts({
     },
   },
   effect: ({ targets, params }) => impaired(targets, `its clock is off by ${String(params['seconds'])} s`),
-  unavailable: firstReason(async ({ lab }, target) => {
+  unavailable: firstReason(async ({ testbed }, target) => {
     const limit = { acceptExitCodes: [0, 1], timeoutMs: 10_000 };
-    const { exitCode } = await lab.host(target).run(['sh', '-c', IN_CONTAINER], limit);
+    const { exitCode } = await testbed.host(target).run(['sh', '-c', IN_CONTAINER], limit);
     return exitCode === 0
       ? `${target} is a container and shares its wall clock with the machine and every other container`
       : undefined;
@@ -57,9 +57,9 @@ rm -f ${kept(id)}`,
   evidence: onEachTarget(checkClock),
 });
 
-async function checkClock({ lab, params }: FaultCall, target: string): Promise<Evidence> {
+async function checkClock({ testbed, params }: FaultCall, target: string): Promise<Evidence> {
   const [here, there] = await Promise.all(
-    [lab.host(target), lab.observer].map((host) => host.run(['date', '+%s'], { timeoutMs: 10_000 })),
+    [testbed.host(target), testbed.observer].map((host) => host.run(['date', '+%s'], { timeoutMs: 10_000 })),
   );
   const offS = Number(here?.stdout) - Number(there?.stdout);
   return {

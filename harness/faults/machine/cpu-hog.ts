@@ -35,7 +35,7 @@ export const cpuHog = onHosts({
   },
   effect: ({ targets, params }) =>
     impaired(targets, `${String(params['loops'])} busy loops compete for its CPU`),
-  unavailable: firstReason(({ lab }, target) => cannotLimit(lab.host(target), CPU_QUOTA)),
+  unavailable: firstReason(({ testbed }, target) => cannotLimit(testbed.host(target), CPU_QUOTA)),
   scripts: ({ targets, params, id }) => {
     const quotaUs = Math.round(Number(params['cores']) * PERIOD_US);
     const loops = `for loop in $(seq ${String(params['loops'])}); do while :; do :; done & done; wait`;
@@ -52,12 +52,12 @@ ${startHog(id, loops)}`,
 });
 
 /** Measures the CPU time of the loops in /proc. */
-async function checkLoops({ lab, id, params }: FaultCall, target: string): Promise<Evidence> {
+async function checkLoops({ testbed, id, params }: FaultCall, target: string): Promise<Evidence> {
   // proc(5), stat: fields 14 and 15, in ticks.
   const ticks = `for pid in $({ ${hogPids(id)}; }); do cat /proc/$pid/stat 2> /dev/null || true; done | awk '{ sum += $14 + $15 } END { print sum + 0 }'`;
   const script = `${ticks}; date +%s.%N; sleep ${MEASURED_S}; ${ticks}; date +%s.%N
 getconf CLK_TCK; nproc; ${IN_CONTAINER} && echo limited || echo whole`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
   const [before = NaN, fromS = NaN, after = NaN, toS = NaN, perSecond = NaN, cores = NaN] = stdout
     .split('\n')
     .map(Number);

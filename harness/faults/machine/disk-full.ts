@@ -16,7 +16,7 @@ export const diskFull = onHosts({
   name: 'disk-full',
   summary: 'Fills the /var file system completely, including the blocks reserved for root.',
   effect: ({ targets }) => impaired(targets, '/var is full'),
-  unavailable: firstReason(({ lab }, target) => whyShared(lab.host(target))),
+  unavailable: firstReason(({ testbed }, target) => whyShared(testbed.host(target))),
   scripts: ({ targets, id }) =>
     targets.map((host) => ({
       host,
@@ -40,9 +40,9 @@ async function whyShared(host: Host): Promise<string | undefined> {
   return `${PATH} of ${host.name} is on the machine's own disk, which would be full for all other hosts too`;
 }
 
-async function checkFreeSpace({ lab }: FaultCall, target: string): Promise<Evidence> {
+async function checkFreeSpace({ testbed }: FaultCall, target: string): Promise<Evidence> {
   const argv = ['df', '-k', '--output=size,avail', PATH];
-  const { stdout } = await lab.host(target).run(argv, { timeoutMs: 10_000 });
+  const { stdout } = await testbed.host(target).run(argv, { timeoutMs: 10_000 });
   const [sizeKiB = NaN, freeKiB = NaN] = (stdout.trim().split('\n')[1] ?? '').trim().split(/\s+/).map(Number);
   return {
     witness: `df on ${target}`,
@@ -51,10 +51,10 @@ async function checkFreeSpace({ lab }: FaultCall, target: string): Promise<Evide
   };
 }
 
-async function checkWriteFails({ lab, id }: FaultCall, target: string): Promise<Evidence> {
+async function checkWriteFails({ testbed, id }: FaultCall, target: string): Promise<Evidence> {
   const file = `${PATH}/tmp/holdfast-${id}`;
   const script = `dd if=/dev/zero of=${file} bs=64k count=16 conv=fsync; code=$?; rm -f ${file}; exit $code`;
-  const { exitCode, stderr } = await lab.host(target).run(['sh', '-c', script], {
+  const { exitCode, stderr } = await testbed.host(target).run(['sh', '-c', script], {
     acceptExitCodes: [0, 1],
     timeoutMs: 20_000,
   });

@@ -101,7 +101,7 @@ fi
 [ -d ${folder} ] || echo "it has no ${folder}, where etcd keeps its data"
 dev=$(${deviceOf(folder)})
 [ -n "$dev" ] && [ -e /sys/dev/block/$dev ] || echo "${folder} is on no block device ($dev)"`;
-  const { stdout } = await call.lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+  const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
   const reason = stdout.trim().split('\n')[0] ?? '';
   return reason === '' ? undefined : `${target}: ${reason}`;
 }
@@ -112,7 +112,7 @@ async function checkWriteTime(call: FaultCall, target: string): Promise<Evidence
   const script = `${IO_GROUP}
 echo $$ > "$(io_group "$({ ${pidsOf('etcd', call.topology)}; } | head -n 1)")/cgroup.procs"
 date +%s%N; dd if=/dev/zero of=${file} bs=4k count=${TRIAL_WRITES} oflag=dsync 2> /dev/null; date +%s%N; rm -f ${file}`;
-  const { stdout } = await call.lab.host(target).run(['sh', '-c', script], { timeoutMs: 60_000 });
+  const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 60_000 });
   const [fromNs = NaN, toNs = NaN] = stdout.trim().split('\n').map(Number);
   const writeMs = (toNs - fromNs) / 1e6 / TRIAL_WRITES;
   return {
@@ -131,7 +131,7 @@ function leastMs({ params }: FaultCall): number {
 async function checkFsyncMetric(call: FaultCall, target: string): Promise<Evidence> {
   const metrics = `${etcdCurl(call.topology, target, 'metrics')} | awk '/^etcd_disk_wal_fsync_duration_seconds_(sum|count)/ { print $2 }'`;
   const script = `${metrics}; sleep ${METRICS_S}; ${metrics}`;
-  const { stdout } = await call.lab.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
+  const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
   const [sum0 = NaN, count0 = NaN, sum1 = NaN, count1 = NaN] = stdout.trim().split('\n').map(Number);
   const syncs = count1 - count0;
   const meanMs = (1000 * (sum1 - sum0)) / syncs;

@@ -45,7 +45,7 @@ const HTTP_URLS: Readonly<
 const TIMED_OUT = 28;
 
 /** Expects a connection without an answer, or no connection at all if the kernel is frozen too. A refusal proves nothing. */
-async function hangs({ lab, topology }: FaultCall, target: string): Promise<Evidence> {
+async function hangs({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
   const plan = topology.hosts.find(({ name }) => name === target);
   const role = (['master', 'etcd', 'node'] as const).find((one) => plan?.roles.includes(one));
   const witness = 'request from the observer';
@@ -53,11 +53,11 @@ async function hangs({ lab, topology }: FaultCall, target: string): Promise<Evid
   const url = HTTP_URLS[role](plan.address, topology);
   // After a timeout, only the verbose output shows whether the connection was established.
   const argv = ['curl', '-skv', '-o', '/dev/null', '-m', '2', '-w', '%{http_code}', url];
-  const { exitCode, stdout, stderr } = await lab.observer.run(argv, {
+  const { exitCode, stdout, stderr } = await testbed.observer.run(argv, {
     acceptExitCodes: [0, 7, TIMED_OUT, 35, 52, 56],
     timeoutMs: 10_000,
   });
-  const isSilent = lab.power(target).frozenKernel === 'stands still';
+  const isSilent = testbed.power(target).frozenKernel === 'stands still';
   const isConnected = stderr.includes('* Connected to');
   const status = stdout.trim();
   const end = status === '000' ? `no answer (curl ${exitCode})` : `HTTP ${status}`;

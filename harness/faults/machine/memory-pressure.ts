@@ -72,8 +72,8 @@ export const memoryPressure = onHosts({
         ? `it has only ${String(params['leftMiB'])} MiB of free memory`
         : 'it runs out of memory, and the kernel kills processes',
     ),
-  unavailable: firstReason(async ({ lab }, target) => {
-    const host = lab.host(target);
+  unavailable: firstReason(async ({ testbed }, target) => {
+    const host = testbed.host(target);
     return (await cannotLimit(host, MEMORY_LIMIT)) ?? (await whyNotFilled(host));
   }),
   scripts: ({ targets, params, id }) => {
@@ -142,9 +142,9 @@ function isFull(kills: boolean, held: number, left: number, id: string): string 
 }
 
 /** The counter disappears with its control group, so this waits for a kill whose group still exists. */
-async function checkKills({ lab, id }: FaultCall, target: string): Promise<Evidence> {
+async function checkKills({ testbed, id }: FaultCall, target: string): Promise<Evidence> {
   const script = `for fifth in $(seq ${5 * KILLED_WITHIN_S}); do ${killsSince(id)} && break || sleep 0.2; done`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 40_000 });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 40_000 });
   const groups = stdout
     .split('\n')
     .filter(Boolean)
@@ -162,10 +162,10 @@ async function checkKills({ lab, id }: FaultCall, target: string): Promise<Evide
 }
 
 /** Accepts up to twice the requested amount, because processes that end in the meantime free memory. */
-async function checkFreeMemory({ lab, params }: FaultCall, target: string): Promise<Evidence> {
+async function checkFreeMemory({ testbed, params }: FaultCall, target: string): Promise<Evidence> {
   const script = `if ${IN_CONTAINER}; then cat ${fileOf(MEMORY_LIMIT)}; echo ${IN_USE}
 else total=$(sed -n 's/^MemTotal: *//p' /proc/meminfo | tr -dc 0-9); echo $(( total * 1024 )); echo $(( (total - $(${AVAILABLE_KIB})) * 1024 )); fi`;
-  const { stdout } = await lab.host(target).run(['sh', '-c', script], { timeoutMs: 20_000 });
+  const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 20_000 });
   const [limit = NaN, used = NaN] = stdout.trim().split('\n').map(Number);
   const leftMiB = (limit - used) / MIB;
   return {

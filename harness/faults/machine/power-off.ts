@@ -32,7 +32,7 @@ export const powerOff = {
 } as const satisfies Fault;
 
 async function checkPing(call: FaultCall, target: string): Promise<Evidence> {
-  const { holds } = await checkNoAnswers(call, call.lab.observer.name, [target]);
+  const { holds } = await checkNoAnswers(call, call.testbed.observer.name, [target]);
   return {
     witness: 'ping from the observer',
     holds,
@@ -40,8 +40,8 @@ async function checkPing(call: FaultCall, target: string): Promise<Evidence> {
   };
 }
 
-async function lacksPing({ lab }: FaultCall): Promise<string | undefined> {
-  const { stdout } = await lab.observer.run(['sh', '-c', 'command -v ping > /dev/null || echo missing']);
+async function lacksPing({ testbed }: FaultCall): Promise<string | undefined> {
+  const { stdout } = await testbed.observer.run(['sh', '-c', 'command -v ping > /dev/null || echo missing']);
   return stdout.trim() === 'missing'
     ? 'the observer has no ping, which confirms that a host is off: install it'
     : undefined;

@@ -60,7 +60,7 @@ export const reboot = {
     );
     // Not awaited, so that the scenario continues while the hosts boot. Healing switches them on again and reports errors.
     for (const target of call.targets) {
-      call.lab
+      call.testbed
         .power(target)
         .on()
         .catch(() => undefined);
@@ -75,7 +75,7 @@ export const reboot = {
     // Left over if holdfast ended before the reboot.
     await Promise.all(
       call.targets.map((target) =>
-        call.lab.host(target).run(['rm', '-f', markerOf(call)], { timeoutMs: 10_000 }),
+        call.testbed.host(target).run(['rm', '-f', markerOf(call)], { timeoutMs: 10_000 }),
       ),
     );
   },
@@ -83,7 +83,7 @@ export const reboot = {
 
 /** A file in memory, which is gone after the reboot. */
 async function leaveMarker(call: FaultCall, target: string): Promise<void> {
-  await call.lab.host(target).upload(markerOf(call), 'of the boot before\n');
+  await call.testbed.host(target).upload(markerOf(call), 'of the boot before\n');
 }
 
 function markerOf({ id }: FaultCall): string {
@@ -96,7 +96,7 @@ async function checkRebooted(call: FaultCall, target: string): Promise<Evidence>
   try {
     const limit = { timeoutMs: Math.max(BOOTED_TIMEOUT_MS, call.limitMs), intervalMs: 100 };
     return await waitFor(`reboot of ${target}`, limit, async () => {
-      const { stdout } = await call.lab.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
+      const { stdout } = await call.testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
       const [boot = '', ageS = ''] = stdout.split('\n').map((line) => line.trim());
       const detail = `${boot === 'new' ? 'rebooted' : 'not rebooted yet'}, process 1 has been running for ${ageS} s`;
       return { done: { witness, holds: boot === 'new', detail } };

@@ -46,7 +46,7 @@ function bucketOf(plan: FaultPlan): string {
 
 async function checkQueue(call: FaultCall, host: string): Promise<Evidence> {
   const script = `${findDevice(addressOf(call.topology, host))}\n${showQueue(call.id)}`;
-  const { stdout } = await call.lab.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
+  const { stdout } = await call.testbed.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
   const sent = Number(/Sent \d+ bytes (\d+) pkt/.exec(stdout)?.[1] ?? 0);
   return {
     witness: `queue on ${host}`,
@@ -63,7 +63,7 @@ async function checkPingTime(call: FaultCall, host: string): Promise<Evidence> {
   const rate = rateOf(call);
   const bytes = Math.min(LARGEST_PING_BYTES, Math.round(BURST_BYTES + (rate * MEASURED_MS) / 8));
   const leastMs = ((bytes - BURST_BYTES) * 8) / rate;
-  const { observer } = call.lab;
+  const { observer } = call.testbed;
   const { leastMs: tookMs } = await ping(
     observer,
     addressOf(call.topology, host),

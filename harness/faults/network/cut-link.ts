@@ -66,7 +66,7 @@ async function checkConnections(call: FaultCall): Promise<readonly Evidence[]> {
 }
 
 async function checkConnectionsFrom(call: FaultCall, host: string): Promise<Evidence> {
-  const { lab, topology } = call;
+  const { testbed, topology } = call;
   const others = [...new Set(cutsOf(call).flatMap(({ from, to }) => (from === host ? [to] : [])))];
   const ends = others.flatMap((other) => portsOf(call).map((port) => ({ other, port })));
   const tries = ends.map(({ other, port }) => {
@@ -74,7 +74,7 @@ async function checkConnectionsFrom(call: FaultCall, host: string): Promise<Evid
     return `echo "${other}:${port} $(curl -s --noproxy '*' -m 1 -o /dev/null -w '%{time_connect}' ${url})" &`;
   });
   const argv = ['sh', '-c', [NEEDS_CURL, ...tries, 'wait'].join('\n')];
-  const { stdout } = await lab.host(host).run(argv, { timeoutMs: 10_000 });
+  const { stdout } = await testbed.host(host).run(argv, { timeoutMs: 10_000 });
   // Without a connection, its time is zero.
   const connected = [...stdout.matchAll(/^(\S+) (.*)$/gm)].flatMap(([, end = '', time = '']) =>
     /^0[.,]?0*$/.test(time) ? [] : end,

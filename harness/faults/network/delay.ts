@@ -47,7 +47,7 @@ function netemOf(plan: FaultPlan): string {
 /** No answer can arrive before the queue releases it. */
 async function checkPingTime(call: FaultCall, host: string): Promise<Evidence> {
   const { delayMs, jitterMs } = numbersOf(call);
-  const { observer } = call.lab;
+  const { observer } = call.testbed;
   const address = addressOf(call.topology, host);
   const { leastMs, meanMs } = await ping(observer, address, PINGS, '-W', '3');
   return {

@@ -61,12 +61,12 @@ export const dropVrrp = onHosts({
 
 /** Hosts that holdfast did not install may lack the programs that gather the evidence. */
 async function witnessMissing(call: FaultCall): Promise<string | undefined> {
-  const { topology, lab } = call;
+  const { topology, testbed } = call;
   const script = `for program in tcpdump socat ping timeout; do command -v $program > /dev/null || echo "has no $program"; done
 [ "$(id -u)" = 0 ] || echo "captures nothing: it is not asked as root"`;
   const missing = await Promise.all(
     [topology.observer.name, ...call.targets].map(async (host) => {
-      const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
+      const { stdout } = await testbed.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
       return stdout === '' ? [] : [`${host} ${stdout.trim().replaceAll('\n', ', ')}`];
     }),
   );
@@ -147,6 +147,6 @@ function listeningS({ topology }: FaultPlan): string {
   return (Math.min(LISTEN_MOST_MS, advertMs + LISTEN_EXTRA_MS) / 1000).toFixed(1);
 }
 
-async function run({ lab }: FaultCall, host: string, script: string): Promise<string> {
-  return (await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })).stdout;
+async function run({ testbed }: FaultCall, host: string, script: string): Promise<string> {
+  return (await testbed.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })).stdout;
 }

@@ -74,5 +74,5 @@ function checkInterrupted(call: FaultCall, host: string): Promise<Evidence> {
   const { offS, onS } = secondsOf(call);
   const count = Math.min(PINGS_MOST, Math.ceil(((offS + onS) * 1000) / PING_INTERVAL_MS));
   const target = { name: host, address: addressOf(call.topology, host) };
-  return checkPingsMissed(call.lab.observer, target, count);
+  return checkPingsMissed(call.testbed.observer, target, count);
 }

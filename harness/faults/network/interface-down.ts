@@ -44,9 +44,9 @@ ip link set dev "$device" down`,
   },
 });
 
-async function checkLink({ lab, topology }: FaultCall, host: string): Promise<Evidence> {
+async function checkLink({ testbed, topology }: FaultCall, host: string): Promise<Evidence> {
   const script = `${findDevice(addressOf(topology, host))}\nip -o link show dev "$device"`;
-  const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
+  const { stdout } = await testbed.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
   const isUp = /[<,]UP[,>]/.test(stdout);
   return {
     witness: `kernel of ${host}`,

@@ -51,8 +51,8 @@ function tooLarge(plan: FaultPlan): string {
 
 /** From both ends, because the host may send no large packets by itself. */
 async function checkPings(call: FaultCall, target: string): Promise<Evidence> {
-  const { lab } = call;
-  const [host, { observer }] = [lab.host(target), lab];
+  const { testbed } = call;
+  const [host, { observer }] = [testbed.host(target), testbed];
   const ends = [
     { from: observer, to: host },
     { from: host, to: observer },

@@ -23,11 +23,11 @@ const WAIT_A_SECOND = '-W $([ "$(uname)" = Darwin ] && echo 1000 || echo 1)';
 
 /** Every direction must have dropped at least one packet. */
 export async function checkDropCounters(
-  { lab, id }: FaultCall,
+  { testbed, id }: FaultCall,
   host: string,
   ways: readonly Way[],
 ): Promise<Evidence> {
-  const { stdout } = await lab.host(host).run(['sh', '-c', countDrops(id)], { timeoutMs: TIMEOUT_MS });
+  const { stdout } = await testbed.host(host).run(['sh', '-c', countDrops(id)], { timeoutMs: TIMEOUT_MS });
   const counts = ways.map((way) => ({ way, packets: droppedIn(stdout, way) }));
   return {
     witness: `rules on ${host}`,
@@ -38,13 +38,13 @@ export async function checkDropCounters(
 
 /** Leaves out hosts that are off or frozen by another fault, because they cannot run checks. */
 export async function runningHosts(
-  { lab, topology }: FaultCall,
+  { testbed, topology }: FaultCall,
   hosts: readonly string[],
 ): Promise<readonly string[]> {
   // The observer is not one of the hosts, and no fault switches it off.
   return filterAsync(
     hosts,
-    async (name) => name === topology.observer.name || (await lab.power(name).state()) === 'on',
+    async (name) => name === topology.observer.name || (await testbed.power(name).state()) === 'on',
   );
 }
 
@@ -83,13 +83,13 @@ export async function checkPingsMissed(
 
 /** One ping to each of the others, all at once. */
 export async function checkNoAnswers(
-  { lab }: FaultCall,
+  { testbed }: FaultCall,
   host: string,
   others: readonly string[],
 ): Promise<Evidence> {
   // Otherwise a missing program would look like a cut.
-  const script = `command -v ping > /dev/null || { echo "it has no ping" >&2; exit 127; }\n${pingEach(others.map((other) => lab.host(other)))}`;
-  const { stdout } = await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
+  const script = `command -v ping > /dev/null || { echo "it has no ping" >&2; exit 127; }\n${pingEach(others.map((other) => testbed.host(other)))}`;
+  const { stdout } = await testbed.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
   const answered = stdout.split('\n').filter((line) => line !== '');
   return {
     witness: `ping from ${host}`,
@@ -125,7 +125,7 @@ export interface Rehearsal {
  * @returns the error message of the first command that failed on each host; undefined if all succeeded
  */
 export async function refusalOf(
-  call: Pick<FaultCall, 'lab' | 'topology'>,
+  call: Pick<FaultCall, 'testbed' | 'topology'>,
   hosts: readonly string[],
   { look, attempt }: Rehearsal,
 ): Promise<string | undefined> {
@@ -139,7 +139,7 @@ export async function refusalOf(
  * @returns like `refusalOf`
  */
 export async function refusalOfDown(
-  call: Pick<FaultCall, 'lab' | 'topology'>,
+  call: Pick<FaultCall, 'testbed' | 'topology'>,
   hosts: readonly string[],
   check: string,
 ): Promise<string | undefined> {
@@ -149,7 +149,7 @@ export async function refusalOfDown(
 }
 
 async function tryOnHosts(
-  { lab, topology }: Pick<FaultCall, 'lab' | 'topology'>,
+  { testbed, topology }: Pick<FaultCall, 'testbed' | 'topology'>,
   hosts: readonly string[],
   script: string,
 ): Promise<string | undefined> {
@@ -157,7 +157,7 @@ async function tryOnHosts(
     hosts.map(async (host) => {
       const found = `${lookForDevice(addressOf(topology, host))}\n${FIND_OWN_CONNECTION}`;
       const argv = ['sh', '-eu', '-c', `exec 2>&1\n${YIELD}\n${found}\n${script}`];
-      const { exitCode, stdout } = await lab
+      const { exitCode, stdout } = await testbed
         .host(host)
         .run(argv, { acceptExitCodes: ANY_EXIT_CODE, timeoutMs: TIMEOUT_MS });
       return exitCode === 0 ? [] : [`${host}: ${stdout.trim().split('\n')[0] || `exit code ${exitCode}`}`];

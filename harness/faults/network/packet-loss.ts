@@ -32,13 +32,13 @@ export const packetLoss = onHosts({
     }));
   },
   evidence: async (call) => {
-    const { observer } = call.lab;
+    const { observer } = call.testbed;
     // The chance of losing no ping is e⁻¹⁰.
     const count = Math.ceil(1000 / percentOf(call) / PINGS_AT_ONCE);
     // From both ends, because the host itself may send nothing but the SSH traffic that is let through.
     const pings = await Promise.all(
       call.targets
-        .map((name) => call.lab.host(name))
+        .map((name) => call.testbed.host(name))
         .flatMap((host) => [
           checkPingsMissed(observer, host, count, PINGS_AT_ONCE),
           checkPingsMissed(host, observer, count, PINGS_AT_ONCE),

@@ -82,7 +82,7 @@ test('a part of one process takes the others with it', () => {
 });
 
 test('a controller that is no node has no kubelet to fail', async () => {
-  const call = { ...planOf(K0S, { process: 'kubelet' }), lab: fakeLab(K0S), limitMs: 1_000 };
+  const call = { ...planOf(K0S, { process: 'kubelet' }), testbed: fakeLab(K0S), limitMs: 1_000 };
   expect(await killProcess.unavailable?.(call)).toBe(
     'cp-1 is not a node of the cluster, so it runs no kubelet',
   );

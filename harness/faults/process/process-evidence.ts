@@ -19,7 +19,7 @@ export async function checkProcessStates(
 ): Promise<readonly Evidence[]> {
   return Promise.all(
     call.targets.map(async (target) => {
-      const host = call.lab.host(target);
+      const host = call.testbed.host(target);
       const { states } = processShell(call, target);
       let evidence = await ask(host, states);
       for (let tenth = 0; tenth < DONE_WITHIN_TENTHS && !evidence.holds; tenth += 1) {
@@ -54,7 +54,7 @@ export const checkSupervisor = onEachTarget(async (call, target) => {
   const ask = unit
     ? `systemctl show -p ActiveState ${unit} | sed 's/^ActiveState=//'`
     : `${hasManifest} && echo wanted || echo withdrawn`;
-  const { stdout } = await call.lab.host(target).run(['sh', '-c', ask], { timeoutMs: 10_000 });
+  const { stdout } = await call.testbed.host(target).run(['sh', '-c', ask], { timeoutMs: 10_000 });
   const state = stdout.trim();
   return {
     witness: `supervisor on ${target}`,
@@ -71,7 +71,7 @@ export const checkNoneRunning = onEachTarget(async (call, target) => {
   sleep 0.1
 done
 echo "$left"`;
-  const { stdout } = await call.lab.host(target).run(['sh', '-c', ask], { timeoutMs: 10_000 });
+  const { stdout } = await call.testbed.host(target).run(['sh', '-c', ask], { timeoutMs: 10_000 });
   const pids = stdout.trim().split('\n').filter(Boolean);
   return {
     witness: `process table of ${target}`,
@@ -82,9 +82,9 @@ echo "$left"`;
 });
 
 /** Checks the transient unit of a fault that repeats an action. */
-export async function checkLoop({ lab }: FaultCall, target: string, unit: string): Promise<Evidence> {
+export async function checkLoop({ testbed }: FaultCall, target: string, unit: string): Promise<Evidence> {
   const argv = ['systemctl', 'is-active', unit];
-  const { stdout } = await lab.host(target).run(argv, { acceptExitCodes: [0, 3], timeoutMs: 10_000 });
+  const { stdout } = await testbed.host(target).run(argv, { acceptExitCodes: [0, 3], timeoutMs: 10_000 });
   return {
     witness: `systemd on ${target}`,
     holds: stdout.trim() === 'active',

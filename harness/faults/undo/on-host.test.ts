@@ -20,7 +20,7 @@ function onTwoHosts() {
   const lab = fakeLab(topology);
   const hosts = lab.hosts.slice(0, 2).map((host) => host.when('sh', {}));
   const targets = hosts.map(({ name }) => name);
-  return { hosts, call: { lab, topology, id: ID, targets, params: {}, limitMs: 25_000 } };
+  return { hosts, call: { testbed: lab, topology, id: ID, targets, params: {}, limitMs: 25_000 } };
 }
 
 test("each host has the undo, and a timer with the fault's limit, before the fault", async () => {

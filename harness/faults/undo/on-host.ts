@@ -33,14 +33,14 @@ async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): P
   await Promise.all(
     scripts.map(async ({ host, ready }) => {
       if (ready === undefined) return;
-      await call.lab.host(host).run(['sh', '-eu', '-c', ready], { timeoutMs: READY_TIMEOUT_MS });
+      await call.testbed.host(host).run(['sh', '-eu', '-c', ready], { timeoutMs: READY_TIMEOUT_MS });
     }),
   );
   const fromNs = process.hrtime.bigint();
   await Promise.all(
     scripts.map(({ host, inject, timeoutMs = TIMEOUT_MS }) => {
       const argv = ['sh', '-eu', '-c', `${beginInjection(call.id)}\n${inject}`];
-      return call.lab.host(host).run(argv, { timeoutMs });
+      return call.testbed.host(host).run(argv, { timeoutMs });
     }),
   );
   return { fromNs, toNs: process.hrtime.bigint() };
@@ -50,7 +50,10 @@ async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): P
  * Idempotent: without an undo script on the host, there is nothing to undo. Retries unreachable hosts until their own timer must
  * have undone the fault.
  */
-async function undoOnHosts({ lab, id, limitMs }: FaultCall, scripts: readonly HostAction[]): Promise<void> {
+async function undoOnHosts(
+  { testbed, id, limitMs }: FaultCall,
+  scripts: readonly HostAction[],
+): Promise<void> {
   const path = undoPath(id);
   const limit = {
     timeoutMs: Math.min(REACH_TIMEOUT_MS, limitMs + OWN_UNDO_MS),
@@ -62,7 +65,7 @@ async function undoOnHosts({ lab, id, limitMs }: FaultCall, scripts: readonly Ho
         try {
           // The timer may remove it at the same moment.
           const argv = ['sh', '-c', `[ ! -e ${path} ] || sh ${path} || [ ! -e ${path} ]`];
-          await lab.host(host).run(argv, { timeoutMs: TIMEOUT_MS });
+          await testbed.host(host).run(argv, { timeoutMs: TIMEOUT_MS });
           return { done: undefined };
         } catch (thrown) {
           if (thrown instanceof CommandError && thrown.failure.exitCode === undefined) throw thrown;
@@ -109,8 +112,8 @@ done`;
   return ids('undone');
 }
 
-async function arm({ lab, id, limitMs }: FaultCall, { host: name, undo }: HostAction): Promise<void> {
-  const host = lab.host(name);
+async function arm({ testbed, id, limitMs }: FaultCall, { host: name, undo }: HostAction): Promise<void> {
+  const host = testbed.host(name);
   await host.upload(undoPath(id), undoScript(id, undo), { mode: 0o700 });
   await host.run(['sh', '-eu', '-s'], { stdin: `${YIELD}${armUndo(id, limitMs)}`, timeoutMs: TIMEOUT_MS });
 }

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import type { Power } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import type { FaultCall } from '../fault.ts';
 import { freeze } from '../machine/freeze.ts';
 import { powerOff } from '../machine/power-off.ts';
@@ -32,7 +32,7 @@ function recordedCall(params: FaultCall['params'] = {}): { call: FaultCall; acti
   const hosts = TOPOLOGY.hosts.map(({ name, address }) =>
     new FakeHost(name, address).when('rm -f /run/holdfast-', {}),
   );
-  const lab: Lab = {
+  const lab: Testbed = {
     descriptor: {
       provider: 'fake',
       runId: 'run',
@@ -49,7 +49,7 @@ function recordedCall(params: FaultCall['params'] = {}): { call: FaultCall; acti
       disarm: (id) => note(`disarm ${id}`),
     },
   };
-  const call = { lab, topology: TOPOLOGY, targets: TARGETS, params, id: 'fault-1', limitMs: 30_000 };
+  const call = { testbed: lab, topology: TOPOLOGY, targets: TARGETS, params, id: 'fault-1', limitMs: 30_000 };
   return { call, actions };
 }
 
@@ -77,10 +77,10 @@ describe.each([
   test('keeps the watchdog armed if a host does not come back', async () => {
     const { call, actions } = recordedCall(params);
     const broken = {
-      ...call.lab,
-      power: (name: string) => ({ ...call.lab.power(name), [undoAction]: fails }),
+      ...call.testbed,
+      power: (name: string) => ({ ...call.testbed.power(name), [undoAction]: fails }),
     };
-    await expect(fault.heal({ ...call, lab: broken })).rejects.toThrow('no answer');
+    await expect(fault.heal({ ...call, testbed: broken })).rejects.toThrow('no answer');
     expect(actions).toEqual([]);
   });
 });

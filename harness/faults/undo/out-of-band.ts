@@ -5,20 +5,20 @@ import type { FaultCall, FaultPlan, HostAction, InjectionTime } from '../fault.t
 
 /** For Fault.unavailable: the reason why the power control of a target does not support the operation. */
 export function unsupportedByPower(action: 'off' | 'freeze' | 'reboot') {
-  return ({ lab, targets }: FaultCall): Promise<string | undefined> =>
+  return ({ testbed, targets }: FaultCall): Promise<string | undefined> =>
     Promise.resolve(
-      targets.map((target) => lab.power(target).cannot?.(action)).find((reason) => reason !== undefined),
+      targets.map((target) => testbed.power(target).cannot?.(action)).find((reason) => reason !== undefined),
     );
 }
 
 /** Arms the watchdog, then injects on all targets at once. */
 export async function injectOutOfBand(
-  { lab, id, targets, limitMs }: FaultCall,
+  { testbed, id, targets, limitMs }: FaultCall,
   action: (power: Power) => Promise<void>,
 ): Promise<InjectionTime> {
-  await lab.watchdog.arm(id, targets, limitMs);
+  await testbed.watchdog.arm(id, targets, limitMs);
   const fromNs = process.hrtime.bigint();
-  await Promise.all(targets.map((target) => action(lab.power(target))));
+  await Promise.all(targets.map((target) => action(testbed.power(target))));
   return { fromNs, toNs: process.hrtime.bigint() };
 }
 
@@ -36,16 +36,16 @@ export function describeOutOfBand(
 
 /** Heals before disarming: if holdfast ends in between, a watchdog is left over, not a broken host. */
 export async function healOutOfBand(
-  { lab, id, targets }: FaultCall,
+  { testbed, id, targets }: FaultCall,
   restore: (power: Power) => Promise<void>,
 ): Promise<void> {
-  await Promise.all(targets.map((target) => restore(lab.power(target))));
-  await lab.watchdog.disarm(id);
+  await Promise.all(targets.map((target) => restore(testbed.power(target))));
+  await testbed.watchdog.disarm(id);
 }
 
 export function checkPowerState(wanted: PowerState) {
-  return async ({ lab }: FaultCall, target: string): Promise<Evidence> => {
-    const state = await lab.power(target).state();
+  return async ({ testbed }: FaultCall, target: string): Promise<Evidence> => {
+    const state = await testbed.power(target).state();
     // Power commands report no state, so an unreachable host counts as off. The ping confirms it.
     const holds = state === wanted || (wanted === 'off' && state === 'unreachable');
     return { witness: 'power state', holds, detail: `${target} is ${state}` };

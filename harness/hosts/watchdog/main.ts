@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { WatchdogOrder } from './detached-watchdog.ts';
 
 const LOOK_MS = 250;
-/** How often it checks whether the lab still exists. */
+/** How often it checks whether the testbed still exists. */
 const LAB_LOOK_MS = 10_000;
 /** The engine may still be starting. */
 const RETRY_MS = 2_000;

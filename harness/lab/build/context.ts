@@ -1,6 +1,6 @@
 // The context passed to every step of cluster creation.
 import type { Host, RunOptions, RunResult } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { type HostPlan, hostsWithRole } from '../../model/description.ts';
 import { ADMIN_CONF } from '../../model/distributions.ts';
 import { preferredHolder } from '../../model/facts.ts';
@@ -10,7 +10,7 @@ import type { JoinSecrets } from './kubeadm.ts';
 
 /** The part of the context that steps need on an existing cluster. */
 export interface Place {
-  readonly lab: Lab;
+  readonly lab: Testbed;
   readonly topology: Plan;
   /** Aborted at the step's limit, or when another step fails. */
   readonly signal: AbortSignal;

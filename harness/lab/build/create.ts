@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { Cluster } from '../../cluster/cluster.ts';
 import { steadyStateAttempts } from '../../cluster/state/steady.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { clusterMembers, hostsWithRole } from '../../model/description.ts';
 import { type Plan, planIn } from '../../model/topology/topology.ts';
 import { runSteps, type RunStepsOptions, type Step, type StepTime } from '../../util/steps.ts';
@@ -118,8 +118,8 @@ export function stepsFor(topology: Plan): readonly ClusterStep[] {
 }
 
 /** Waits until a cluster is steady whose hosts have booted from saved disks. */
-export async function restoreCluster(lab: Lab, options: RunStepsOptions): Promise<readonly StepTime[]> {
-  const steady: Step<Lab> = {
+export async function restoreCluster(lab: Testbed, options: RunStepsOptions): Promise<readonly StepTime[]> {
+  const steady: Step<Testbed> = {
     name: 'cluster steady again',
     needs: [],
     timeoutMs: RESTORE_TIMEOUT_MS,
@@ -145,7 +145,7 @@ export async function restoreCluster(lab: Lab, options: RunStepsOptions): Promis
  * All hosts boot at the same time, so kubelets start before the API. Since v1.18, they then wait longer and longer before they ask for their pods
  * again (kubernetes/kubernetes#87795): half a minute on a busy machine. Older ones report their static pods a minute later.
  */
-async function restartKubelets(lab: Lab, signal: AbortSignal): Promise<void> {
+async function restartKubelets(lab: Testbed, signal: AbortSignal): Promise<void> {
   const topology = planIn(lab.descriptor.topology);
   const argv = ['bash', '-c', RESTART_KUBELET];
   const limit = { timeoutMs: RESTORE_TIMEOUT_MS, signal };
@@ -157,7 +157,7 @@ async function restartKubelets(lab: Lab, signal: AbortSignal): Promise<void> {
  * @throws StepError with host, command and output
  */
 export async function createCluster(
-  lab: Lab,
+  lab: Testbed,
   profile: Profile,
   options: RunStepsOptions & Pick<ClusterContext, 'kubeVipImage'>,
 ): Promise<readonly StepTime[]> {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { collectHostLogs } from '../../cluster/state/host-logs.ts';
-import type { ClusterNeeds, Lab, Provider, ProvisionOptions } from '../../hosts/provider.ts';
+import type { ClusterNeeds, Testbed, Provider, ProvisionOptions } from '../../hosts/provider.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
@@ -40,7 +40,7 @@ export interface ClusterBuild {
 }
 
 export interface NewCluster {
-  readonly lab: Lab;
+  readonly lab: Testbed;
   readonly steps: readonly StepTime[];
 }
 
@@ -73,7 +73,7 @@ export interface ClusterOnDisks {
   readonly name: string;
   /** Changes with everything that would make another cluster, except hosts and topology. */
   readonly dependsOn: () => Promise<string>;
-  readonly create: (lab: Lab) => Promise<readonly StepTime[]>;
+  readonly create: (lab: Testbed) => Promise<readonly StepTime[]>;
 }
 
 /** Boots the hosts from the disks of an earlier cluster, or creates one and saves its disks. */

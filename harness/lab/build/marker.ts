@@ -1,24 +1,24 @@
 // A marker file in the lab that records that cluster creation has finished, so that any process can check it.
 import { posix } from 'node:path';
-import { type Lab, labNotes } from '../../hosts/provider.ts';
+import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
 
 const MARKER = 'cluster.json';
 
-export async function writeMarker(lab: Lab, profile: string): Promise<void> {
-  const { host, folder } = labNotes(lab);
+export async function writeMarker(lab: Testbed, profile: string): Promise<void> {
+  const { host, folder } = testbedNotes(lab);
   const text = JSON.stringify({ profile, createdAt: new Date().toISOString() });
   await host.upload(posix.join(folder, MARKER), `${text}\n`);
 }
 
 /** For a cluster that no longer is what its profile says. */
-export async function removeMarker(lab: Lab): Promise<void> {
-  const { host, folder } = labNotes(lab);
+export async function removeMarker(lab: Testbed): Promise<void> {
+  const { host, folder } = testbedNotes(lab);
   await host.run(['rm', '-f', posix.join(folder, MARKER)]);
 }
 
 /** The profile of the cluster; undefined when its creation did not finish. */
-export async function readMarker(lab: Lab): Promise<string | undefined> {
-  const { host, folder } = labNotes(lab);
+export async function readMarker(lab: Testbed): Promise<string | undefined> {
+  const { host, folder } = testbedNotes(lab);
   const script = `cat ${posix.join(folder, MARKER)} 2>/dev/null || true`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
   if (stdout.trim() === '') return undefined;

@@ -1,8 +1,8 @@
 // Records of labs on this machine, for providers that cannot list their labs otherwise.
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LabDescriptor } from '../../model/description.ts';
-import { upgradedLab } from '../../record/upgrade.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
+import { upgradedTestbed } from '../../record/upgrade.ts';
 import { asError } from '../../util/errors.ts';
 
 const EXTENSION = '.json';
@@ -15,7 +15,7 @@ export class LabNotes {
     this.#folder = folder;
   }
 
-  async write(descriptor: LabDescriptor): Promise<void> {
+  async write(descriptor: TestbedDescriptor): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     const path = this.pathOf(descriptor.runId);
     await writeFile(`${path}.new`, `${JSON.stringify(descriptor, undefined, 2)}\n`, { mode: 0o600 });
@@ -23,7 +23,7 @@ export class LabNotes {
   }
 
   /** Oldest first, without the unreadable ones. */
-  async list(): Promise<readonly LabDescriptor[]> {
+  async list(): Promise<readonly TestbedDescriptor[]> {
     const records = await Promise.all((await this.runIds()).map((runId) => this.#read(runId)));
     return records.flatMap((record) => (record instanceof Error ? [] : [record]));
   }
@@ -49,11 +49,13 @@ export class LabNotes {
     return (await Promise.all(notes)).flat();
   }
 
-  async #read(runId: string): Promise<LabDescriptor | Error> {
+  async #read(runId: string): Promise<TestbedDescriptor | Error> {
     try {
-      const record = JSON.parse(await readFile(this.pathOf(runId), 'utf8')) as Partial<LabDescriptor> | null;
+      const record = JSON.parse(
+        await readFile(this.pathOf(runId), 'utf8'),
+      ) as Partial<TestbedDescriptor> | null;
       if (record?.runId === runId && Array.isArray(record.topology?.hosts)) {
-        return upgradedLab(record as LabDescriptor);
+        return upgradedTestbed(record as TestbedDescriptor);
       }
       return new Error('it does not describe a cluster');
     } catch (thrown) {

@@ -1,6 +1,6 @@
 // Starts the clients of --load on the observer, where clients of the cluster would be.
 import { posix } from 'node:path';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
 import type { LoadConfig, LoadReport } from './levels.ts';
 
@@ -15,7 +15,7 @@ export interface Clients {
 }
 
 export async function startClients(
-  { observer, places }: Pick<Lab, 'observer' | 'places'>,
+  { observer, places }: Pick<Testbed, 'observer' | 'places'>,
   config: LoadConfig,
   onReport: (report: LoadReport) => void,
 ): Promise<Clients> {

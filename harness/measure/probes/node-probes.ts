@@ -1,7 +1,7 @@
 // Samples the API from workers, on the ways of their kubelets and pods. Workers have no Node.js, so each sample is a call of curl, with the
 // certificate of kubelet, which stays on its host.
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import type { FailureKind, ProbeDefinition, Sample } from '../../record/events.ts';
 import type { Stamp } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
@@ -56,20 +56,20 @@ wait`;
  * @param definitions with `from` and `kubeconfig`
  */
 export async function startNodeProbes(
-  lab: Pick<Lab, 'host'>,
+  testbed: Pick<Testbed, 'host'>,
   definitions: readonly ProbeDefinition[],
   options: NodeProbesOptions,
 ): Promise<Monitor> {
   const { journal, clock } = options;
   const working = await filterAsync(definitions, async (definition) => {
-    const problem = await tryOnce(lab.host(definition.from ?? ''), definition);
+    const problem = await tryOnce(testbed.host(definition.from ?? ''), definition);
     if (problem === undefined) return true;
     const text = `${definition.name} is not measured: ${definition.url}: ${problem}`;
     journal.append({ type: 'note', atMs: clock.now(), text });
     return false;
   });
   const streams = [...groupedBy(working, ({ from = '' }) => from)].map(([name, own]) =>
-    streamOf(lab.host(name), own, options),
+    streamOf(testbed.host(name), own, options),
   );
   return startStreamMonitor('first samples of the API from workers', options, streams);
 }

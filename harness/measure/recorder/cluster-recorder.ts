@@ -2,7 +2,7 @@
 // window is its baseline.
 import { Cluster } from '../../cluster/cluster.ts';
 import { endConnectionsFromVip, forgetHalfOpenConnections } from '../../cluster/state/dead-connections.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { clusterMembers } from '../../model/description.ts';
 import { FULL_PACE, type Pace } from '../../model/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
@@ -48,7 +48,7 @@ export interface Measuring {
 }
 
 export interface ClusterRecorderOptions {
-  readonly lab: Lab;
+  readonly testbed: Testbed;
   readonly journal: JournalWriter;
   readonly clock: RunClock;
   /** From `--for`. */
@@ -97,13 +97,13 @@ export class ClusterRecorder implements Measuring {
   }
 
   async open({ fromMs, probes, isChanged, processes }: WindowRequest): Promise<void> {
-    const { lab, clock } = this.#options;
+    const { testbed, clock } = this.#options;
     const { windows, startedMs } = await this.#measuring(probes, isChanged);
     await (this.#cleaning ?? this.#clean());
     this.#cleaning = undefined;
     windows.open(await this.#baseline(windows, Math.max(fromMs, startedMs, windows.endedMs)));
     const all = { ...processes, recorder: process.pid };
-    this.#closeWindow = startCpuMonitor({ lab, journal: this.#journal, clock, processes: all });
+    this.#closeWindow = startCpuMonitor({ testbed, journal: this.#journal, clock, processes: all });
   }
 
   /** @param next the probes of the next scenario, to which the measurement changes if it can */
@@ -129,10 +129,10 @@ export class ClusterRecorder implements Measuring {
 
   /** Dead connections from earlier faults would cause failures in the next scenario. On attached clusters, only those of the probes go. */
   async #clean(): Promise<void> {
-    const { lab } = this.#options;
-    const { topology } = lab.descriptor;
+    const { testbed } = this.#options;
+    const { topology } = testbed.descriptor;
     if (!topology.cluster.hasWorkload) return;
-    const hosts = clusterMembers(topology).map(({ name }) => lab.host(name));
+    const hosts = clusterMembers(topology).map(({ name }) => testbed.host(name));
     if (!topology.cluster.isLab) return forgetHalfOpenConnections(hosts, topology.observer.address);
     await Promise.all([forgetHalfOpenConnections(hosts), endConnectionsFromVip(hosts, topology.vip.address)]);
   }
@@ -160,12 +160,22 @@ export class ClusterRecorder implements Measuring {
   }
 
   async #start(selection: ProbeSelection, isChanged: boolean): Promise<Running> {
-    const { lab, clock, durationMs = 0, ownProbes = [], podImage, pace } = this.#options;
-    this.#cluster ??= Cluster.attach(lab);
+    const { testbed, clock, durationMs = 0, ownProbes = [], podImage, pace } = this.#options;
+    this.#cluster ??= Cluster.attach(testbed);
     const cluster = await this.#cluster;
     const windows = new Windows(this.#journal);
     const maxDurationMs = LONGEST_MS + durationMs;
-    const measured = { lab, cluster, clock, windows, selection, ownProbes, podImage, pace, maxDurationMs };
+    const measured = {
+      testbed,
+      cluster,
+      clock,
+      windows,
+      selection,
+      ownProbes,
+      podImage,
+      pace,
+      maxDurationMs,
+    };
     const measurement = await startMeasurement(measured);
     const startedMs = clock.now();
     return { selection: JSON.stringify(selection), isChanged, startedMs, windows, measurement };

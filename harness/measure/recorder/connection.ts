@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { LabDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
 import type { Pace } from '../../model/pace.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { JournalReader, sizeOf } from '../../record/journal.ts';
@@ -22,7 +22,7 @@ const LIVE_INTERVAL_MS = 25;
 
 /** Sent to the process as its first message. */
 export interface RecorderOrder {
-  readonly lab: LabDescriptor;
+  readonly descriptor: TestbedDescriptor;
   readonly journal: string;
   readonly clock: ClockOrigin;
   readonly durationMs?: number | undefined;

@@ -1,7 +1,7 @@
 // Records what keeps the machine busy while a scenario runs: the lab, holdfast itself, or other work.
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { idleSeconds, TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
@@ -12,7 +12,7 @@ const WINDOW_MS = 5_000;
 export type Processes = Readonly<Record<string, number>>;
 
 export interface CpuMonitorOptions {
-  readonly lab: Lab;
+  readonly testbed: Testbed;
   readonly journal: JournalWriter;
   readonly clock: RunClock;
   /** holdfast's own. */
@@ -25,12 +25,12 @@ export interface CpuMonitorOptions {
  * @returns a function that ends the watch. The last, incomplete window is not recorded.
  */
 export function startCpuMonitor(options: CpuMonitorOptions): () => void {
-  const { lab, journal, clock, processes } = options;
+  const { testbed, journal, clock, processes } = options;
   const sharesOfAll = measureCpu(processes);
   // Sequential, so a slow container engine only makes a window longer.
   let work: Promise<void> = Promise.resolve();
   let timer: NodeJS.Timeout | undefined;
-  if (lab.cpuSeconds && idleSeconds() !== undefined) {
+  if (testbed.cpuSeconds && idleSeconds() !== undefined) {
     let counters = readCounters(options);
     const next = async (): Promise<void> => {
       const from = await counters;
@@ -97,8 +97,8 @@ interface Counters {
   readonly harness: Seconds;
 }
 
-async function readCounters({ lab, processes }: CpuMonitorOptions): Promise<Counters> {
-  const ofLab = (await lab.cpuSeconds?.()) ?? new Map<string, number>();
+async function readCounters({ testbed, processes }: CpuMonitorOptions): Promise<Counters> {
+  const ofLab = (await testbed.cpuSeconds?.()) ?? new Map<string, number>();
   return { atMs: performance.now(), idle: idleSeconds() ?? 0, lab: ofLab, harness: cpuSeconds(processes) };
 }
 

@@ -49,10 +49,15 @@ async function main(): Promise<void> {
   process.exit(0);
 }
 
-async function recorderFor({ lab, journal, clock, ...settings }: RecorderOrder): Promise<ClusterRecorder> {
-  const provider = await providerKind(lab.provider).open();
+async function recorderFor({
+  descriptor,
+  journal,
+  clock,
+  ...settings
+}: RecorderOrder): Promise<ClusterRecorder> {
+  const provider = await providerKind(descriptor.provider).open();
   return new ClusterRecorder({
-    lab: await provider.attach(lab),
+    testbed: await provider.attach(descriptor),
     journal: openJournal(journal),
     clock: runClock(clock),
     ...settings,

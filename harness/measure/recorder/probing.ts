@@ -4,7 +4,7 @@ import { hasProbePod, inProbePod } from '../../cluster/probe-pods.ts';
 import { compareEtcdMembers } from '../../cluster/state/etcd-hashes.ts';
 import { readEtcdCredentials, unreachableMembers } from '../../cluster/state/etcd-members.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { isListable } from '../../kube/calls.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../model/description.ts';
@@ -30,7 +30,7 @@ import type { Windows } from './windows.ts';
 const NEW_POD = 'new-pod';
 
 export interface MeasuredCluster {
-  readonly lab: Lab;
+  readonly testbed: Testbed;
   readonly cluster: Cluster;
   readonly windows: Windows;
   readonly clock: RunClock;
@@ -68,9 +68,9 @@ export async function startAllProbes(
   clocks: HostClocks,
   recorder: Recorder,
 ): Promise<MarkProbes> {
-  const { lab, cluster, windows, clock, maxDurationMs } = measured;
+  const { testbed, cluster, windows, clock, maxDurationMs } = measured;
   const [etcd, newPods, observed] = await Promise.all([
-    readEtcdCredentials(lab),
+    readEtcdCredentials(testbed),
     prepareLedger(cluster).then(() => newPodsFor(measured)),
     observerOptions(measured),
   ]);
@@ -87,14 +87,14 @@ export async function startAllProbes(
   const answers = releaseOf(cluster.topology).hasOwnSteps ? writesIn(definitions) : undefined;
   const groups: readonly ProbesOptions[] = [
     {
-      ...groupOn(lab.observer),
+      ...groupOn(testbed.observer),
       ...observed,
       clusterWatch: { ...observed.clusterWatch, answers },
       etcd,
       newPods,
     },
     ...hostsWithRole(cluster.topology, 'node').map(({ name }) => ({
-      ...groupOn(lab.host(name), name),
+      ...groupOn(testbed.host(name), name),
       command: inProbePod,
     })),
   ];
@@ -107,7 +107,7 @@ export async function startAllProbes(
         : undefined;
     definitions = switched ?? definitions;
     const marked = recorder.mark({ recoveryMs, probes: switched && ofProber(switched) });
-    const comparing = compareEtcdMembers(lab);
+    const comparing = compareEtcdMembers(testbed);
     await marked;
     const markedMs = clock.now();
     await recorder.readBack(journal);
@@ -138,12 +138,12 @@ function ofProber(definitions: readonly ProbeDefinition[], from?: string): reado
 }
 
 function startOnNodes(
-  { lab, windows: journal, clock, maxDurationMs }: MeasuredCluster,
+  { testbed, windows: journal, clock, maxDurationMs }: MeasuredCluster,
   definitions: readonly ProbeDefinition[],
   clocks: HostClocks,
 ): Promise<Monitor> {
   const own = definitions.filter(({ kubeconfig }) => kubeconfig !== undefined);
-  return startNodeProbes(lab, own, { journal, clock, clocks, maxDurationMs });
+  return startNodeProbes(testbed, own, { journal, clock, clocks, maxDurationMs });
 }
 
 /** The probes of a selection that this cluster supports. */
@@ -194,13 +194,13 @@ async function newPodsFor(measured: MeasuredCluster): Promise<NewPods | undefine
 
 /** Members of etcd that the observer cannot query. */
 async function etcdWithoutProbe(
-  { lab, windows, clock, cluster: { topology } }: MeasuredCluster,
+  { testbed, windows, clock, cluster: { topology } }: MeasuredCluster,
   etcd: KubeCredentials | undefined,
 ): Promise<readonly string[]> {
   const isLocked = topology.cluster.etcd.tls !== undefined && etcd === undefined;
   const withoutProbe = isLocked
     ? hostsWithRole(topology, 'etcd').map(({ name }) => name)
-    : await unreachableMembers(lab);
+    : await unreachableMembers(testbed);
   if (withoutProbe.length > 0) {
     const why = isLocked ? 'no client certificate is readable' : 'the observer cannot connect';
     const text = `no etcd probe for ${withoutProbe.join(', ')}: ${why}`;
@@ -214,13 +214,13 @@ interface InsidePods extends Omit<ProbeContext, 'topology'> {
 }
 
 /** Addresses for probes inside pods, and the nodes that cannot run them. */
-async function insidePods({ lab, windows, clock, cluster }: MeasuredCluster): Promise<InsidePods> {
+async function insidePods({ testbed, windows, clock, cluster }: MeasuredCluster): Promise<InsidePods> {
   if (!cluster.topology.cluster.hasWorkload) return { nodesWithoutPod: [] };
   const nodes = hostsWithRole(cluster.topology, 'node').map(({ name }) => name);
   const [serviceAddress, dnsAddress, ...havePods] = await Promise.all([
     cluster.serviceAddress('default', 'logapi'),
     cluster.serviceAddress('kube-system', 'kube-dns'),
-    ...nodes.map((name) => hasProbePod(lab.host(name))),
+    ...nodes.map((name) => hasProbePod(testbed.host(name))),
   ]);
   const nodesWithoutPod = nodes.filter((_, index) => havePods[index] !== true);
   if (nodesWithoutPod.length > 0) {
@@ -231,11 +231,11 @@ async function insidePods({ lab, windows, clock, cluster }: MeasuredCluster): Pr
 }
 
 /** The observer's prober also writes the ledger and watches the cluster. */
-async function observerOptions({ lab, cluster, windows, pace }: MeasuredCluster) {
+async function observerOptions({ testbed, cluster, windows, pace }: MeasuredCluster) {
   const { caPem, certPem, keyPem } = cluster.credentials;
   return {
     onMark: (atMs: number) => windows.end(atMs),
-    programs: lab.places?.programs,
+    programs: testbed.places?.programs,
     caPem,
     client: { certPem, keyPem },
     servers: await cluster.apiserverFingerprints(),

@@ -29,7 +29,7 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
   recorder.keep('the clock measurement', measuredClocks);
   const clocks: HostClocks = {
     of: (host) =>
-      host === measured.lab.observer && isWithoutLinux(cluster.topology)
+      host === measured.testbed.observer && isWithoutLinux(cluster.topology)
         ? Promise.resolve(sharedClock(clock))
         : measuredClocks.of(host),
   };
@@ -63,7 +63,7 @@ function isWithoutLinux({ observer }: Description): boolean {
 
 /** Watches the VIP from three sides: the kernels of its hosts, the wire, and the ARP entry of a client. */
 async function startVipMonitors(
-  { lab, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
+  { testbed, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
   clocks: HostClocks,
   recorder: Recorder,
 ): Promise<Capture | undefined> {
@@ -78,7 +78,7 @@ async function startVipMonitors(
   };
   await readOwners(masters);
   const vip = topology.vip.address;
-  const options: ArpMonitorOptions = { host: lab.observer, vip, owners, journal: windows, clock, clocks };
+  const options: ArpMonitorOptions = { host: testbed.observer, vip, owners, journal: windows, clock, clocks };
   // Some hosts have another link address after each boot.
   const onReturn = (host: Host): void => void readOwners([host]).catch(() => undefined);
   recorder.keep(

@@ -2,44 +2,47 @@
 import { explainError } from '../../util/errors.ts';
 import { withDefaults, type Caller } from '../caller.ts';
 import { CLUSTER_OPTIONS, type ClusterChoice } from '../labs/destroy.ts';
-import { isLabBusy, requireUnused } from '../labs/lab-leases.ts';
-import { findLabs, type FoundLab, pickCluster, withLab } from '../labs/labs.ts';
+import { isTestbedBusy, requireUnused } from '../labs/lab-leases.ts';
+import { findTestbeds, type FoundTestbed, pickCluster, withTestbed } from '../labs/labs.ts';
 import { requireOptions } from '../options/request.ts';
-import { healLeftovers, type LabHealing } from './leftovers.ts';
+import { healLeftovers, type TestbedHealing } from './leftovers.ts';
 import { removeLoadRemains } from './load-remains.ts';
 
-export interface HealedLab extends LabHealing {
-  /** The run ID of the lab. */
+export interface HealedLab extends TestbedHealing {
+  /** The run ID of the testbed. */
   readonly run: string;
 }
 
 /**
- * What could not be healed is among the problems of each lab.
- * @throws UsageError, before healing anything, if a lab is in use and `force` is not set
+ * What could not be healed is among the problems of each testbed.
+ * @throws UsageError, before healing anything, if a testbed is in use and `force` is not set
  */
 export async function heal(choice: ClusterChoice = {}, hooks: Caller = {}): Promise<readonly HealedLab[]> {
   requireOptions('heal', CLUSTER_OPTIONS, choice);
   const { cluster, force } = choice;
   const caller = withDefaults(hooks);
-  const found = await findLabs(caller.note);
+  const found = await findTestbeds(caller.note);
   const selected = cluster === undefined ? found : [pickCluster(found, cluster)];
   if (!force) await requireUnused(selected);
   const healed: HealedLab[] = [];
-  for (const lab of selected) {
+  for (const testbed of selected) {
     caller.signal.throwIfAborted();
-    healed.push(await healLab(lab, caller));
+    healed.push(await healTestbed(testbed, caller));
   }
   caller.signal.throwIfAborted();
   return healed;
 }
 
-async function healLab(lab: FoundLab, { phase, signal, note }: Required<Caller>): Promise<HealedLab> {
-  const { runId: run } = lab.descriptor;
+async function healTestbed(
+  testbed: FoundTestbed,
+  { phase, signal, note }: Required<Caller>,
+): Promise<HealedLab> {
+  const { runId: run } = testbed.descriptor;
   try {
-    const healing = await withLab(lab, async (attached) => {
-      const keepNotes = await isLabBusy(run);
+    const healing = await withTestbed(testbed, async (attached) => {
+      const keepNotes = await isTestbedBusy(run);
       const healed = await phase(`healing the lab of run ${run}`, (progress) =>
-        healLeftovers({ lab: attached, progress, keepNotes, signal }),
+        healLeftovers({ testbed: attached, progress, keepNotes, signal }),
       );
       if (!keepNotes) await removeLoadRemains(attached, note);
       return healed;

@@ -87,7 +87,7 @@ const POWER_OFF: JournalEvent = {
 };
 
 const heal = (lab: FakeLab, keepNotes = false): ReturnType<typeof healLeftovers> =>
-  healLeftovers({ lab, progress: silentProgress, keepNotes });
+  healLeftovers({ testbed: lab, progress: silentProgress, keepNotes });
 
 describe('healing what killed runs left on a lab', () => {
   it('does nothing on a healthy lab', async () => {

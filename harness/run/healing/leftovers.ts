@@ -1,9 +1,9 @@
-// Undoes what killed runs left on a lab: hosts without power or frozen, unhealed faults in their journals, and undos stored on
+// Undoes what killed runs left on a testbed: hosts without power or frozen, unhealed faults in their journals, and undos stored on
 // hosts. Idempotent. Hosts that are only unreachable are left alone.
 import { existsSync } from 'node:fs';
 import { pendingUndosOn, undoAllOn } from '../../faults/undo/on-host.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 import { openJournal, readRun } from '../../record/journal.ts';
 import { runClock } from '../../util/clock.ts';
@@ -18,7 +18,7 @@ export const UNREACHABLE_HINT =
   'holdfast switches on only hosts that a recorded fault switched off';
 
 export interface HealOptions {
-  readonly lab: Lab;
+  readonly testbed: Testbed;
   readonly progress: ProgressListener;
   /** Ends the wait for hosts that are being switched on. */
   readonly signal?: AbortSignal;
@@ -26,7 +26,7 @@ export interface HealOptions {
   readonly keepNotes?: boolean;
 }
 
-export interface LabHealing {
+export interface TestbedHealing {
   /** All hosts and the observer. */
   readonly hosts: readonly HostHealing[];
   /** Faults from journals that were healed now. */
@@ -58,22 +58,22 @@ interface HostWork {
 }
 
 /** Does not throw if something could not be healed: see `problems`. */
-export async function healLeftovers(options: HealOptions): Promise<LabHealing> {
-  const { lab, keepNotes = false } = options;
-  const accounts = [...lab.hosts, lab.observer].map((host): HostWork => ({
+export async function healLeftovers(options: HealOptions): Promise<TestbedHealing> {
+  const { testbed, keepNotes = false } = options;
+  const accounts = [...testbed.hosts, testbed.observer].map((host): HostWork => ({
     host,
     done: [],
     problems: [],
     isUnreachable: false,
     undos: [],
   }));
-  const switchedOff = await switchedOffByFaults(lab).catch(() => new Set<string>());
+  const switchedOff = await switchedOffByFaults(testbed).catch(() => new Set<string>());
   await forEach(accounts, (account) => restorePower(account, options, switchedOff));
   await forEach(accounts, async (account) => {
     account.undos = await pendingUndosOn(account.host);
   });
   const unreachable = accounts.flatMap(({ host, isUnreachable }) => (isUnreachable ? [host.name] : []));
-  const recorded = await healRecorded(lab, keepNotes, unreachable);
+  const recorded = await healRecorded(testbed, keepNotes, unreachable);
   await forEach(accounts, undoRest);
   return {
     hosts: accounts.map(({ host, done, problems, isUnreachable }) => ({
@@ -104,11 +104,11 @@ async function forEach(
 
 async function restorePower(
   account: HostWork,
-  { lab, progress, signal }: HealOptions,
+  { testbed, progress, signal }: HealOptions,
   switchedOff: ReadonlySet<string>,
 ): Promise<void> {
   const { host, done, problems } = account;
-  const power = lab.power(host.name);
+  const power = testbed.power(host.name);
   const state = await power.state();
   if (state === 'on') return;
   account.isUnreachable = state === 'unreachable';
@@ -124,8 +124,10 @@ async function restorePower(
 }
 
 /** Hosts that a recorded, unhealed fault switched off. */
-async function switchedOffByFaults(lab: Lab): Promise<ReadonlySet<string>> {
-  const journals = (await notedRuns(lab)).map(({ journal }) => journal).filter((path) => existsSync(path));
+async function switchedOffByFaults(testbed: Testbed): Promise<ReadonlySet<string>> {
+  const journals = (await notedRuns(testbed))
+    .map(({ journal }) => journal)
+    .filter((path) => existsSync(path));
   const faults = journals.flatMap((path) => unhealedFaults(readRun(path).events));
   return new Set(faults.flatMap(({ effect }) => effect?.hostsDown ?? []));
 }
@@ -147,15 +149,15 @@ async function whyUnreachable(host: Host): Promise<string> {
 }
 
 /** Undefined if all hosts were reachable. */
-export function unreachableError({ hosts }: LabHealing): EnvironmentError | undefined {
+export function unreachableError({ hosts }: TestbedHealing): EnvironmentError | undefined {
   const names = hosts.flatMap(({ host, problem }) => (problem === 'unreachable' ? [host] : []));
   return names.length === 0 ? undefined : unreachable(names);
 }
 
 /** @throws EnvironmentError that names all unreachable hosts */
-export async function requireReachable(lab: Lab): Promise<void> {
-  const states = await Promise.all(lab.hosts.map(({ name }) => lab.power(name).state()));
-  const names = lab.hosts.filter((_, index) => states[index] === 'unreachable').map(({ name }) => name);
+export async function requireReachable(testbed: Testbed): Promise<void> {
+  const states = await Promise.all(testbed.hosts.map(({ name }) => testbed.power(name).state()));
+  const names = testbed.hosts.filter((_, index) => states[index] === 'unreachable').map(({ name }) => name);
   if (names.length > 0) throw unreachable(names);
 }
 
@@ -172,16 +174,16 @@ async function undoRest({ host, done, problems, undos }: HostWork): Promise<void
 }
 
 async function healRecorded(
-  lab: Lab,
+  testbed: Testbed,
   keepNotes: boolean,
   unreachable: readonly string[],
 ): Promise<RecordedHealing> {
   const healing: RecordedHealing = { faults: [], unfinished: [], problems: [] };
   // An unreachable observer is reported as a host.
-  for (const run of await notedRuns(lab).catch(() => [])) {
+  for (const run of await notedRuns(testbed).catch(() => [])) {
     try {
-      const left = await healRun(lab, run, unreachable, healing);
-      if (left === 0 && !keepNotes) await forgetRun(lab, run);
+      const left = await healRun(testbed, run, unreachable, healing);
+      if (left === 0 && !keepNotes) await forgetRun(testbed, run);
     } catch (thrown) {
       healing.problems.push(`run ${run.id}: ${explainError(thrown)}`);
     }
@@ -200,7 +202,7 @@ interface RecordedHealing {
  * @returns the number of faults that are left
  */
 async function healRun(
-  lab: Lab,
+  testbed: Testbed,
   { id: run, journal: path }: NotedRun,
   unreachable: readonly string[],
   { faults, unfinished, problems }: RecordedHealing,
@@ -223,7 +225,7 @@ async function healRun(
   }
   const journal = openJournal(path);
   try {
-    await healEach(lab, before.filter(isReachable), journal, runClock(record.run.clock));
+    await healEach(testbed, before.filter(isReachable), journal, runClock(record.run.clock));
   } catch (thrown) {
     problems.push(`run ${run}: ${explainError(thrown)}`);
   } finally {
@@ -236,7 +238,7 @@ async function healRun(
 }
 
 /** One line per action and problem. */
-export function describeHealing({ hosts, faults, unfinished, problems }: LabHealing): readonly string[] {
+export function describeHealing({ hosts, faults, unfinished, problems }: TestbedHealing): readonly string[] {
   return [
     ...hosts.flatMap(({ host, done }) => (done.length === 0 ? [] : `${host}: ${done.join(', ')}`)),
     ...faults.map(({ kind, target, run }) => `healed: ${kind} on ${target}, from run ${run}`),

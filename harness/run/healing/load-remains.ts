@@ -1,5 +1,5 @@
 // What the clients of --load leave in a cluster if their run is killed.
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { removeNamespacesOfLoad } from '../../kube/namespace.ts';
 import { asError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
@@ -11,9 +11,9 @@ const TIMEOUT_MS = 15_000;
  * Deletes the namespaces of runs that were killed. Kubernetes deletes their content afterwards. Not for a cluster that a run is using.
  * Without an answer from the API, it only tells the user.
  */
-export async function removeLoadRemains(lab: Lab, note: (text: string) => void): Promise<void> {
-  const { name } = lab.descriptor.topology;
-  const removal = withCluster(lab, async (cluster) => {
+export async function removeLoadRemains(testbed: Testbed, note: (text: string) => void): Promise<void> {
+  const { name } = testbed.descriptor.topology;
+  const removal = withCluster(testbed, async (cluster) => {
     for (const namespace of await removeNamespacesOfLoad(cluster))
       note(`${name}: removed the namespace ${namespace}, which a killed run with --load had left`);
   });

@@ -1,13 +1,13 @@
-// Which journals may hold unhealed faults of a lab. Each run leaves a note on the lab's observer, so that any process finds its
-// journal, and the notes disappear with the lab.
+// Which journals may hold unhealed faults of a testbed. Each run leaves a note on the testbed's observer, so that any process finds its
+// journal, and the notes disappear with the testbed.
 import { posix, resolve } from 'node:path';
-import { type Lab, labNotes, type LabPlaces } from '../../hosts/provider.ts';
+import { type Testbed, testbedNotes, type TestbedPlaces } from '../../hosts/provider.ts';
 import type { RunFolder } from '../../record/run-folder.ts';
 
 const RUNS = 'runs';
 const TIMEOUT_MS = 10_000;
 
-/** A run that may have left faults on the lab. */
+/** A run that may have left faults on the testbed. */
 export interface NotedRun {
   readonly id: string;
   /** Path on the machine that started the run. */
@@ -15,20 +15,20 @@ export interface NotedRun {
 }
 
 /** Call this before the first fault of a run. */
-export async function noteRun(lab: Lab, { id, journal }: RunFolder): Promise<void> {
-  const { host, folder } = runsOf(lab);
+export async function noteRun(testbed: Testbed, { id, journal }: RunFolder): Promise<void> {
+  const { host, folder } = runsOf(testbed);
   await host.upload(posix.join(folder, id), `${resolve(journal)}\n`);
 }
 
 /** Call this when nothing of the run is left to heal. Idempotent. */
-export async function forgetRun(lab: Lab, { id }: Pick<NotedRun, 'id'>): Promise<void> {
-  const { host, folder } = runsOf(lab);
+export async function forgetRun(testbed: Testbed, { id }: Pick<NotedRun, 'id'>): Promise<void> {
+  const { host, folder } = runsOf(testbed);
   await host.run(['rm', '-f', posix.join(folder, id)], { timeoutMs: TIMEOUT_MS });
 }
 
 /** Newest first. */
-export async function notedRuns(lab: Lab): Promise<readonly NotedRun[]> {
-  const { host, folder } = runsOf(lab);
+export async function notedRuns(testbed: Testbed): Promise<readonly NotedRun[]> {
+  const { host, folder } = runsOf(testbed);
   const script = `cd ${folder} 2> /dev/null || exit 0
 for run in *; do [ ! -e "$run" ] || echo "$run $(cat "$run")"; done`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
@@ -41,7 +41,7 @@ for run in *; do [ ! -e "$run" ] || echo "$run $(cat "$run")"; done`;
     .sort((one, other) => (one.id < other.id ? 1 : -1));
 }
 
-function runsOf(lab: Lab): LabPlaces['notes'] {
-  const { host, folder } = labNotes(lab);
+function runsOf(testbed: Testbed): TestbedPlaces['notes'] {
+  const { host, folder } = testbedNotes(testbed);
   return { host, folder: posix.join(folder, RUNS) };
 }

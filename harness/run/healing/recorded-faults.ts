@@ -1,5 +1,5 @@
 // Heals faults from their journal entries, after the process that injected them died.
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import type { FaultPrepared, JournalEvent, JournalWriter } from '../../record/events.ts';
 import { healFault } from '../../scenario/injections.ts';
 import type { RunClock } from '../../util/clock.ts';
@@ -28,7 +28,7 @@ function unended(events: readonly JournalEvent[]): readonly FaultPrepared[] {
 
 /** Tries every fault, then throws all failures together. */
 export async function healEach(
-  lab: Lab,
+  testbed: Testbed,
   faults: readonly FaultPrepared[],
   recorder: JournalWriter,
   clock: RunClock,
@@ -37,7 +37,7 @@ export async function healEach(
   for (const fault of faults) {
     const what = `healing ${fault.kind} on ${fault.target}`;
     try {
-      await withTimeout(what, HEAL_TIMEOUT_MS, healFault(lab, recorder, clock, fault, 'harness'));
+      await withTimeout(what, HEAL_TIMEOUT_MS, healFault(testbed, recorder, clock, fault, 'harness'));
     } catch (thrown) {
       errors.push(new Error(`${what} failed`, { cause: asError(thrown) }));
     }

@@ -16,7 +16,7 @@ import { newRunId } from '../../record/run-folder.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { withDefects } from '../defects.ts';
 import { podsRecords } from '../pods/records.ts';
-import { withLab } from './labs.ts';
+import { withTestbed } from './labs.ts';
 
 /** @param openAccess lets holdfast log in to the hosts */
 export async function attach(
@@ -62,8 +62,8 @@ export async function attach(
   if (isThroughPods(inventory)) await keepAccess(reached.hosts);
   const notChecked: string[] = [];
   // They are not stored: each run looks again.
-  const { cluster } = await withLab({ attach: () => provider.attach(descriptor) }, (lab) =>
-    withDefects(lab, (text) => notChecked.push(text)),
+  const { cluster } = await withTestbed({ attach: () => provider.attach(descriptor) }, (testbed) =>
+    withDefects(testbed, (text) => notChecked.push(text)),
   );
   return { notChecked, discovery, runId, defects: cluster.defects };
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startHoldfast } from '../../../test/clusters/holdfast-command.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import type { LabDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import { EnvironmentError, explainError } from '../../util/errors.ts';
 import { type Machine, refuseBeyondCapacity } from './capacity.ts';
@@ -13,11 +13,11 @@ const GIB = 1024 ** 3;
 const { topology } = loadTopology();
 const small: Plan = { ...topology, hosts: topology.hosts.slice(0, 2) };
 
-function lab(runId: string, of = topology): LabDescriptor {
+function lab(runId: string, of = topology): TestbedDescriptor {
   return { provider: 'vagrant', runId, instance: 0, createdAt: '2026-11-23T06:45:01.000Z', topology: of };
 }
 
-function refusal(wanted: Plan, running: readonly LabDescriptor[], machine: Machine): string | undefined {
+function refusal(wanted: Plan, running: readonly TestbedDescriptor[], machine: Machine): string | undefined {
   try {
     refuseBeyondCapacity(wanted, running, machine);
     return undefined;
@@ -42,7 +42,7 @@ test('a second lab is refused where too little memory is left', () => {
   );
 });
 
-test.each<[string, Plan, readonly LabDescriptor[], Machine]>([
+test.each<[string, Plan, readonly TestbedDescriptor[], Machine]>([
   ['the first, whatever the machine', topology, [], { cores: 1, availableBytes: 0 }],
   ['a second where there are cores for both', topology, [lab('a')], { cores: 4, availableBytes: 4 * GIB }],
   ['two of two hosts on two cores', small, [lab('a', small)], { cores: 2, availableBytes: 4 * GIB }],

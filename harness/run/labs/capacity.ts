@@ -1,13 +1,13 @@
 // Whether this machine can run another lab.
 import { availableParallelism, freemem } from 'node:os';
 import { providerKind, type ProviderKind } from '../../lab/providers/providers.ts';
-import type { LabDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { idleSeconds } from '../../util/processes/cpu-time.ts';
 import { count } from '../../util/text.ts';
 import { letTimePass } from '../../util/wait.ts';
-import { findLabs, type FoundLab, withLab } from './labs.ts';
+import { findTestbeds, type FoundTestbed, withTestbed } from './labs.ts';
 
 const GIB = 1024 ** 3;
 /** For the five hosts of the reference design and the observer. */
@@ -52,7 +52,7 @@ async function measureIdleCores(): Promise<number> {
   return isKnown ? ((after - before) * 1_000) / LOAD_WINDOW_MS : availableParallelism();
 }
 
-function hostsOf(labs: readonly LabDescriptor[]): number {
+function hostsOf(labs: readonly TestbedDescriptor[]): number {
   return labs.reduce((sum, { topology }) => sum + topology.hosts.length, 0);
 }
 
@@ -69,12 +69,12 @@ function thisMachine(): Machine {
 }
 
 /** On this machine. */
-async function runningLabs(): Promise<readonly LabDescriptor[]> {
-  const labs = (await findLabs(() => undefined)).filter(
+async function runningLabs(): Promise<readonly TestbedDescriptor[]> {
+  const testbeds = (await findTestbeds(() => undefined)).filter(
     ({ descriptor }) => providerKind(descriptor.provider).isLocal,
   );
   const running = await Promise.all(
-    labs.map(async (lab) => ((await isRunning(lab)) ? [lab.descriptor] : [])),
+    testbeds.map(async (testbed) => ((await isRunning(testbed)) ? [testbed.descriptor] : [])),
   );
   return running.flat();
 }
@@ -82,7 +82,7 @@ async function runningLabs(): Promise<readonly LabDescriptor[]> {
 /** The first lab is never refused here, only by `requireLabMachine`. */
 export function refuseBeyondCapacity(
   { hosts }: Plan,
-  running: readonly LabDescriptor[],
+  running: readonly TestbedDescriptor[],
   { cores, availableBytes }: Machine,
 ): void {
   const [first] = running;
@@ -112,10 +112,13 @@ export function refuseBeyondCapacity(
 }
 
 /** Asks the observer, which is never a fault target. A lab without one is incomplete, and counts as running. */
-async function isRunning(found: FoundLab): Promise<boolean> {
+async function isRunning(found: FoundTestbed): Promise<boolean> {
   const { observer } = found.descriptor.topology;
   try {
-    return await withLab(found, async (lab) => (await lab.power(observer.name).state()) !== 'off');
+    return await withTestbed(
+      found,
+      async (testbed) => (await testbed.power(observer.name).state()) !== 'off',
+    );
   } catch {
     return true;
   }

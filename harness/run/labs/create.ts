@@ -5,7 +5,7 @@ import { loadTopology } from '../../config/read-topology.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
 import { providerKind } from '../../lab/providers/providers.ts';
 import type { RepairDone } from '../../lab/v1.4.5/install/repairs.ts';
-import type { LabDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
 import { describePlan } from '../../model/topology/topology.ts';
 import { newRunId } from '../../record/run-folder.ts';
 import type { StepTime } from '../../util/steps.ts';
@@ -14,13 +14,13 @@ import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
 import { requireOptions } from '../options/request.ts';
 import { requireCapacity } from './capacity.ts';
 import { constructionFrom } from './construction.ts';
-import { claimLab } from './lab-leases.ts';
+import { claimTestbed } from './lab-leases.ts';
 import { withEngine } from './prepare-images.ts';
 
 export interface Created {
   /** The run ID, which names the cluster. */
   readonly cluster: string;
-  readonly lab: LabDescriptor;
+  readonly lab: TestbedDescriptor;
   readonly totalMs: number;
   readonly steps: readonly StepTime[];
   /** Of v1.4.5 only. */
@@ -45,9 +45,13 @@ async function createLab(
   if (!force) await requireCapacity(kind, topology);
   const provider = await build.openProvider(phase, signal);
   const cluster = newRunId(new Date());
-  await claimLab(cluster);
+  await claimTestbed(cluster);
   const startedAt = performance.now();
-  const { lab, steps, repairs } = await phase('cluster', (progress) =>
+  const {
+    lab: testbed,
+    steps,
+    repairs,
+  } = await phase('cluster', (progress) =>
     build.make({
       provider,
       topology: describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
@@ -61,7 +65,7 @@ async function createLab(
     }),
   );
   const totalMs = performance.now() - startedAt;
-  await knownCluster(lab);
-  lab.close?.();
-  return { cluster, lab: lab.descriptor, totalMs, steps, ...(repairs && { repairs }) };
+  await knownCluster(testbed);
+  testbed.close?.();
+  return { cluster, lab: testbed.descriptor, totalMs, steps, ...(repairs && { repairs }) };
 }

@@ -1,5 +1,5 @@
 // Removes labs, including those of crashed runs. Attached clusters are healed and unregistered, and keep running.
-import type { Lab } from '../../hosts/provider.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { removeBuildRemains } from '../../lab/images/index.ts';
 import { ensureEngine, findEngine, hasEngineDied, releaseEngine } from '../../lab/providers/engine/engine.ts';
 import { dismantleLedger } from '../../measure/workload/ledger.ts';
@@ -11,8 +11,8 @@ import { removeLoadRemains } from '../healing/load-remains.ts';
 import { requireOptions } from '../options/request.ts';
 import { SWITCH, TEXT } from '../options/values.ts';
 import { podsRecords } from '../pods/records.ts';
-import { isLabBusy, requireUnused } from './lab-leases.ts';
-import { clustersNamed, findLabs, openProviders, withCluster, withLab } from './labs.ts';
+import { isTestbedBusy, requireUnused } from './lab-leases.ts';
+import { clustersNamed, findTestbeds, openProviders, withCluster, withTestbed } from './labs.ts';
 
 /** Which existing clusters are meant. */
 export interface ClusterChoice {
@@ -33,19 +33,22 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
   const providers = await openProviders();
   // A cluster in whose pod holdfast runs has no other record here. Its name does not mean a lab with the same name.
   const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;
-  const labs = clustersNamed(await findLabs(caller.note, providers), cluster).filter(
+  const testbeds = clustersNamed(await findTestbeds(caller.note, providers), cluster).filter(
     ({ descriptor }) => !isWithPods || !descriptor.topology.cluster.isLab,
   );
-  if (!force) await requireUnused(labs);
-  for (const found of labs) {
-    if (needsConsent(found.descriptor)) await withLab(found, (lab) => healKeptHosts(lab, caller));
+  if (!force) await requireUnused(testbeds);
+  for (const found of testbeds) {
+    if (needsConsent(found.descriptor)) await withTestbed(found, (testbed) => healKeptHosts(testbed, caller));
   }
   const removed: string[] = [];
   // Without a matching lab, there may still be containers of a run that was killed while it created them.
-  const runs = labs.length > 0 && cluster !== undefined ? labs.map((lab) => lab.descriptor.runId) : [cluster];
+  const runs =
+    testbeds.length > 0 && cluster !== undefined
+      ? testbeds.map((testbed) => testbed.descriptor.runId)
+      : [cluster];
   for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
   // A run ID means the pods of that cluster too.
-  const attached = labs.flatMap(({ descriptor: { topology } }) =>
+  const attached = testbeds.flatMap(({ descriptor: { topology } }) =>
     topology.cluster.isLab ? [] : topology.name,
   );
   const names = cluster === undefined ? [undefined] : new Set([cluster, ...attached]);
@@ -65,17 +68,17 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
  * Hosts that holdfast did not create outlive the lab, so leftovers of crashed runs are healed before the lab is forgotten.
  * Problems are only reported: these faults heal themselves at their limit.
  */
-async function healKeptHosts(lab: Lab, { note, phase }: Required<Caller>): Promise<void> {
-  const { descriptor } = lab;
+async function healKeptHosts(testbed: Testbed, { note, phase }: Required<Caller>): Promise<void> {
+  const { descriptor } = testbed;
   const { name } = descriptor.topology;
-  const keepNotes = await isLabBusy(descriptor.runId);
+  const keepNotes = await isTestbedBusy(descriptor.runId);
   const healing = await phase(`healing leftovers on ${name}`, (progress) =>
-    healLeftovers({ lab, progress, keepNotes }),
+    healLeftovers({ testbed, progress, keepNotes }),
   );
   for (const line of describeHealing(healing)) note(line);
   if (descriptor.topology.cluster.isLab) return;
-  await removeLoadRemains(lab, note);
-  await withCluster(lab, dismantleLedger).catch((thrown: unknown) =>
+  await removeLoadRemains(testbed, note);
+  await withCluster(testbed, dismantleLedger).catch((thrown: unknown) =>
     note(
       `${name}: could not remove the namespace holdfast: ${asError(thrown).message}\n` +
         '→ remove it with: kubectl delete namespace -l holdfast.purpose=ledger',

@@ -1,30 +1,30 @@
 // The cluster that `up` left for a run.
-import type { Lab, Provider } from '../../hosts/provider.ts';
+import type { Testbed, Provider } from '../../hosts/provider.ts';
 import { readMarker } from '../../lab/build/marker.ts';
-import type { LabDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
 import { currentName } from '../../model/former-names.ts';
 import { type Plan, planIn } from '../../model/topology/topology.ts';
-import { isLabBusy } from './lab-leases.ts';
+import { isTestbedBusy } from './lab-leases.ts';
 
 /** A complete cluster of the same topology and build that no other command uses. */
 export async function findIdleCluster(
   provider: Provider,
   topology: Plan,
   build: string,
-): Promise<Lab | undefined> {
+): Promise<Testbed | undefined> {
   for (const descriptor of await provider.list()) {
-    if (!hasTopology(descriptor, topology) || (await isLabBusy(descriptor.runId))) continue;
+    if (!hasTopology(descriptor, topology) || (await isTestbedBusy(descriptor.runId))) continue;
     // A lab that does not respond counts as incomplete.
-    const lab = await provider.attach(descriptor).catch(() => undefined);
-    const made = lab && (await readMarker(lab).catch(() => undefined));
-    if (made === build) return lab;
-    lab?.close?.();
+    const testbed = await provider.attach(descriptor).catch(() => undefined);
+    const made = testbed && (await readMarker(testbed).catch(() => undefined));
+    if (made === build) return testbed;
+    testbed?.close?.();
   }
   return undefined;
 }
 
 /** The name alone is not enough: a topology file may have changed. Other instances have shifted addresses. */
-function hasTopology({ instance, topology: made }: LabDescriptor, topology: Plan): boolean {
+function hasTopology({ instance, topology: made }: TestbedDescriptor, topology: Plan): boolean {
   const names = [made.name, currentName(made.name)];
   if (JSON.stringify(planIn(made).kubeVip) !== JSON.stringify(topology.kubeVip)) return false;
   if (!names.includes(topology.name) || made.hosts.length !== topology.hosts.length) return false;

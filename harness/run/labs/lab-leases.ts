@@ -1,26 +1,26 @@
-// Which labs are in use: each process that uses one holds a lease on it until it ends.
+// Which testbeds are in use: each process that uses one holds a lease on it until it ends.
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { returnLease, takeLease, withLock } from '../../hosts/leases.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
-import type { LabDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
 import { UsageError } from '../../util/errors.ts';
 
 const CHOICE_TIMEOUT_MS = 120_000;
 
-/** Marks a lab as in use until this process ends. */
-export async function claimLab(runId: string): Promise<void> {
+/** Marks a testbed as in use until this process ends. */
+export async function claimTestbed(runId: string): Promise<void> {
   const lock = { name: 'the lock on leases of labs', holder: 'another holdfast process is claiming a lab' };
-  // Without the lock, another process could find the lab unused, and then remove its folder with the new lease.
+  // Without the lock, another process could find the testbed unused, and then remove its folder with the new lease.
   const claim = async (): Promise<void> => {
-    await forgetUnusedLabs();
-    await takeLease(labLeases(runId));
+    await forgetUnusedTestbeds();
+    await takeLease(leasesOf(runId));
   };
   await withLock(join(stateDirectory(), 'leases'), CHOICE_TIMEOUT_MS, claim, lock);
 }
 
-/** Claims the lab that the work finds, before another process can find it too. */
-export async function claimFound<L extends { readonly descriptor: Pick<LabDescriptor, 'runId'> }>(
+/** Claims the testbed that the work finds, before another process can find it too. */
+export async function claimFound<L extends { readonly descriptor: Pick<TestbedDescriptor, 'runId'> }>(
   signal: AbortSignal,
   find: () => Promise<L | undefined>,
 ): Promise<L | undefined> {
@@ -33,41 +33,41 @@ export async function claimFound<L extends { readonly descriptor: Pick<LabDescri
     join(stateDirectory(), 'labs'),
     CHOICE_TIMEOUT_MS,
     async () => {
-      const lab = await find();
-      if (lab) await claimLab(lab.descriptor.runId);
-      return lab;
+      const testbed = await find();
+      if (testbed) await claimTestbed(testbed.descriptor.runId);
+      return testbed;
     },
     lock,
   );
 }
 
-async function forgetUnusedLabs(): Promise<void> {
+async function forgetUnusedTestbeds(): Promise<void> {
   const folder = join(stateDirectory(), 'labs');
   for (const runId of await readdir(folder).catch(() => [])) {
-    if (!(await isLabBusy(runId))) await rm(join(folder, runId), { recursive: true, force: true });
+    if (!(await isTestbedBusy(runId))) await rm(join(folder, runId), { recursive: true, force: true });
   }
 }
 
-/** Whether another running holdfast process uses the lab. */
-export async function isLabBusy(runId: string): Promise<boolean> {
-  return (await returnLease(labLeases(runId))).length > 0;
+/** Whether another running holdfast process uses the testbed. */
+export async function isTestbedBusy(runId: string): Promise<boolean> {
+  return (await returnLease(leasesOf(runId))).length > 0;
 }
 
-function labInUse(runId: string): UsageError {
+function inUse(runId: string): UsageError {
   return new UsageError(`the lab of run ${runId} is in use by another holdfast process`, {
     hint: 'stop that process (Ctrl-C), choose another lab with --cluster, or add --force',
   });
 }
 
-/** @throws UsageError if another holdfast process is using one of the labs */
+/** @throws UsageError if another holdfast process is using one of the testbeds */
 export async function requireUnused(
-  labs: readonly { readonly descriptor: Pick<LabDescriptor, 'runId'> }[],
+  labs: readonly { readonly descriptor: Pick<TestbedDescriptor, 'runId'> }[],
 ): Promise<void> {
   for (const { descriptor } of labs) {
-    if (await isLabBusy(descriptor.runId)) throw labInUse(descriptor.runId);
+    if (await isTestbedBusy(descriptor.runId)) throw inUse(descriptor.runId);
   }
 }
 
-function labLeases(runId: string): string {
+function leasesOf(runId: string): string {
   return join(stateDirectory(), 'labs', runId);
 }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
 import { explainError } from '../../util/errors.ts';
-import { type FoundLab, pickCluster } from './labs.ts';
+import { type FoundTestbed, pickCluster } from './labs.ts';
 
 const { topology } = loadTopology();
 
-function lab(runId: string): FoundLab {
+function lab(runId: string): FoundTestbed {
   return {
     descriptor: {
       provider: 'containers',
@@ -18,7 +18,7 @@ function lab(runId: string): FoundLab {
   };
 }
 
-function refusal(labs: readonly FoundLab[], cluster?: string): string {
+function refusal(labs: readonly FoundTestbed[], cluster?: string): string {
   try {
     return `took ${pickCluster(labs, cluster).descriptor.runId}`;
   } catch (error) {

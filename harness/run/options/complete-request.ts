@@ -7,7 +7,7 @@ import { providerKind } from '../../lab/providers/providers.ts';
 import { type Load, loadFrom } from '../../measure/load/levels.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
 import { subjectsOf } from '../../measure/probes/selection.ts';
-import type { LabDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
 import { describePlan, type Plan, planIn } from '../../model/topology/topology.ts';
 import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { ChangeTried } from '../../record/change-tried.ts';
@@ -38,7 +38,7 @@ export interface CompleteRequest extends Omit<RunRequest, 'topology' | 'load' | 
   readonly build: Construction;
   readonly providerName: string;
   /** An attached cluster to use. */
-  readonly attached?: LabDescriptor;
+  readonly attached?: TestbedDescriptor;
   readonly seed: number;
   readonly safety: SafetyPolicy;
   readonly ownProbes: readonly ProbeDefinition[];
@@ -86,7 +86,7 @@ export async function completeRequest(
 
 async function complete(
   request: RunRequest,
-  attached: LabDescriptor | undefined,
+  attached: TestbedDescriptor | undefined,
   isPreview: boolean,
 ): Promise<CompleteRequest> {
   const { scenarios = [], limits = [], reports = REPORTS } = request;

@@ -1,6 +1,6 @@
 // What the user has allowed, and whether a cluster is a lab or attached. Plain JSON, because it is passed to the scenario
 // process.
-import type { LabDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../model/description.ts';
 import { currentName } from '../../model/former-names.ts';
 import { UsageError } from '../../util/errors.ts';
 
@@ -18,7 +18,7 @@ export interface SafetyPolicy {
   readonly abortWhen?: readonly string[] | undefined;
 }
 
-export type ClusterRecord = Pick<LabDescriptor, 'provider' | 'topology'>;
+export type ClusterRecord = Pick<TestbedDescriptor, 'provider' | 'topology'>;
 
 /** The provider for existing hosts, which holdfast did not create. */
 const FOREIGN_PROVIDER = 'inventory';

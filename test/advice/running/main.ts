@@ -1,7 +1,7 @@
 // The part `remedies-on-cluster` of the night. Follows the remedies of findings and of causes on the test cluster. Afterwards lint has to
 // find nothing new, and the cluster has to pass a failover.
 import { runLabProgram } from '../../../fixtures/lab-program.ts';
-import type { Lab } from '../../../harness/hosts/provider.ts';
+import type { Testbed } from '../../../harness/hosts/provider.ts';
 import type { LintFinding } from '../../../harness/model/finding.ts';
 import { HoldfastError } from '../../../harness/util/errors.ts';
 import { makeForeignCluster } from '../../clusters/foreign-cluster.ts';
@@ -17,11 +17,11 @@ const FAILOVER = 'kill-apiserver-on-vip-holder';
 /** Collects what goes wrong, because a second try needs a new cluster. */
 class Trial {
   readonly problems: string[] = [];
-  readonly #lab: Lab;
+  readonly #lab: Testbed;
   readonly #user: User;
   readonly #before: readonly LintFinding[];
 
-  constructor(lab: Lab, user: User, before: readonly LintFinding[]) {
+  constructor(lab: Testbed, user: User, before: readonly LintFinding[]) {
     this.#lab = lab;
     this.#user = user;
     this.#before = before;

@@ -1,10 +1,10 @@
 // An in-memory lab for unit tests.
 import type { Power, PowerState } from '../../../harness/hosts/host.ts';
-import type { Lab } from '../../../harness/hosts/provider.ts';
+import type { Testbed } from '../../../harness/hosts/provider.ts';
 import type { Plan } from '../../../harness/model/topology/topology.ts';
 import { FakeHost } from './fake-host.ts';
 
-export interface FakeLab extends Lab {
+export interface FakeLab extends Testbed {
   readonly hosts: readonly FakeHost[];
   readonly observer: FakeHost;
   host(name: string): FakeHost;

@@ -52,7 +52,7 @@ function ofFaults(lab: FakeLab): readonly (() => unknown)[] {
     );
     const targets = target === 'masters' ? hosts : hosts.slice(0, 1);
     const call = {
-      lab,
+      testbed: lab,
       topology,
       id: `${name}-${index}`,
       targets,
@@ -73,7 +73,7 @@ function ofCluster(lab: FakeLab): readonly (() => unknown)[] {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
   const [host = lab.observer] = masters;
   const request = (): Promise<object> => Promise.resolve({ status: 200, body: '{}' });
-  const cluster = { lab, topology, masters, request } as unknown as Cluster;
+  const cluster = { testbed: lab, topology, masters, request } as unknown as Cluster;
   const steps = [renewCertificates, replaceNode, upgradePods, upgradeKubelet];
   return [
     () => inspectHosts(lab),

@@ -24,7 +24,7 @@ export function dnsAddress({ serviceNetwork }: Plan): string {
  * Switches an existing cluster to the variant: deploys it, waits until it answers on every node, then removes the other one.
  * Idempotent.
  */
-export async function useDns({ lab, topology }: Cluster, variant: DnsVariant): Promise<void> {
+export async function useDns({ testbed: lab, topology }: Cluster, variant: DnsVariant): Promise<void> {
   const place = {
     lab,
     topology: { ...planIn(topology), dns: variant },

@@ -4,10 +4,10 @@ import type Docker from 'dockerode';
 import { DockerExecHost } from '../../../hosts/docker/docker-exec.ts';
 import type { Host, Power } from '../../../hosts/host.ts';
 import { hostNamed, removeAfterFailure } from '../../../hosts/lab-parts.ts';
-import type { ImageTags, Lab, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
+import type { ImageTags, Testbed, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
 import { DetachedWatchdog, disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
-import type { LabDescriptor } from '../../../model/description.ts';
+import type { TestbedDescriptor } from '../../../model/description.ts';
 import { type Plan, planIn } from '../../../model/topology/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
@@ -48,7 +48,7 @@ export class ContainersProvider implements Provider {
     return unmet?.detail;
   }
 
-  async provision(options: ProvisionOptions): Promise<Lab> {
+  async provision(options: ProvisionOptions): Promise<Testbed> {
     const reason = await this.unavailable();
     if (reason !== undefined) {
       throw new EnvironmentError(`cannot create a lab of containers on this machine: ${reason}`, {
@@ -60,7 +60,7 @@ export class ContainersProvider implements Provider {
       host: await this.#image(this.#images.host),
       observer: await this.#image(this.#images.observer),
     };
-    let descriptor: LabDescriptor | undefined;
+    let descriptor: TestbedDescriptor | undefined;
     const network: Step<void> = {
       name: 'network',
       needs: [],
@@ -89,7 +89,7 @@ export class ContainersProvider implements Provider {
     }
   }
 
-  save(lab: Lab, name: string): Promise<void> {
+  save(lab: Testbed, name: string): Promise<void> {
     return saveDisks(this.#docker, lab, this.#savedKey(name, planIn(lab.descriptor.topology)));
   }
 
@@ -99,7 +99,7 @@ export class ContainersProvider implements Provider {
     return createHash('sha256').update(parts).digest('hex').slice(0, 12);
   }
 
-  async attach(descriptor: LabDescriptor): Promise<Lab> {
+  async attach(descriptor: TestbedDescriptor): Promise<Testbed> {
     const { runId, topology } = descriptor;
     const containers = await this.#docker.listContainers({ all: true, filters: labelFilter(runId) });
     const names = new Set(containers.flatMap(({ Names }) => Names));
@@ -115,7 +115,7 @@ export class ContainersProvider implements Provider {
     return this.#lab(descriptor);
   }
 
-  async list(): Promise<readonly LabDescriptor[]> {
+  async list(): Promise<readonly TestbedDescriptor[]> {
     const networks = await this.#docker.listNetworks({ filters: labelFilter() });
     return networks.flatMap(({ Labels }) => descriptorOf(Labels) ?? []);
   }
@@ -127,7 +127,7 @@ export class ContainersProvider implements Provider {
   }
 
   #hostSteps(
-    descriptor: LabDescriptor,
+    descriptor: TestbedDescriptor,
     images: Record<'host' | 'observer', LabImage>,
     saved: ReadonlyMap<string, string> = new Map(),
   ): readonly Step<void>[] {
@@ -173,7 +173,7 @@ export class ContainersProvider implements Provider {
     }
   }
 
-  #lab(descriptor: LabDescriptor): Lab {
+  #lab(descriptor: TestbedDescriptor): Testbed {
     const { topology, runId } = descriptor;
     const hosts = topology.hosts.map((plan) => this.#host(runId, plan));
     const observer = this.#host(runId, topology.observer);

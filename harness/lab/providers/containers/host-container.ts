@@ -1,6 +1,6 @@
 // Containers that act as whole machines.
 import type { ContainerCreateOptions } from 'dockerode';
-import type { HostPlan, LabDescriptor } from '../../../model/description.ts';
+import type { HostPlan, TestbedDescriptor } from '../../../model/description.ts';
 import { moduleBinds, privileges } from '../engine/capabilities.ts';
 import { containerName, networkName, runLabels } from './labels.ts';
 import { VAR_ON_VOLUME, VOLUME } from './var-disk.ts';
@@ -45,7 +45,7 @@ const OBSERVER_CPU_SHARES = 10 * HOST_CPU_SHARES;
 
 /** A host of the cluster, which runs systemd with all privileges that the machine allows. */
 export function hostContainer(
-  lab: LabDescriptor,
+  lab: TestbedDescriptor,
   plan: HostPlan,
   image: LabImage,
   missing: readonly string[],
@@ -68,7 +68,7 @@ export function hostContainer(
 
 /** The observer on the lab network: an unprivileged container that can capture and shape its own traffic. */
 export function observerContainer(
-  lab: LabDescriptor,
+  lab: TestbedDescriptor,
   address: Address,
   image: LabImage,
 ): ContainerCreateOptions {
@@ -80,7 +80,7 @@ export function observerContainer(
 }
 
 function labContainer(
-  { runId, topology }: LabDescriptor,
+  { runId, topology }: TestbedDescriptor,
   { name, address }: Address,
   image: LabImage,
   preparation: string,

@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os';
 import type Docker from 'dockerode';
 import { runLocal } from '../../../hosts/local.ts';
 import type { ProvisionOptions } from '../../../hosts/provider.ts';
-import type { LabDescriptor } from '../../../model/description.ts';
+import type { TestbedDescriptor } from '../../../model/description.ts';
 import { planIn } from '../../../model/topology/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { onEngineMachine } from '../engine/engine-machine.ts';
@@ -30,7 +30,10 @@ import {
  * Creates the network in the first free instance.
  * @throws UsageError when the run already has a lab or no address range is free
  */
-export async function createLabNetwork(docker: Docker, request: ProvisionOptions): Promise<LabDescriptor> {
+export async function createLabNetwork(
+  docker: Docker,
+  request: ProvisionOptions,
+): Promise<TestbedDescriptor> {
   const labs = await docker.listNetworks({ filters: labelFilter() });
   if (labs.some(({ Labels }) => Labels?.[RUN_LABEL] === request.runId)) {
     throw new UsageError(`run ${request.runId} already has a lab`, {
@@ -60,10 +63,10 @@ async function createInFreeInstance(
   docker: Docker,
   { topology, runId, instance: fixed }: ProvisionOptions,
   extraLabels: Labels,
-): Promise<LabDescriptor> {
+): Promise<TestbedDescriptor> {
   let refusal: Error | undefined;
   for (const instance of instancesToTry(topology, await takenNetworks(docker), fixed)) {
-    const descriptor: LabDescriptor = {
+    const descriptor: TestbedDescriptor = {
       provider: 'containers',
       runId,
       instance,

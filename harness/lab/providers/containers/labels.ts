@@ -1,7 +1,7 @@
 // Names and labels of a lab's containers and networks, by which other processes find them.
 import { createHash } from 'node:crypto';
-import type { LabDescriptor } from '../../../model/description.ts';
-import { upgradedLab } from '../../../record/upgrade.ts';
+import type { TestbedDescriptor } from '../../../model/description.ts';
+import { upgradedTestbed } from '../../../record/upgrade.ts';
 
 export const LAB_LABEL = 'holdfast=lab';
 export const RUN_LABEL = 'holdfast.run';
@@ -22,13 +22,13 @@ export function runLabels(runId: string): Labels {
   return { holdfast: 'lab', [RUN_LABEL]: runId };
 }
 
-export function networkLabels(descriptor: LabDescriptor): Labels {
+export function networkLabels(descriptor: TestbedDescriptor): Labels {
   return { ...runLabels(descriptor.runId), [DESCRIPTOR_LABEL]: JSON.stringify(descriptor) };
 }
 
-export function descriptorOf(labels: Labels | undefined): LabDescriptor | undefined {
+export function descriptorOf(labels: Labels | undefined): TestbedDescriptor | undefined {
   const json = labels?.[DESCRIPTOR_LABEL];
-  return json === undefined ? undefined : upgradedLab(JSON.parse(json) as LabDescriptor);
+  return json === undefined ? undefined : upgradedTestbed(JSON.parse(json) as TestbedDescriptor);
 }
 
 export function networkName(runId: string): string {

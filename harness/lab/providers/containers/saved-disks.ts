@@ -1,6 +1,6 @@
 // Saves the disks of a finished cluster as images, from which the hosts of later clusters boot.
 import type Docker from 'dockerode';
-import type { Lab } from '../../../hosts/provider.ts';
+import type { Testbed } from '../../../hosts/provider.ts';
 import { hostsWithRole } from '../../../model/description.ts';
 import type { Plan } from '../../../model/topology/topology.ts';
 import { containerName, imageLabels, NAME_LABEL } from './labels.ts';
@@ -46,7 +46,7 @@ export async function findSavedDisks(
  * etcd must not acknowledge anything that the disk of another member lacks, so no member goes on before all are copied. Each is then like
  * after a power cut.
  */
-export async function saveDisks(docker: Docker, lab: Lab, key: string): Promise<void> {
+export async function saveDisks(docker: Docker, lab: Testbed, key: string): Promise<void> {
   const { runId, topology } = lab.descriptor;
   const onMembers = (script: string): Promise<unknown> =>
     Promise.all(hostsWithRole(topology, 'etcd').map(({ name }) => shell(lab, name, script)));
@@ -82,7 +82,7 @@ async function removeOldest(docker: Docker): Promise<void> {
   }
 }
 
-async function shell(lab: Lab, host: string, script: string): Promise<void> {
+async function shell(lab: Testbed, host: string, script: string): Promise<void> {
   await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
 }
 

@@ -1,7 +1,7 @@
 // Checks whether a cluster can be created on existing hosts. All hosts are checked before any is changed, and all problems are
 // reported together.
 import type { Host } from '../../../hosts/host.ts';
-import type { Lab, ProvisionOptions } from '../../../hosts/provider.ts';
+import type { Testbed, ProvisionOptions } from '../../../hosts/provider.ts';
 import { EnvironmentError, explainError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
 import { unmetObserverRequirements, unmetRequirements } from './bare.ts';
@@ -14,12 +14,15 @@ const CHECK_TIMEOUT_MS = 90_000;
  * @returns the hosts that lack programs or images
  * @throws UsageError that lists the problems of every host; EnvironmentError if the only problem is that hosts are unreachable
  */
-export async function requireFit(lab: Lab, options: ProvisionOptions): Promise<readonly LackingHost[]> {
+export async function requireFit(
+  testbed: Testbed,
+  options: ProvisionOptions,
+): Promise<readonly LackingHost[]> {
   const { topology, needs } = options;
   const unfit: string[] = [];
   const unreachable: Error[] = [];
   const lacking: LackingHost[] = [];
-  const check = (host: Host, unmet: () => Promise<readonly string[]>): Step<Lab> => ({
+  const check = (host: Host, unmet: () => Promise<readonly string[]>): Step<Testbed> => ({
     name: `${host.name} checked`,
     needs: [],
     timeoutMs: CHECK_TIMEOUT_MS,
@@ -35,15 +38,15 @@ export async function requireFit(lab: Lab, options: ProvisionOptions): Promise<r
     },
   });
   const hosts = topology.hosts.map((plan) => {
-    const host = lab.host(plan.name);
+    const host = testbed.host(plan.name);
     return check(host, async () => {
       const lacks = await whatIsMissing(host, options);
       if (lacks) lacking.push(lacks);
       return unmetRequirements(host, plan, topology, needs, lacks && missingParts(lacks));
     });
   });
-  const observer = check(lab.observer, () => unmetObserverRequirements(lab.observer));
-  await runSteps([...hosts, observer], lab, options);
+  const observer = check(testbed.observer, () => unmetObserverRequirements(testbed.observer));
+  await runSteps([...hosts, observer], testbed, options);
 
   if (unfit.length + unreachable.length === 0) return lacking;
   const lines = [...unfit.toSorted(), ...unreachable.map((error) => explainError(error))];

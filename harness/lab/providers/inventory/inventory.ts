@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import type { Host } from '../../../hosts/host.ts';
 import { removeAccess } from '../../../hosts/pod-access/host-access.ts';
-import type { Lab, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
+import type { Testbed, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
-import type { LabDescriptor } from '../../../model/description.ts';
+import type { TestbedDescriptor } from '../../../model/description.ts';
 import { asError, EnvironmentError, UsageError } from '../../../util/errors.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
 import { LabNotes } from '../lab-notes.ts';
@@ -13,7 +13,7 @@ import { backUpHost, restoreHost } from './bare.ts';
 import { CommandPower } from './command-power.ts';
 import { requireFit } from './fitness.ts';
 import { type MissingFiles, openMissing } from './missing.ts';
-import { reach, type SshLab, sshLab } from './reach.ts';
+import { reach, type SshTestbed, sshTestbed } from './reach.ts';
 
 const BACKUP_TIMEOUT_MS = 90_000;
 const TIDY_TIMEOUT_MS = 10_000;
@@ -34,7 +34,7 @@ export class InventoryProvider implements Provider {
    * Checks all hosts, then backs up what the cluster will overwrite.
    * @throws UsageError that lists all unmet requirements, before any host is changed
    */
-  async provision(options: ProvisionOptions): Promise<Lab> {
+  async provision(options: ProvisionOptions): Promise<Testbed> {
     const { topology, runId } = options;
     if (options.instance !== undefined && options.instance !== 0) {
       throw new UsageError('--instance does not apply to existing hosts: their addresses are fixed', {
@@ -48,32 +48,32 @@ export class InventoryProvider implements Provider {
         { hint: `remove that lab first: holdfast down --cluster ${taken.runId}` },
       );
     }
-    const descriptor: LabDescriptor = {
+    const descriptor: TestbedDescriptor = {
       provider: this.name,
       runId,
       instance: 0,
       createdAt: new Date().toISOString(),
       topology,
     };
-    const lab = this.#lab(descriptor);
+    const testbed = this.#lab(descriptor);
     let missing: MissingFiles;
     try {
-      missing = await openMissing(await requireFit(lab, options), 'host', options);
+      missing = await openMissing(await requireFit(testbed, options), 'host', options);
     } catch (thrown) {
-      lab.close();
+      testbed.close();
       throw thrown;
     }
     try {
       await this.#notes.write(descriptor);
-      const backups = topology.hosts.map((plan): Step<SshLab> => ({
+      const backups = topology.hosts.map((plan): Step<SshTestbed> => ({
         name: `original state of ${plan.name} saved`,
         needs: [],
         timeoutMs: BACKUP_TIMEOUT_MS,
-        run: () => backUpHost(lab.host(plan.name), plan, topology),
+        run: () => backUpHost(testbed.host(plan.name), plan, topology),
       }));
-      await runSteps(backups, lab, options);
-      await runSteps(missing.steps, lab, options);
-      return lab;
+      await runSteps(backups, testbed, options);
+      await runSteps(missing.steps, testbed, options);
+      return testbed;
     } catch (thrown) {
       throw await this.#undo(runId, asError(thrown));
     } finally {
@@ -94,16 +94,16 @@ export class InventoryProvider implements Provider {
   }
 
   /** Records an attached cluster as a lab. Its hosts are not changed. */
-  async adopt(descriptor: LabDescriptor): Promise<Lab> {
+  async adopt(descriptor: TestbedDescriptor): Promise<Testbed> {
     await this.#notes.write(descriptor);
     return this.#lab(descriptor);
   }
 
-  attach(descriptor: LabDescriptor): Promise<Lab> {
+  attach(descriptor: TestbedDescriptor): Promise<Testbed> {
     return Promise.resolve(this.#lab(descriptor));
   }
 
-  list(): Promise<readonly LabDescriptor[]> {
+  list(): Promise<readonly TestbedDescriptor[]> {
     return this.#notes.list();
   }
 
@@ -134,33 +134,33 @@ export class InventoryProvider implements Provider {
    * Removes holdfast's empty folders from the hosts, and the access that it got through pods. Unreachable hosts are ignored.
    * @throws HoldfastError if they have such an access. The record is forgotten all the same: its key no longer exists
    */
-  async #forget(descriptor: LabDescriptor): Promise<void> {
-    const lab = this.#lab(descriptor);
+  async #forget(descriptor: TestbedDescriptor): Promise<void> {
+    const testbed = this.#lab(descriptor);
     const tidy =
       // Earlier versions left that lock.
       'rmdir /var/lib/holdfast/undo /var/lib/holdfast 2> /dev/null; [ -e /var/lib/holdfast ] || rm -f /run/holdfast-undo.lock';
-    const tidied = lab.hosts.map((host) => host.run(['sh', '-c', tidy], { timeoutMs: TIDY_TIMEOUT_MS }));
+    const tidied = testbed.hosts.map((host) => host.run(['sh', '-c', tidy], { timeoutMs: TIDY_TIMEOUT_MS }));
     await Promise.allSettled([
       ...tidied,
-      lab.observer.run(['rm', '-rf', lab.places.programs], { timeoutMs: TIDY_TIMEOUT_MS }),
+      testbed.observer.run(['rm', '-rf', testbed.places.programs], { timeoutMs: TIDY_TIMEOUT_MS }),
     ]);
     try {
-      await removeAccess(descriptor.topology, lab.hosts);
+      await removeAccess(descriptor.topology, testbed.hosts);
     } finally {
-      lab.close();
+      testbed.close();
       await this.#notes.remove(descriptor.runId);
     }
   }
 
-  async #removeCluster(descriptor: LabDescriptor): Promise<void> {
-    const lab = this.#lab(descriptor);
+  async #removeCluster(descriptor: TestbedDescriptor): Promise<void> {
+    const testbed = this.#lab(descriptor);
     const { topology, runId } = descriptor;
     const cleanups = [
-      ...lab.hosts.map((host) => restoreHost(host)),
-      lab.observer.run(['rm', '-rf', lab.places.programs], { timeoutMs: TIDY_TIMEOUT_MS }),
+      ...testbed.hosts.map((host) => restoreHost(host)),
+      testbed.observer.run(['rm', '-rf', testbed.places.programs], { timeoutMs: TIDY_TIMEOUT_MS }),
     ];
     const outcomes = await Promise.allSettled(cleanups);
-    lab.close();
+    testbed.close();
     const failures = outcomes.flatMap((outcome) =>
       outcome.status === 'rejected' ? [asError(outcome.reason)] : [],
     );
@@ -173,15 +173,15 @@ export class InventoryProvider implements Provider {
     });
   }
 
-  #lab(descriptor: LabDescriptor): SshLab {
+  #lab(descriptor: TestbedDescriptor): SshTestbed {
     const { topology, runId } = descriptor;
     const commands = (name: string) => topology.hosts.find((plan) => plan.name === name)?.power;
     const powerOf = (host: Host) => new CommandPower(host, commands(host.name));
-    return sshLab(descriptor, reach(topology), this.#notes.folderOf(runId), powerOf);
+    return sshTestbed(descriptor, reach(topology), this.#notes.folderOf(runId), powerOf);
   }
 }
 
-function sharesHosts(note: LabDescriptor, hosts: readonly { readonly address: string }[]): boolean {
+function sharesHosts(note: TestbedDescriptor, hosts: readonly { readonly address: string }[]): boolean {
   const taken = new Set(note.topology.hosts.map(({ address }) => address));
   return hosts.some(({ address }) => taken.has(address));
 }

@@ -1,6 +1,6 @@
 // Copies programs and container images to hosts that lack them.
 import type { Host } from '../../../hosts/host.ts';
-import type { HostFiles, Lab, ProvisionOptions } from '../../../hosts/provider.ts';
+import type { HostFiles, Testbed, ProvisionOptions } from '../../../hosts/provider.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
 import { linesOf, script } from './bare.ts';
 import { OBSERVER_PROGRAMS, programsOf, USEFUL_PROGRAMS } from './programs.ts';
@@ -21,7 +21,7 @@ export interface LackingHost {
 
 export interface MissingFiles {
   /** Copies them to the hosts. */
-  readonly steps: readonly Step<Lab>[];
+  readonly steps: readonly Step<Testbed>[];
   readonly close: () => Promise<void>;
 }
 
@@ -56,16 +56,16 @@ export async function openMissing(
 }
 
 /** Copies what the machines of a new lab lack. */
-export async function addMissing(lab: Lab, options: ProvisionOptions): Promise<void> {
+export async function addMissing(testbed: Testbed, options: ProvisionOptions): Promise<void> {
   const add = async (hosts: readonly Host[], receiver: 'host' | 'observer'): Promise<void> => {
     const looks = await Promise.all(hosts.map((host) => whatIsMissing(host, options)));
     const lacking = looks.filter((one) => one !== undefined);
     const missing = await openMissing(lacking, receiver, options);
-    await runSteps(missing.steps, lab, options).finally(missing.close);
+    await runSteps(missing.steps, testbed, options).finally(missing.close);
   };
-  await add(lab.hosts, 'host');
+  await add(testbed.hosts, 'host');
   // Nothing is copied to this machine.
-  if (!lab.descriptor.topology.observer.local) await add([lab.observer], 'observer');
+  if (!testbed.descriptor.topology.observer.local) await add([testbed.observer], 'observer');
 }
 
 /** "programs and images" */
@@ -73,7 +73,7 @@ export function missingParts({ programs, lacksImages }: LackingHost): string {
   return [...(programs.length > 0 ? ['programs'] : []), ...(lacksImages ? ['images'] : [])].join(' and ');
 }
 
-function copyStep(lacking: LackingHost, files: HostFiles): Step<Lab> {
+function copyStep(lacking: LackingHost, files: HostFiles): Step<Testbed> {
   const { host, programs, lacksImages } = lacking;
   return {
     name: `missing ${missingParts(lacking)} copied to ${host.name} (${Math.ceil(files.bytes / MIB)} MiB)`,

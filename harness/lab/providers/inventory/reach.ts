@@ -2,13 +2,13 @@
 import type { Host, Power } from '../../../hosts/host.ts';
 import { hostNamed } from '../../../hosts/lab-parts.ts';
 import { LocalHost } from '../../../hosts/local-host.ts';
-import type { Lab, LabPlaces } from '../../../hosts/provider.ts';
+import type { Testbed, TestbedPlaces } from '../../../hosts/provider.ts';
 import { SshConnections } from '../../../hosts/ssh/connections.ts';
 import { resolveTarget } from '../../../hosts/ssh/resolve.ts';
 import { SshHost } from '../../../hosts/ssh/ssh.ts';
 import type { SshTarget } from '../../../hosts/ssh/target.ts';
 import { DetachedWatchdog } from '../../../hosts/watchdog/detached-watchdog.ts';
-import type { LabDescriptor, ObserverPlan, SshSettings } from '../../../model/description.ts';
+import type { TestbedDescriptor, ObserverPlan, SshSettings } from '../../../model/description.ts';
 import { asError, EnvironmentError, explainError, UsageError } from '../../../util/errors.ts';
 
 interface ReachedHosts {
@@ -88,8 +88,8 @@ export function reach(topology: Reachable): ReachedHosts {
   };
 }
 
-export interface SshLab extends Lab {
-  readonly places: LabPlaces;
+export interface SshTestbed extends Testbed {
+  readonly places: TestbedPlaces;
   close(): void;
 }
 
@@ -102,12 +102,12 @@ interface RemotePower extends Power {
  * A lab whose hosts are reached over SSH.
  * @param folder on this machine, for the records of the lab and its runs
  */
-export function sshLab(
-  descriptor: LabDescriptor,
+export function sshTestbed(
+  descriptor: TestbedDescriptor,
   { hosts, observer, close }: ReachedHosts,
   folder: string,
   powerOf: (host: Host) => RemotePower,
-): SshLab {
+): SshTestbed {
   const { runId } = descriptor;
   const host = (name: string): Host => hostNamed(name, hosts, observer);
   const power = (name: string): RemotePower => powerOf(host(name));

@@ -1,19 +1,19 @@
 // A lab of virtual machines, reached over SSH and controlled through the hypervisor.
 import { join } from 'node:path';
 import type { Host } from '../../../hosts/host.ts';
-import type { Lab } from '../../../hosts/provider.ts';
-import type { LabDescriptor, SshSettings } from '../../../model/description.ts';
+import type { Testbed } from '../../../hosts/provider.ts';
+import type { TestbedDescriptor, SshSettings } from '../../../model/description.ts';
 import { type Plan, planIn } from '../../../model/topology/topology.ts';
 import { stretchTimeouts } from '../../../util/patience.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { networkName } from '../containers/labels.ts';
 import { CommandPower } from '../inventory/command-power.ts';
-import { reach, sshLab } from '../inventory/reach.ts';
+import { reach, sshTestbed } from '../inventory/reach.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { MachinePower } from './machine-power.ts';
 
 /** Adds operations that containers do not support. */
-export interface MachineLab extends Lab {
+export interface MachineLab extends Testbed {
   /** The hosts, and the observer unless that is this machine. */
   readonly machines: readonly Host[];
   /** Plugs or unplugs the cable of a host's interface on the lab network. */
@@ -28,13 +28,17 @@ export interface MachineLab extends Lab {
 export const SSH_CONFIG = 'ssh_config';
 
 /** @param folder of the lab, on this machine */
-export function machineLab(descriptor: LabDescriptor, hypervisor: Hypervisor, folder: string): MachineLab {
+export function machineLab(
+  descriptor: TestbedDescriptor,
+  hypervisor: Hypervisor,
+  folder: string,
+): MachineLab {
   const { topology, runId } = descriptor;
   stretchTimeouts(topology.slowness ?? 1);
   const isLocal = topology.observer.local === true;
   const machineOf = ({ name }: Host): string => `${networkName(runId)}-${name}`;
   // The records are not on the machines, because restoring a snapshot would revert them.
-  const lab = sshLab(
+  const lab = sshTestbed(
     descriptor,
     reach(overSsh(planIn(topology), join(folder, SSH_CONFIG))),
     join(folder, 'notes'),

@@ -1,6 +1,6 @@
 // The input of vagrant/Vagrantfile: all settings of the machines of a lab, as JSON.
 import ipaddr from 'ipaddr.js';
-import type { LabDescriptor } from '../../../model/description.ts';
+import type { TestbedDescriptor } from '../../../model/description.ts';
 import { planIn } from '../../../model/topology/topology.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import { networksOverlap } from '../containers/instances.ts';
@@ -55,7 +55,7 @@ const BOOT_TIMEOUT_S = { kvm: 300, qemu: 900 } as const;
 const EMULATED_CPU = { cpuMode: 'custom', cpuModel: 'EPYC' } as const;
 
 export function machinePlan(
-  { runId, topology }: Pick<LabDescriptor, 'runId' | 'topology'>,
+  { runId, topology }: Pick<TestbedDescriptor, 'runId' | 'topology'>,
   settings: VagrantSettings,
   { hypervisor, driver, managementAddress }: PlanChoices,
 ): MachinePlan {

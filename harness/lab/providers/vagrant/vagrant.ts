@@ -8,7 +8,7 @@ import type { Provider, ProvisionOptions } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
 import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
-import type { LabDescriptor } from '../../../model/description.ts';
+import type { TestbedDescriptor } from '../../../model/description.ts';
 import { type Plan, planIn } from '../../../model/topology/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { stretchTimeouts } from '../../../util/patience.ts';
@@ -89,7 +89,7 @@ export class VagrantProvider implements Provider {
       );
     }
     const instance = await firstInstance(options);
-    const descriptor: LabDescriptor = {
+    const descriptor: TestbedDescriptor = {
       provider: this.name,
       runId,
       instance,
@@ -125,12 +125,12 @@ export class VagrantProvider implements Provider {
     return this.attach(descriptor);
   }
 
-  async attach(descriptor: LabDescriptor): Promise<MachineLab> {
+  async attach(descriptor: TestbedDescriptor): Promise<MachineLab> {
     const { hypervisor } = await this.#plan(descriptor.runId);
     return machineLab(descriptor, this.#surroundings.hypervisors[hypervisor], this.#folder(descriptor.runId));
   }
 
-  list(): Promise<readonly LabDescriptor[]> {
+  list(): Promise<readonly TestbedDescriptor[]> {
     return this.#notes.list();
   }
 
@@ -165,7 +165,7 @@ export class VagrantProvider implements Provider {
     };
   }
 
-  async #writePlan(descriptor: LabDescriptor, { name }: Hypervisor): Promise<string> {
+  async #writePlan(descriptor: TestbedDescriptor, { name }: Hypervisor): Promise<string> {
     const folder = this.#folder(descriptor.runId);
     const settings = vagrantSettings({ ...process.env, ...(this.#box && { [BOX_VARIABLE]: this.#box }) });
     const driver = settings.driver ?? (name === 'libvirt' ? await libvirtDriver() : 'kvm');

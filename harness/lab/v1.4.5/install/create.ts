@@ -1,6 +1,6 @@
 // Installs Kubernetes v1.4.5 as the design document does, by running its plan row by row.
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
-import type { Lab } from '../../../hosts/provider.ts';
+import type { Testbed } from '../../../hosts/provider.ts';
 import { planIn } from '../../../model/topology/topology.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { runSteps, type Step, type StepTime } from '../../../util/steps.ts';
@@ -21,7 +21,7 @@ import { type RepairDone, Repairs } from './repairs.ts';
 import type { InstallContext } from './supervised.ts';
 
 export interface CreateSeedClusterOptions {
-  readonly lab: Lab;
+  readonly lab: Testbed;
   readonly plan: SeedPlan;
   readonly bundle: BundleFolder;
   readonly progress: ProgressListener;

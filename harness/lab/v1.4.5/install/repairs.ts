@@ -1,5 +1,5 @@
 // Applies the design document's repairs, each at most once: if an error occurs again, the repair does not work.
-import type { Lab } from '../../../hosts/provider.ts';
+import type { Testbed } from '../../../hosts/provider.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import type { PlannedRow, SeedPlan } from '../plan/plan.ts';
@@ -26,7 +26,7 @@ interface Occasion {
 }
 
 interface RepairsOptions {
-  readonly lab: Lab;
+  readonly lab: Testbed;
   readonly plan: SeedPlan;
   /** Time during which a retrying program may still print the error; kubeadm retries every five seconds. */
   readonly lingeringMs?: number;
@@ -35,7 +35,7 @@ interface RepairsOptions {
 export class Repairs {
   readonly done: RepairDone[] = [];
   readonly plan: SeedPlan;
-  readonly #lab: Lab;
+  readonly #lab: Testbed;
   readonly #lingeringMs: number;
   readonly #begun = new Map<PlannedRow, { readonly work: Promise<void>; endedAt?: number }>();
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { FakeHost } from '../../../../test/support/hosts/fake-host.ts';
 import { NO_MANIFESTS } from '../../../../test/support/no-manifests.ts';
 import { loadTopology } from '../../../config/read-topology.ts';
-import type { Lab } from '../../../hosts/provider.ts';
+import type { Testbed } from '../../../hosts/provider.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { planSeed } from '../plan/plan.ts';
 import { Repairs } from './repairs.ts';
@@ -32,7 +32,7 @@ function setup(lingeringMs?: number, on = topology): Setup {
     if (!found) throw new Error(`no host ${name}`);
     return found;
   };
-  const lab = { descriptor: { topology: on }, host } as unknown as Lab;
+  const lab = { descriptor: { topology: on }, host } as unknown as Testbed;
   const plan = planSeed({ topology: on, manifests: NO_MANIFESTS });
   const repairs = new Repairs({ lab, plan, ...(lingeringMs !== undefined && { lingeringMs }) });
   const lines: string[] = [];

@@ -1,7 +1,7 @@
 // Runs a command and watches its output for the design document's known errors. These are repaired while the command
 // retries, or the command is run again.
 import { type Host, shellQuote } from '../../../hosts/host.ts';
-import type { Lab } from '../../../hosts/provider.ts';
+import type { Testbed } from '../../../hosts/provider.ts';
 import { CommandError, type CommandFailure, HoldfastError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { withLimit } from '../../../util/wait.ts';
@@ -12,7 +12,7 @@ import type { Repairs } from './repairs.ts';
 import { bashArgv } from './shell.ts';
 
 export interface InstallContext {
-  readonly lab: Lab;
+  readonly lab: Testbed;
   readonly bundle: BundleFolder;
   readonly repairs: Repairs;
   readonly progress: ProgressListener;
