@@ -4,8 +4,8 @@
 import { parseArgs } from 'node:util';
 import { DEFAULT_PROFILE } from '../harness/lab/images/profiles/index.ts';
 import { create } from '../harness/run/labs/create.ts';
-import { destroy } from '../harness/run/labs/destroy.ts';
 import { withEngine } from '../harness/run/labs/prepare-images.ts';
+import { destroy } from '../harness/run/testbeds/destroy.ts';
 import { interruptible } from '../harness/util/processes/interruptible.ts';
 import type { StepTime } from '../harness/util/steps.ts';
 import { Progress } from '../harness/util/terminal-progress.ts';

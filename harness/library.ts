@@ -24,9 +24,9 @@ export const heal = onDemand(async () => (await import('./run/healing/heal.ts'))
 /** Makes one run of several shards. */
 export const merge = onDemand(async () => (await import('./run/shards/merge.ts')).merge);
 /** Removes clusters that holdfast created, and unregisters attached ones. */
-export const destroy = onDemand(async () => (await import('./run/labs/destroy.ts')).destroy);
+export const destroy = onDemand(async () => (await import('./run/testbeds/destroy.ts')).destroy);
 
-export type { ClusterChoice } from './run/labs/destroy.ts';
+export type { ClusterChoice } from './run/testbeds/destroy.ts';
 export type { ChangeOutcome } from './advise/try-change.ts';
 export type { Created } from './run/labs/create.ts';
 export type { HealedLab } from './run/healing/heal.ts';

@@ -11,7 +11,7 @@ import {
   withChanges,
 } from '../model/topology/settings.ts';
 import { speaksWith, type TrackScript, type VrrpInstance } from '../model/vrrp.ts';
-import type { ChangeTried } from '../record/change-tried.ts';
+import type { ChangeTried } from '../record/design-change.ts';
 import { chosenScenarios } from '../run/options/complete-request.ts';
 import { designOfCluster, predictGain } from './predict.ts';
 

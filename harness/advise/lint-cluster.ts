@@ -22,7 +22,7 @@ import type { LintFinding } from '../model/finding.ts';
 import type { EtcdMemberState, UsedCertificate } from '../model/inspection.ts';
 import { bySeverity, lintTopology } from '../model/lint.ts';
 import { findDefects, type Inspection } from '../run/defects.ts';
-import { withCluster } from '../run/labs/labs.ts';
+import { withCluster } from '../run/testbeds/find.ts';
 import { EnvironmentError, explainError } from '../util/errors.ts';
 import { count } from '../util/text.ts';
 import type { LintReport } from './lint-files.ts';

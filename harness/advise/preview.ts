@@ -4,7 +4,6 @@ import type { Defect } from '../model/finding.ts';
 import type { Design } from '../model/topology/settings.ts';
 import { withDefaults, type Caller } from '../run/caller.ts';
 import { withDefects } from '../run/defects.ts';
-import { findTestbeds, withCluster, withTestbed } from '../run/labs/labs.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
 import type { RunRequest } from '../run/options/options.ts';
 import {
@@ -14,6 +13,7 @@ import {
   type ScenarioPreview,
 } from '../run/scenario-preview.ts';
 import { countLabs } from '../run/shards/parallel-labs.ts';
+import { findTestbeds, withCluster, withTestbed } from '../run/testbeds/find.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { abortConditions, needsConsent } from '../scenario/safety/policy.ts';
 import { asError } from '../util/errors.ts';

@@ -1,6 +1,6 @@
 // Tries a change of the design: the same run on a new lab without the change, then on one with it.
 import { loadTopology } from '../config/read-topology.ts';
-import { outageRanges } from '../judge/results/change.ts';
+import { outageRanges } from '../judge/results/design-change.ts';
 import { SEED_PROFILE } from '../lab/v1.4.5/plan/index.ts';
 import { formatPath, problemsOf } from '../model/topology/rules.ts';
 import {

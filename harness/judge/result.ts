@@ -6,7 +6,8 @@ import type { Evidence } from '../record/events.ts';
 import { EXIT_CODES, type ExitCode } from '../util/errors.ts';
 import { workloadResults } from './bystanders/schema.ts';
 import { failureCauses, scenarioCauses } from './causes/schema.ts';
-import { changeResult } from './change-schema.ts';
+import { watchResult } from './cluster-changes-schema.ts';
+import { changeResult } from './design-change-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { betterOrders } from './order-schema.ts';
@@ -14,7 +15,6 @@ import { conditionSchema, outageResultSchema, paceSchema, stretchSchema } from '
 import { promiseKeys } from './promises/schema.ts';
 import { timerResult } from './run-timers.ts';
 import { VERDICTS } from './verdict.ts';
-import { watchResult } from './watch-schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
 

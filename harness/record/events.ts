@@ -9,7 +9,7 @@ import type {
 import type { Answer } from '../model/inspection.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
 import type { ClockOrigin } from '../util/clock.ts';
-import type { ChangeTried } from './change-tried.ts';
+import type { ChangeTried } from './design-change.ts';
 import type { LogsCollected } from './logs.ts';
 import type { Observation } from './observations.ts';
 

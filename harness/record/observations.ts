@@ -103,7 +103,7 @@ export interface FoldedSamples {
   readonly latenciesMs: Readonly<Record<string, number>>;
 }
 
-/** The result of writing one record to the ledger (harness/measure/prober/ledger.ts). */
+/** The result of writing one record to the ledger (harness/measure/prober/programs/ledger.ts). */
 export interface LedgerAppend {
   readonly key: string;
   /** Counted over all keys. */

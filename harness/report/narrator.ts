@@ -5,7 +5,7 @@ import type { JournalEvent } from '../record/events.ts';
 import { failureInWords, isDraining } from '../record/failures.ts';
 import { LiveState } from '../record/live-state.ts';
 import type { Sample } from '../record/observations.ts';
-import { changeText, commandText } from './reporters/change-text.ts';
+import { changeText, commandText } from './reporters/cluster-change-text.ts';
 import { isMaintenance } from './reporters/loss.ts';
 
 const REMARK_MS = 10_000;

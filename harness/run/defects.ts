@@ -1,18 +1,6 @@
 // Finds the hidden defects of a running cluster, through its API and on its hosts. Changes nothing.
 import type * as k8s from '@kubernetes/client-node';
-import { SERVICE_NAME } from '../cluster/survey/certified-name.ts';
-import type { Testbed } from '../hosts/provider.ts';
-import { answerCoverage } from '../judge/defects/answers.ts';
-import type { Inspected } from '../judge/defects/inspected.ts';
-import { defectsIn } from '../judge/defects/index.ts';
-import { listNodes } from '../kube/calls.ts';
-import { type Api, clientOn } from '../kube/client.ts';
-import { type Description, hostsWithRole } from '../model/description.ts';
-import { endpointUrl, hasVipHolder, rowOf } from '../model/facts.ts';
-import type { Defect } from '../model/finding.ts';
-import type { VrrpInstance } from '../model/vrrp.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { surveyHost } from '../cluster/survey/host-survey.ts';
 import { type ApiserverAccess, askApiservers } from '../cluster/inspection/apiservers.ts';
 import { Coverage, sampleInWords, sampleOf } from '../cluster/inspection/coverage.ts';
 import { inspectHost } from '../cluster/inspection/hosts.ts';
@@ -20,8 +8,20 @@ import { apiUsers, dnsNodes, mirroredPrograms, readWorkloads } from '../cluster/
 import { etcdPeers, tryPaths } from '../cluster/inspection/paths.ts';
 import { tiedWorkloads } from '../cluster/inspection/placement.ts';
 import { tryVrrp } from '../cluster/inspection/vrrp-paths.ts';
+import { SERVICE_NAME } from '../cluster/survey/certified-name.ts';
+import { surveyHost } from '../cluster/survey/host-survey.ts';
+import type { Testbed } from '../hosts/provider.ts';
+import { answerCoverage } from '../judge/defects/answers.ts';
+import { defectsIn } from '../judge/defects/index.ts';
+import type { Inspected } from '../judge/defects/inspected.ts';
+import { listNodes } from '../kube/calls.ts';
+import { type Api, clientOn } from '../kube/client.ts';
+import { type Description, hostsWithRole } from '../model/description.ts';
+import { endpointUrl, hasVipHolder, rowOf } from '../model/facts.ts';
+import type { Defect } from '../model/finding.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
 import { count } from '../util/text.ts';
-import { withCluster } from './labs/labs.ts';
+import { withCluster } from './testbeds/find.ts';
 
 const MOST_WORKERS = 16;
 const ZONE = 'topology.kubernetes.io/zone';

@@ -22,11 +22,11 @@ import { type HandOrder, type HandOutcome, type InjectCaller, injectByHand } fro
 import { withDefaults, type Caller } from './caller.ts';
 import { withDefects } from './defects.ts';
 import { requireReachable } from './healing/leftovers.ts';
-import { claimTestbed, requireUnused } from './labs/lab-leases.ts';
-import { findTestbeds, pickCluster, withCluster, withTestbed } from './labs/labs.ts';
 import { INJECT_OPTIONS, type InjectRequest, REPORTS, SAFETY_OPTIONS } from './options/options.ts';
 import { commandFor, partOf, requireOptions } from './options/request.ts';
 import { previewDefinition } from './scenario-preview.ts';
+import { findTestbeds, pickCluster, withCluster, withTestbed } from './testbeds/find.ts';
+import { claimTestbed, requireUnused } from './testbeds/leases.ts';
 
 export interface Injected extends HandOutcome {
   readonly run: string;

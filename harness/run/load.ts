@@ -11,7 +11,7 @@ import { followJournal, type Journal, sizeOf } from '../record/journal.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
-import { attachCluster } from './labs/labs.ts';
+import { attachCluster } from './testbeds/find.ts';
 
 const RIGHTS: readonly Right[] = [
   ...['create', 'list', 'watch', 'patch', 'delete'].map((verb) => ({ verb, resource: 'configmaps' })),

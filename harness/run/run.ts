@@ -23,10 +23,7 @@ import { removeLoadRemains } from './healing/load-remains.ts';
 import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
 import { requireCapacity } from './labs/capacity.ts';
 import { findIdleCluster } from './labs/idle-cluster.ts';
-import { claimFound, claimTestbed, isTestbedBusy } from './labs/lab-leases.ts';
-import { withCluster } from './labs/labs.ts';
 import { withEngine } from './labs/prepare-images.ts';
-import { requireComingBack, surveyed, takeBaseline } from './labs/surveyed.ts';
 import { startLoad } from './load.ts';
 import {
   type CompleteRequest,
@@ -38,6 +35,9 @@ import type { RunRequest } from './options/options.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { countLabs, runOnLabs } from './shards/parallel-labs.ts';
+import { withCluster } from './testbeds/find.ts';
+import { claimFound, claimTestbed, isTestbedBusy } from './testbeds/leases.ts';
+import { requireComingBack, surveyed, takeBaseline } from './testbeds/surveyed.ts';
 
 /**
  * Runs scenarios on an idle cluster, or on a new one that is removed afterwards.

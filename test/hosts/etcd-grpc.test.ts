@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { expect, onTestFinished, test } from 'vitest';
-import { byGrpc } from '../../harness/measure/prober/etcd-grpc.ts';
+import { byGrpc } from '../../harness/measure/prober/programs/etcd-grpc.ts';
 import { tlsMaterial } from '../../harness/measure/prober/transport/tls-material.ts';
 import { testImages } from './test-images.ts';
 

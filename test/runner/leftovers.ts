@@ -2,7 +2,7 @@
 import { labelFilter, RUN_LABEL } from '../../harness/lab/providers/containers/labels.ts';
 import { findEngine, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
-import { isTestbedBusy } from '../../harness/run/labs/lab-leases.ts';
+import { isTestbedBusy } from '../../harness/run/testbeds/leases.ts';
 
 /** Keeps older labs, and those that a process is using. @returns the names of what was removed */
 export async function removeLabsSince(start: Date): Promise<readonly string[]> {

@@ -10,7 +10,7 @@ import { InventoryProvider } from '../../harness/lab/providers/inventory/invento
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 import { hostsWithRole, type TestbedDescriptor } from '../../harness/model/description.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
-import { claimTestbed } from '../../harness/run/labs/lab-leases.ts';
+import { claimTestbed } from '../../harness/run/testbeds/leases.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { shellAccess } from '../clusters/pod-access.ts';

@@ -1,6 +1,6 @@
 // holdfast down: removes labs, found by their label, including those of crashed runs.
 import type { Command } from 'commander';
-import { destroy } from '../../run/labs/destroy.ts';
+import { destroy } from '../../run/testbeds/destroy.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';

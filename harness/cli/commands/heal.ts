@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { heal, type HealedLab } from '../../run/healing/heal.ts';
 import { describeHealing, type HostHealing, UNREACHABLE_HINT } from '../../run/healing/leftovers.ts';
-import { noLabText } from '../../run/labs/labs.ts';
+import { noLabText } from '../../run/testbeds/find.ts';
 import { EXIT_CODES } from '../../util/errors.ts';
 import { interruptible } from '../../util/processes/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';

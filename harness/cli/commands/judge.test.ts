@@ -16,7 +16,7 @@ import { parseRun } from '../../../fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../judge/result.ts';
 import { judgeRun } from '../../judge/results/judge.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { changesBetween } from '../views/judge-changes.ts';
+import { changesBetween } from '../views/judge-differences.ts';
 import { defineCommand } from './judge.ts';
 
 const ID = '20260131-062720-9f3a';

@@ -10,7 +10,7 @@ import { reportOfJournal, writeReports } from '../../report/reports.ts';
 import { count } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { type OutputFormat, print } from '../terminal/outputs.ts';
-import { type Change, changesBetween, numbered } from '../views/judge-changes.ts';
+import { type Change, changesBetween, numbered } from '../views/judge-differences.ts';
 import { findRunFolder } from './report.ts';
 
 export interface Rejudged {

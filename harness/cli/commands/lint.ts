@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { lint, type LintReport } from '../../advise/lint-files.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
-import { findTestbeds, pickCluster, withTestbed } from '../../run/labs/labs.ts';
+import { findTestbeds, pickCluster, withTestbed } from '../../run/testbeds/find.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';

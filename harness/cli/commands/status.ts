@@ -12,7 +12,7 @@ import {
   findTestbeds,
   type FoundTestbed,
   noLabText,
-} from '../../run/labs/labs.ts';
+} from '../../run/testbeds/find.ts';
 import { explainError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';

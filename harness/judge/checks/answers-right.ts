@@ -1,4 +1,4 @@
-// Judges the content of answers: consistent reads and watches, compared with acknowledged writes (measure/prober/answer-rules.ts).
+// Judges the content of answers: consistent reads and watches, compared with acknowledged writes (measure/prober/cluster/answer-rules.ts).
 import { groupedBy, sumsOf } from '../../util/grouped.ts';
 import { count, sentences } from '../../util/text.ts';
 import { type Check, fail, pass } from '../check.ts';

@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbesStopped } from '../../record/events.ts';
 import type { Mark, ProberConfig } from '../probes/protocol.ts';
+import { WATCH_ONLY, watchCluster } from './cluster/watch-process.ts';
 import { LineWriter } from './line-writer.ts';
 import { startProbing } from './probe.ts';
-import { WATCH_ONLY, watchCluster } from './watch-process.ts';
 
 /** Time limit for the last lines if the output is not read. */
 const LAST_LINES_TIMEOUT_MS = 1000;

@@ -3,14 +3,14 @@ import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import type { Mark, ProberConfig, ProberLine } from '../probes/protocol.ts';
 import { startCadence, type Tick } from './cadence.ts';
+import { startClusterWatch } from './cluster/watch-process.ts';
 import type { LineWriter } from './line-writer.ts';
 import { NoiseMeter, round } from './noise.ts';
-import { type Prepared, Programs } from './programs.ts';
+import { type Prepared, Programs } from './programs/index.ts';
 import type { Say, SeriesProgram } from './series.ts';
 import { msSince } from './transport/exchange.ts';
 import { tlsMaterial } from './transport/tls-material.ts';
 import { UnderWay } from './under-way.ts';
-import { startClusterWatch } from './watch-process.ts';
 
 const NOISE_WINDOW_MS = 5000;
 

@@ -3,7 +3,7 @@
 import type { RenewedObject } from '../../model/heartbeats.ts';
 
 import type { Workload } from '../../record/workloads.ts';
-import { type ContainerStatus, workloadOf } from './workload-state.ts';
+import { type ContainerStatus, workloadOf } from './cluster/workload-state.ts';
 
 export interface WatchEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';

@@ -1,4 +1,4 @@
-// The ledger of writes. The prober writes numbered records (prober/ledger.ts); here they are read back and removed.
+// The ledger of writes. The prober writes numbered records (measure/prober/programs/ledger.ts); here they are read back and removed.
 import type { V1ConfigMap } from '@kubernetes/client-node';
 import pRetry from 'p-retry';
 import { call, listAll, unless } from '../../kube/calls.ts';

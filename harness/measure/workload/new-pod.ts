@@ -1,4 +1,4 @@
-// The small pod that the probe `new-pod` creates again and again (prober/new-pod.ts).
+// The small pod that the probe `new-pod` creates again and again (measure/prober/programs/new-pod.ts).
 import type { V1Pod } from '@kubernetes/client-node';
 import type { NewPods } from '../probes/protocol.ts';
 

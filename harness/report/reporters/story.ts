@@ -4,7 +4,7 @@ import { type Episode, episodesOf } from '../../judge/results/outage-results.ts'
 import { eventsOfType, recordEndMs } from '../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { StoryLine } from '../report.ts';
-import { changeText, commandText } from './change-text.ts';
+import { changeText, commandText } from './cluster-change-text.ts';
 import { apiProbes, clientProbes, stretchText } from './digest.ts';
 import { isMaintenance } from './loss.ts';
 

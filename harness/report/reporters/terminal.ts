@@ -11,7 +11,7 @@ import {
   type Text,
   verdictMark,
 } from './sections/blocks.ts';
-import { changeSection } from './sections/change.ts';
+import { changeSection } from './sections/design-change.ts';
 import { sectionsOf } from './sections/run.ts';
 
 type Paint = (text: Text) => string;

@@ -1,10 +1,10 @@
 // Heals faults that crashed runs left behind.
 import { explainError } from '../../util/errors.ts';
 import { withDefaults, type Caller } from '../caller.ts';
-import { CLUSTER_OPTIONS, type ClusterChoice } from '../labs/destroy.ts';
-import { isTestbedBusy, requireUnused } from '../labs/lab-leases.ts';
-import { findTestbeds, type FoundTestbed, pickCluster, withTestbed } from '../labs/labs.ts';
 import { requireOptions } from '../options/request.ts';
+import { CLUSTER_OPTIONS, type ClusterChoice } from '../testbeds/destroy.ts';
+import { findTestbeds, type FoundTestbed, pickCluster, withTestbed } from '../testbeds/find.ts';
+import { isTestbedBusy, requireUnused } from '../testbeds/leases.ts';
 import { healLeftovers, type TestbedHealing } from './leftovers.ts';
 import { removeLoadRemains } from './load-remains.ts';
 

@@ -3,7 +3,7 @@ import type { Testbed } from '../../hosts/provider.ts';
 import { removeNamespacesOfLoad } from '../../kube/namespace.ts';
 import { asError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
-import { withCluster } from '../labs/labs.ts';
+import { withCluster } from '../testbeds/find.ts';
 
 const TIMEOUT_MS = 15_000;
 

@@ -7,7 +7,7 @@ import { EnvironmentError } from '../../util/errors.ts';
 import { idleSeconds } from '../../util/processes/cpu-time.ts';
 import { count } from '../../util/text.ts';
 import { letTimePass } from '../../util/wait.ts';
-import { findTestbeds, type FoundTestbed, withTestbed } from './labs.ts';
+import { findTestbeds, type FoundTestbed, withTestbed } from '../testbeds/find.ts';
 
 const GIB = 1024 ** 3;
 /** For the five hosts of the reference design and the observer. */

@@ -12,9 +12,9 @@ import type { StepTime } from '../../util/steps.ts';
 import { withDefaults, type Caller } from '../caller.ts';
 import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
 import { requireOptions } from '../options/request.ts';
+import { claimTestbed } from '../testbeds/leases.ts';
 import { requireCapacity } from './capacity.ts';
 import { constructionFrom } from './construction.ts';
-import { claimTestbed } from './lab-leases.ts';
 import { withEngine } from './prepare-images.ts';
 
 export interface Created {

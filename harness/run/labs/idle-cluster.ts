@@ -4,7 +4,7 @@ import { readMarker } from '../../lab/build/marker.ts';
 import type { TestbedDescriptor } from '../../model/description.ts';
 import { currentName } from '../../model/former-names.ts';
 import { type Plan, planIn } from '../../model/topology/topology.ts';
-import { isTestbedBusy } from './lab-leases.ts';
+import { isTestbedBusy } from '../testbeds/leases.ts';
 
 /** A complete cluster of the same topology and build that no other command uses. */
 export async function findIdleCluster(

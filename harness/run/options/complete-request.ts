@@ -10,7 +10,7 @@ import { subjectsOf } from '../../measure/probes/selection.ts';
 import type { TestbedDescriptor } from '../../model/description.ts';
 import { describePlan, type Plan, planIn } from '../../model/topology/topology.ts';
 import { BYSTANDERS } from '../../record/capabilities.ts';
-import type { ChangeTried } from '../../record/change-tried.ts';
+import type { ChangeTried } from '../../record/design-change.ts';
 import type { ProbeDefinition, ShardOfRun } from '../../record/events.ts';
 import { rolesByDesign } from '../../scenario/by-design.ts';
 import { scenarioFile, scenarioName, scenarioNames, scenariosOf } from '../../scenario/files.ts';
@@ -19,9 +19,9 @@ import { loadLimit, requireConsent, type SafetyPolicy } from '../../scenario/saf
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
 import { type Construction, constructionFrom } from '../labs/construction.ts';
-import { attachedCluster } from '../labs/labs.ts';
 import { type PreviewRequest, requirePossible, selectPossible } from '../scenario-preview.ts';
 import { scenariosOfShard } from '../shards/shards.ts';
+import { attachedCluster } from '../testbeds/find.ts';
 import { REPORTS, RUN_OPTIONS, type RunRequest, SAFETY_OPTIONS } from './options.ts';
 import { commandFor, partOf, requireOptions } from './request.ts';
 

@@ -22,7 +22,7 @@ import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
 import { clusterName } from '../../model/topology/schema.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
 import { ABOUT } from '../../util/version.ts';
-import { isAttached } from '../labs/labs.ts';
+import { isAttached } from '../testbeds/find.ts';
 import { createNamespace, createObject } from './access-namespace.ts';
 import { type PodCommand, runInPod } from './command-in-pod.ts';
 import {

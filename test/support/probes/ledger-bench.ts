@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { programsFor } from '../../../harness/measure/prober/programs.ts';
+import { programsFor } from '../../../harness/measure/prober/programs/index.ts';
 import type { Reading, SeriesProgram } from '../../../harness/measure/prober/series.ts';
 import { tlsMaterial } from '../../../harness/measure/prober/transport/tls-material.ts';
 import type { ProberConfig, SeenEvent } from '../../../harness/measure/probes/protocol.ts';

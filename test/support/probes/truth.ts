@@ -33,7 +33,7 @@ export interface TruthOptions {
   readonly intervalMs: number;
   readonly mergeGapMs: number;
   /**
-   * Waiting samples fail together with the connection that they share (prober/connections.ts), so the series is down until the
+   * Waiting samples fail together with the connection that they share (prober/transport/connections.ts), so the series is down until the
    * last request of the outage has timed out.
    */
   readonly kept: boolean;

@@ -1,12 +1,12 @@
 // SSH connections to the hosts of a topology and to its observer, which may also be this machine.
 import type { Host, Power } from '../../../hosts/host.ts';
-import { hostNamed } from '../../../hosts/lab-parts.ts';
 import { LocalHost } from '../../../hosts/local-host.ts';
 import type { Testbed, TestbedPlaces } from '../../../hosts/provider.ts';
 import { SshConnections } from '../../../hosts/ssh/connections.ts';
 import { resolveTarget } from '../../../hosts/ssh/resolve.ts';
 import { SshHost } from '../../../hosts/ssh/ssh.ts';
 import type { SshTarget } from '../../../hosts/ssh/target.ts';
+import { hostNamed } from '../../../hosts/testbed-parts.ts';
 import { DetachedWatchdog } from '../../../hosts/watchdog/detached-watchdog.ts';
 import type { TestbedDescriptor, ObserverPlan, SshSettings } from '../../../model/description.ts';
 import { asError, EnvironmentError, explainError, UsageError } from '../../../util/errors.ts';

@@ -1,11 +1,11 @@
 // Lanes for the state of the cluster: leaders of etcd, controller-manager and scheduler, nodes, pods.
-import { changesOf } from '../../../judge/results/changes.ts';
+import { changesOf } from '../../../judge/results/cluster-changes.ts';
 import { eventsOfType } from '../../../judge/scenario-view.ts';
 import type { ClusterChange } from '../../../record/cluster-changes.ts';
 import type { EtcdMember, PodState, ScenarioRecord } from '../../../record/events.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import type { Lane, LaneSpan } from '../../chart.ts';
-import { changeText } from '../change-text.ts';
+import { changeText } from '../cluster-change-text.ts';
 import { LEASE_RENEWAL_MS } from '../tolerance.ts';
 import { type Axis, type StateChange, span, spansOf } from './axis.ts';
 

@@ -8,7 +8,7 @@ import { cleanupFailureLines, firstSentence, nameOf, notStarted, reproduceComman
 import { survivalOf, untriedOf } from '../survival.ts';
 import { type Block, code, paragraph, section, type Text } from './blocks.ts';
 import { bystanderFacts } from './bystanders.ts';
-import { changeSection } from './change.ts';
+import { changeSection } from './design-change.ts';
 import { survivalLines } from './survival.ts';
 
 const SHOWN_MAX = 5;

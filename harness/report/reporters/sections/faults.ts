@@ -23,7 +23,7 @@ import {
 import { briefOf, howItEnded } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
 import { causesSection } from './causes.ts';
-import { changeSection } from './change.ts';
+import { changeSection } from './design-change.ts';
 import { findings, PROBE_NAMES } from './findings.ts';
 import { linkTo, mainFacts } from './scenario.ts';
 import { summaryOfMany } from './summary.ts';

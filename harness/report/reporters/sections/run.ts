@@ -6,12 +6,12 @@ import { count, minute } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { readableResult } from '../readable.ts';
 import { appendix, facts, type ReportSections, section, type Section } from './blocks.ts';
+import { openingOfChanges } from './cluster-changes.ts';
 import { clusterSections } from './cluster.ts';
 import { openingOfFaults } from './faults.ts';
 import { findingsOfAll } from './findings.ts';
 import { measurementQuality } from './quality.ts';
 import { scenarioSection } from './scenario.ts';
-import { openingOfChanges } from './watched.ts';
 
 /** Computed once for all media. */
 export const sectionsOf = memoize(computeSections, ({ scenarios }) => scenarios.length);

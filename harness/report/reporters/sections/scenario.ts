@@ -34,11 +34,11 @@ import {
   table,
   type Text,
 } from './blocks.ts';
+import { conditionText } from './cluster-changes.ts';
 import { allLogs } from './logs.ts';
 import { latencies, moreFacts } from './more-facts.ts';
 import { promiseTable } from './promises.ts';
 import { betterOrder, faultSteps } from './steps.ts';
-import { conditionText } from './watched.ts';
 
 /** @param isAlone the summary of the run already has the main facts */
 export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Section {

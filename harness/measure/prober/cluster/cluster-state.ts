@@ -1,0 +1,153 @@
+// Keeps the last known state of nodes, pods and leader elections, and finds changes.
+import { isDeepStrictEqual } from 'node:util';
+import { electionIn, isWorkloadLease } from '../../../model/heartbeats.ts';
+import type { PodState } from '../../../record/events.ts';
+import type { SeenEvent } from '../../probes/protocol.ts';
+import { isNewPod } from '../../workload/new-pod.ts';
+import { MIRROR, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
+import { workloadOf } from './workload-state.ts';
+
+export type Kind = 'node' | 'pod' | 'lease' | 'lease.held';
+
+type Seen = Extract<SeenEvent, { type: Kind }>;
+
+/** The leases for leader election of the control plane. */
+const ELECTIONS: ReadonlySet<string> = new Set(['kube-controller-manager', 'kube-scheduler']);
+
+interface Known {
+  readonly seen: Seen;
+  readonly version: number;
+  readonly uid: string | undefined;
+}
+
+export class ClusterState {
+  readonly #known: Readonly<Record<Kind, Map<string, Known>>> = {
+    node: new Map(),
+    pod: new Map(),
+    lease: new Map(),
+    'lease.held': new Map(),
+  };
+  readonly #hostnames: Readonly<Record<string, string>>;
+
+  /** @param hostnames hosts by their hostname, where it differs */
+  constructor(hostnames: Readonly<Record<string, string>> = {}) {
+    this.#hostnames = hostnames;
+  }
+
+  /** @returns changes; nothing for outdated objects */
+  apply(kind: Kind, { type, object }: Pick<WatchEvent, 'type' | 'object'>): Seen[] {
+    if (type === 'DELETED') return this.#remove(kind, nameOf(object));
+    const found = seenOf(kind, object, this.#hostnames);
+    if (!found) return [];
+    const name = nameOf(object);
+    const known = this.#known[kind].get(name);
+    const version = Number(object.metadata.resourceVersion ?? 0);
+    if (known && version < known.version) return [];
+    const { uid } = object.metadata;
+    // A StatefulSet gives a new pod the name of the old one.
+    if (kind === 'pod' && known && known.uid !== uid)
+      return [...this.#remove(kind, name), ...this.apply(kind, { type, object })];
+    const seen = known ? withFirstLoop(found, known.seen) : found;
+    this.#known[kind].set(name, { seen, version, uid });
+    // Every renewal of a lease counts as a change.
+    const isSame = kind === 'lease' ? version === known?.version : isDeepStrictEqual(seen, known?.seen);
+    return isSame ? [] : [seen];
+  }
+
+  /** @returns changes compared with a complete list, including deleted objects */
+  replace(kind: Kind, objects: readonly WatchedObject[]): Seen[] {
+    const names = new Set(objects.map(nameOf));
+    const gone = [...this.#known[kind].keys()].filter((name) => !names.has(name));
+    return [
+      ...gone.flatMap((name) => this.#remove(kind, name)),
+      ...objects.flatMap((object) => this.apply(kind, { type: 'ADDED', object })),
+    ];
+  }
+
+  /** Whether a list contains nothing newer than the known state. */
+  isUpToDate(kind: Kind, objects: readonly WatchedObject[]): boolean {
+    return objects.every((object) => {
+      if (!seenOf(kind, object, this.#hostnames)) return true;
+      const known = this.#known[kind].get(nameOf(object));
+      return known !== undefined && Number(object.metadata.resourceVersion ?? 0) <= known.version;
+    });
+  }
+
+  #remove(kind: Kind, name: string): Seen[] {
+    const known = this.#known[kind].get(name);
+    this.#known[kind].delete(name);
+    if (known?.seen.type === 'node') return [{ ...known.seen, ready: 'Unknown', deleted: true }];
+    return known?.seen.type === 'pod' ? [{ ...known.seen, ready: false, deleted: 'gone' }] : [];
+  }
+}
+
+/** Restarts during the measurement do not make a pod one that was restarting before. */
+function withFirstLoop(seen: Seen, before: Seen): Seen {
+  if (seen.type !== 'pod' || before.type !== 'pod') return seen;
+  return 'loopedAt' in seen || 'loopedAt' in before ? { ...seen, loopedAt: before.loopedAt } : seen;
+}
+
+function heldLease(object: WatchedObject): Seen | undefined {
+  const { holderIdentity, leaseDurationSeconds: durationS = 0 } = object.spec ?? {};
+  if (!isWorkloadLease(object.metadata.name ?? '') || object.metadata.namespace?.startsWith('holdfast-load'))
+    return undefined;
+  return { type: 'lease.held', lease: nameOf(object), holder: holderIdentity || undefined, durationS };
+}
+
+function nameOf({ metadata: { namespace = '', name = '' } }: WatchedObject): string {
+  return `${namespace}/${name}`;
+}
+
+function staticPod({ spec, status }: WatchedObject): Pick<PodState, 'version' | 'started'> {
+  const started = status?.containerStatuses?.[0]?.state?.running?.startedAt;
+  const [, version = 'unknown'] = /:([^:/@]+)(@.*)?$/.exec(spec?.containers?.[0]?.image ?? '') ?? [];
+  return { version, ...(started !== undefined && { started }) };
+}
+
+/** undefined for a lease that is not used for leader election, and for pods of a probe. */
+function seenOf(
+  kind: Kind,
+  object: WatchedObject,
+  hostnames: Readonly<Record<string, string>>,
+): Seen | undefined {
+  const { metadata, spec, status } = object;
+  const { namespace = '', name = '', deletionTimestamp } = metadata;
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  if (kind === 'node') {
+    // A node that has never reported its status has no conditions.
+    const { status: isReady = 'Unknown', reason } = ready ?? {};
+    const { kubeletVersion: kubelet, bootID: boot } = status?.nodeInfo ?? {};
+    return {
+      type: 'node',
+      node: name,
+      ready: isReady,
+      ...(reason !== undefined && { reason }),
+      ...(spec?.unschedulable && { cordoned: true as const }),
+      ...(kubelet !== undefined && { kubelet }),
+      ...(boot !== undefined && { boot }),
+    };
+  }
+  if (kind === 'pod') {
+    if (isNewPod(namespace, name)) return undefined;
+    return {
+      type: 'pod',
+      pod: `${namespace}/${name}`,
+      ...(spec?.nodeName !== undefined && { node: spec.nodeName }),
+      phase: status?.phase ?? 'Unknown',
+      ready: ready?.status === 'True',
+      ...(deletionTimestamp !== undefined && { deleted: 'begun' as const }),
+      ...(metadata.annotations?.[MIRROR] !== undefined && staticPod(object)),
+      ...(object.workload ?? workloadOf(object)),
+    };
+  }
+  if (kind === 'lease.held') return heldLease(object);
+  if (!ELECTIONS.has(name)) return undefined;
+  const { hostname, transitions, durationS } = electionIn(object);
+  return {
+    type: 'lease',
+    lease: name,
+    ...(hostname !== undefined && { holder: hostnames[hostname] ?? hostname }),
+    transitions,
+    durationS,
+  };
+}

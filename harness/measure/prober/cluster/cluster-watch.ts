@@ -1,0 +1,260 @@
+// holdfast's own watch on nodes, pods and leader-election leases. It connects directly to one apiserver, and to the next if
+// that one fails, but never through the VIP, which is under test.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ALL_LEASES } from '../../../model/heartbeats.ts';
+import { type List, type Page, readPages, withPage, withQuery } from '../../../model/pages.ts';
+import { WATCH_STOPPED } from '../../../record/workloads.ts';
+import { type BackOff, backOffMs } from '../../../util/back-off.ts';
+import { asError } from '../../../util/errors.ts';
+import type { ClusterWatchConfig } from '../../probes/protocol.ts';
+import type { Say } from '../series.ts';
+import { msSince } from '../transport/exchange.ts';
+import { H2Session, type H2SessionOptions } from '../transport/h2-session.ts';
+import type { TlsMaterial } from '../transport/tls-material.ts';
+import { slim, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
+import { ClusterState, type Kind } from './cluster-state.ts';
+
+const KINDS = ['node', 'pod', 'lease', 'lease.held'] as const;
+/** Finished pods can outnumber the others, and pods that wait for a node are not ready anywhere. */
+const RUNNING_PODS = '/api/v1/pods?fieldSelector=status.phase%3DRunning';
+/** Some megabytes: a node takes up to 30 kB. */
+const PAGE = 250;
+
+export interface ClusterWatchTiming extends Omit<H2SessionOptions, 'url' | 'tls'> {
+  /** For each page of a list of nodes or pods. */
+  readonly pageTimeoutMs: number;
+  /** For the list of leases, which is short. */
+  readonly leaseTimeoutMs: number;
+  /** Pauses while no apiserver accepts connections. They cost nobody anything. */
+  readonly unreachable: BackOff;
+  /** Pauses after an apiserver accepted the connection but did not serve the watch. */
+  readonly busy: BackOff;
+  /** A watch that ends earlier counts as a failed attempt. */
+  readonly stableMs: number;
+  /** Leases are renewed every two seconds. After this time without an event, either there is no leader or the watch is dead. */
+  readonly leaseSilenceMs: number;
+  /** Time for events to arrive before the watch is compared with a list. */
+  readonly eventAllowanceMs: number;
+}
+
+const TIMING: ClusterWatchTiming = {
+  connectTimeoutMs: 1000,
+  pingIntervalMs: 500,
+  pingTimeoutMs: 1000,
+  pageTimeoutMs: 10_000,
+  leaseTimeoutMs: 2000,
+  unreachable: { baseMs: 250, maxMs: 1000 },
+  busy: { baseMs: 250, maxMs: 15_000 },
+  stableMs: 5000,
+  leaseSilenceMs: 5000,
+  eventAllowanceMs: 500,
+};
+
+function timingFor({ timeoutMs = 0 }: ClusterWatchConfig): ClusterWatchTiming {
+  const factor = Math.max(1, timeoutMs / TIMING.connectTimeoutMs);
+  const keys = [
+    'connectTimeoutMs',
+    'pingIntervalMs',
+    'pingTimeoutMs',
+    'pageTimeoutMs',
+    'leaseTimeoutMs',
+    'leaseSilenceMs',
+    'eventAllowanceMs',
+  ] as const;
+  const slower = ({ baseMs, maxMs }: BackOff): BackOff => ({
+    baseMs: factor * baseMs,
+    maxMs: Math.min(TIMING.busy.maxMs, factor * maxMs),
+  });
+  return {
+    ...TIMING,
+    unreachable: slower(TIMING.unreachable),
+    busy: slower(TIMING.busy),
+    ...Object.fromEntries(keys.map((key) => [key, factor * TIMING[key]])),
+  };
+}
+
+type Server = ClusterWatchConfig['servers'][number];
+type ObjectList = List<WatchedObject>;
+
+/**
+ * Outputs cluster.watch events when the watch opens and closes, and node, pod and lease events for changes, with their arrival
+ * time. The next watch continues where the last one ended. Only if the apiservers no longer have that version, nodes and pods are
+ * listed again.
+ */
+export class ClusterWatcher {
+  readonly #config: ClusterWatchConfig;
+  readonly #tls: TlsMaterial;
+  readonly #say: Say;
+  readonly #paths: Readonly<Record<Kind, string>>;
+  readonly #timing: ClusterWatchTiming;
+  readonly #state: ClusterState;
+  readonly #stopping = new AbortController();
+  readonly #ended: Promise<void>;
+  /** The last version of each kind that has arrived. */
+  readonly #versions = new Map<Kind, string>();
+  #session: H2Session | undefined;
+  #blindSince = process.hrtime.bigint();
+  #failures: string[] = [];
+  #lastLeaseNs = 0n;
+
+  constructor(config: ClusterWatchConfig, tls: TlsMaterial, say: Say, timing = timingFor(config)) {
+    this.#config = config;
+    this.#paths = {
+      node: '/api/v1/nodes',
+      pod: config.pods ?? RUNNING_PODS,
+      lease: config.elections,
+      'lease.held': ALL_LEASES,
+    };
+    this.#state = new ClusterState(config.hostnames);
+    this.#tls = tls;
+    this.#say = say;
+    this.#timing = timing;
+    this.#ended = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    this.#session?.end(WATCH_STOPPED);
+    await this.#ended;
+  }
+
+  /** Never rejects. */
+  async #run(): Promise<void> {
+    const { servers } = this.#config;
+    const { signal } = this.#stopping;
+    const { unreachable, busy, stableMs } = this.#timing;
+    let failures = 0;
+    for (let attempt = 0; !signal.aborted; attempt += 1) {
+      const server = servers[attempt % servers.length];
+      if (!server) return;
+      const session = this.#connect(server);
+      const watchedMs = await this.#watch(server, session);
+      if (watchedMs !== undefined && watchedMs >= stableMs) failures = 0;
+      // The version may have expired, or belong to a database that was replaced.
+      else if (watchedMs !== undefined) this.#versions.clear();
+      failures += 1;
+      const pauses = session.isConnected ? busy : unreachable;
+      const pauseMs = backOffMs(pauses, failures, session.retryAfterMs);
+      await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  #connect({ url, serverName = this.#config.serverName }: Server): H2Session {
+    this.#session = new H2Session({ url, tls: this.#tls, serverName, ...this.#timing });
+    return this.#session;
+  }
+
+  /** Resolves when the watch on this server has ended. @returns how long it was open, if it was */
+  async #watch(server: Server, session: H2Session): Promise<number | undefined> {
+    try {
+      // Leases first: their short list shows whether the server can read from etcd.
+      const lease = await this.#list(session, 'lease');
+      const node = await this.#listUnknown(session, 'node');
+      const pod = await this.#listUnknown(session, 'pod');
+      const held = this.#config.withLeases ? await this.#listUnknown(session, 'lease.held') : undefined;
+      const version = this.#config.withVersion && (await this.#versionOf(session));
+      this.#opened(server, session, { node, pod, lease, 'lease.held': held }, version);
+    } catch (thrown) {
+      session.end(asError(thrown).message);
+      this.#failures.push(`${server.host}: ${await session.ended}`);
+      return undefined;
+    }
+    const openedNs = process.hrtime.bigint();
+    const silence = this.#watchForSilence(session);
+    const reason = await session.ended;
+    await silence;
+    this.#blindSince = process.hrtime.bigint();
+    this.#say({ type: 'cluster.watch', host: server.host, change: 'closed', detail: reason });
+    return msSince(openedNs);
+  }
+
+  async #versionOf(session: H2Session): Promise<string | undefined> {
+    const found = (await session.get('/version', this.#timing.leaseTimeoutMs)) as {
+      readonly gitVersion?: string;
+    };
+    return found.gitVersion;
+  }
+
+  #opened(
+    server: Server,
+    session: H2Session,
+    lists: Partial<Record<Kind, ObjectList | undefined>>,
+    version: string | undefined,
+  ): void {
+    const gapMs = Math.round(msSince(this.#blindSince));
+    const failed = this.#failures.splice(0);
+    const more =
+      failed.length === 0 ? '' : `; ${failed.length} failed attempts, the last one: ${failed.at(-1)}`;
+    const detail = `after a gap of ${gapMs} ms${more}`;
+    const found = version === undefined ? {} : { version };
+    this.#say({ type: 'cluster.watch', host: server.host, change: 'opened', detail, ...found });
+    this.#lastLeaseNs = process.hrtime.bigint();
+    for (const kind of KINDS) {
+      if (kind === 'lease.held' && !this.#config.withLeases) continue;
+      const list = lists[kind];
+      if (list) {
+        for (const seen of this.#state.replace(kind, list.items)) this.#say(seen);
+        this.#versions.set(kind, list.version);
+      }
+      const query = `watch=1&allowWatchBookmarks=true&resourceVersion=${this.#versions.get(kind) ?? ''}`;
+      session.watch(withQuery(this.#paths[kind], query), (event) => this.#onEvent(session, kind, event));
+    }
+  }
+
+  #onEvent(session: H2Session, kind: Kind, event: WatchEvent): void {
+    const atNs = process.hrtime.bigint();
+    const { type, object } = event;
+    if (type === 'ERROR') {
+      this.#versions.clear();
+      session.end(`${this.#paths[kind]}: ERROR ${object.code ?? ''} ${object.message ?? ''}`.trim());
+      return;
+    }
+    if (object.metadata.resourceVersion !== undefined)
+      this.#versions.set(kind, object.metadata.resourceVersion);
+    // A bookmark only has a version, so that it does not expire while nothing changes.
+    if (type === 'BOOKMARK') return;
+    if (kind === 'lease') this.#lastLeaseNs = atNs;
+    for (const seen of this.#state.apply(kind, event)) this.#say(seen, atNs);
+  }
+
+  /**
+   * An apiserver that has lost etcd still answers PINGs and keeps its watches open. A list with quorum distinguishes that from
+   * a cluster without leaders, where no lease is renewed either.
+   */
+  async #watchForSilence(session: H2Session): Promise<void> {
+    const { leaseSilenceMs, eventAllowanceMs } = this.#timing;
+    const over = new AbortController();
+    void session.ended.then(() => over.abort());
+    const pause = async (pauseMs: number): Promise<void> => {
+      await sleep(pauseMs, undefined, { signal: over.signal });
+    };
+    try {
+      for (;;) {
+        await pause(Math.max(eventAllowanceMs, leaseSilenceMs - msSince(this.#lastLeaseNs)));
+        if (msSince(this.#lastLeaseNs) < leaseSilenceMs) continue;
+        const { items } = await this.#list(session, 'lease');
+        await pause(eventAllowanceMs);
+        if (!this.#state.isUpToDate('lease', items)) throw new Error('the watch fell behind the list');
+        this.#lastLeaseNs = process.hrtime.bigint();
+      }
+    } catch (thrown) {
+      session.end(`no lease event for ${leaseSilenceMs} ms: ${asError(thrown).message}`);
+    }
+  }
+
+  /** Without resourceVersion, a list is read with quorum instead of from the cache. */
+  #list(session: H2Session, kind: Kind): Promise<ObjectList> {
+    const { pageTimeoutMs, leaseTimeoutMs } = this.#timing;
+    const timeoutMs = kind === 'lease' ? leaseTimeoutMs : pageTimeoutMs;
+    return readPages(this.#paths[kind], async (token) => {
+      const path = withPage(this.#paths[kind], PAGE, token);
+      const page = (await session.get(path, timeoutMs)) as Page<WatchedObject> | 'expired';
+      return page === 'expired' ? page : { ...page, items: (page.items ?? []).map(slim) };
+    });
+  }
+
+  /** undefined if a watch can continue from the known version. */
+  async #listUnknown(session: H2Session, kind: Kind): Promise<ObjectList | undefined> {
+    return this.#versions.has(kind) ? undefined : this.#list(session, kind);
+  }
+}

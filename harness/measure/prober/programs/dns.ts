@@ -1,0 +1,76 @@
+// A DNS query for an A record over UDP, directly to one server.
+import { createSocket } from 'node:dgram';
+import { Resolver } from 'node:dns';
+import type { FailureKind, ProbeDefinition } from '../../../record/events.ts';
+import { hostOf } from '../../../util/host-of-url.ts';
+import { type Ask, limited, type Settle } from '../transport/limited.ts';
+
+const HEADER_BYTES = 12;
+
+/** Errors returned by the server itself. */
+const ANSWERS: ReadonlySet<string | undefined> = new Set([
+  'ENOTFOUND',
+  'ENODATA',
+  'ESERVFAIL',
+  'EREFUSED',
+  'EFORMERR',
+  'ENOTIMP',
+]);
+
+/**
+ * The resolver of a C library has a new source port for each query. Those of nginx and Envoy keep theirs, and with it the server that
+ * connection tracking has chosen.
+ * @throws Error for a URL other than dns://<address>:<port>/<name>
+ */
+export function dnsAsk({ url, timeoutMs, connection }: ProbeDefinition): Ask {
+  const [, server, name] = /^dns:\/\/([^/]+)\/([^/]+)$/.exec(url) ?? [];
+  if (server === undefined || name === undefined) {
+    throw new Error(`"${url}" is not dns://<address>:<port>/<name>`);
+  }
+  if (connection === 'reused') return fromOnePort(new URL(`dns://${server}`), name, timeoutMs);
+  return limited(timeoutMs, (settle) => {
+    // No retries, and a timeout longer than that of the sample, which applies instead.
+    const resolver = new Resolver({ timeout: 2 * timeoutMs, tries: 1 });
+    resolver.setServers([server]);
+    let isAnswered = false;
+    resolver.resolve4(name, (error) => {
+      isAnswered = true;
+      settle(error ? { failure: kindOf(error), detail: `${error.code ?? error.message} ${name}` } : {});
+    });
+    return () => {
+      if (!isAnswered) resolver.cancel();
+    };
+  });
+}
+
+/** Node's resolver closes its socket between queries, so the message is written out (RFC 1035, section 4.1). */
+function fromOnePort(server: URL, name: string, timeoutMs: number): Ask {
+  const labels = name.split('.').flatMap((label) => [label.length, ...Buffer.from(label)]);
+  const afterId = [1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, 1, 0, 1];
+  const waiting = new Map<number, Settle>();
+  const socket = createSocket(server.hostname.startsWith('[') ? 'udp6' : 'udp4').unref();
+  socket
+    .on('error', () => undefined)
+    .on('message', (answer) => {
+      if (answer.length < HEADER_BYTES) return;
+      const [code, records] = [answer.readUInt8(3) % 16, answer.readUInt16BE(6)];
+      waiting.get(answer.readUInt16BE(0))?.(
+        code === 0 && records > 0
+          ? {}
+          : { failure: 'status', detail: `no address of ${name} (code ${code})` },
+      );
+    });
+  let queries = 0;
+  return limited(timeoutMs, (settle) => {
+    const id = queries++ % 2 ** 16;
+    waiting.set(id, settle);
+    socket.send(Buffer.from([id >> 8, id % 256, ...afterId]), Number(server.port), hostOf(server));
+    return () => waiting.delete(id);
+  });
+}
+
+function kindOf({ code }: NodeJS.ErrnoException): FailureKind {
+  if (ANSWERS.has(code)) return 'status';
+  if (code === 'ECONNREFUSED') return 'refused';
+  return code === 'ETIMEOUT' ? 'timeout' : 'other';
+}

@@ -1,0 +1,200 @@
+// Watches the ledger: does a new change reach a client that watches?
+import { LEDGER_LABEL, RECORD_LABEL } from '../../probes/protocol.ts';
+import type { Reading, SeriesProgram, SeriesSetting } from '../series.ts';
+import { msBetween, msSince } from '../transport/exchange.ts';
+import type { Answerer } from '../transport/tls-material.ts';
+import type { WatchEvent } from '../watch-lines.ts';
+import type { LedgerBook } from './ledger-book.ts';
+import { followWatch } from './watch-stream.ts';
+
+/** Minimum time between the starts of two attempts to open the watch; more at a slow pace. */
+const ATTEMPT_INTERVAL_MS = 100;
+
+interface Waiting {
+  readonly startNs: bigint;
+  readonly resolve: (reading: Reading | undefined) => void;
+  readonly timer: NodeJS.Timeout;
+}
+
+/**
+ * A sample succeeds if, within its timeout, the watch delivers a record whose write started after the sample. This is what a
+ * client sees that constantly makes changes and waits for them, so it fails both when writes fail and when events do not
+ * arrive. Older records do not count, because they say nothing about a new change. The duration includes the wait for the next
+ * write, so the time from the start of that write to its delivery is reported separately (first byte). Without any write within
+ * the timeout, there is no sample.
+ *
+ * The watch is a GET on its own HTTP/1.1 connection, so that no other traffic keeps a dead connection alive. It is reopened
+ * from the last known version when it ends, or when an acknowledged record is overdue by a full timeout: TCP alone does not
+ * notice a lost peer, and the watch would miss events for minutes.
+ */
+export class LedgerWatch implements SeriesProgram {
+  readonly #setting: SeriesSetting;
+  readonly #book: LedgerBook;
+  /** The records of every ledger, because a mark starts another one. */
+  readonly #path: string;
+  readonly #waiting = new Set<Waiting>();
+  /** Ends the running watch. */
+  #stream: AbortController | undefined;
+  #openedNs: bigint | undefined;
+  #version: string | undefined;
+  #answerer: Answerer | undefined;
+  #blindSince = process.hrtime.bigint();
+  #attempts = 0;
+  #lastFailure: string | undefined;
+  #attemptNs = 0n;
+  #again: NodeJS.Timeout | undefined;
+  #stopped = false;
+
+  constructor(setting: SeriesSetting, book: LedgerBook) {
+    this.#setting = setting;
+    this.#book = book;
+    this.#path = `${new URL(setting.definition.url).pathname}?watch=1&labelSelector=${LEDGER_LABEL}`;
+  }
+
+  /** Resolves when the first attempt has succeeded or failed. */
+  warmUp(): Promise<unknown> {
+    return this.#open();
+  }
+
+  take({ startNs }: { readonly startNs: bigint }): Promise<Reading | undefined> {
+    this.#closeIfSilent(startNs);
+    const { timeoutMs } = this.#setting.definition;
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => this.#giveUp(waiting), Math.max(1, timeoutMs - msSince(startNs)));
+      const waiting = { startNs, resolve, timer };
+      this.#waiting.add(waiting);
+    });
+  }
+
+  /** Without further writes, a sample that has seen none waits in vain. */
+  finish(): void {
+    for (const waiting of this.#waiting) {
+      if (this.#book.since(waiting.startNs).length === 0) this.#settle(waiting, undefined);
+    }
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    clearTimeout(this.#again);
+    this.#close('the probe was stopped');
+  }
+
+  #settle(waiting: Waiting, reading: Reading | undefined): void {
+    clearTimeout(waiting.timer);
+    this.#waiting.delete(waiting);
+    waiting.resolve(reading);
+  }
+
+  #giveUp(waiting: Waiting): void {
+    const pages = this.#book.since(waiting.startNs);
+    if (pages.length === 0) {
+      this.#settle(waiting, undefined);
+      return;
+    }
+    const acknowledged = pages.find(({ acknowledgedNs }) => acknowledgedNs !== undefined);
+    const what = acknowledged
+      ? `record ${acknowledged.record} was acknowledged but not delivered`
+      : `none of ${pages.length} writes was acknowledged`;
+    const failure = this.#lastFailure === undefined ? '' : ` (${this.#lastFailure})`;
+    const state = this.#openedNs === undefined ? `; the watch is not open${failure}` : '';
+    const durationMs = msSince(waiting.startNs);
+    this.#settle(waiting, { durationMs, failure: 'timeout', detail: `${what}${state}` });
+  }
+
+  /** Resolves when the watch has opened or failed. */
+  #open(): Promise<void> {
+    const { definition, tls } = this.#setting;
+    this.#attempts += 1;
+    this.#attemptNs = process.hrtime.bigint();
+    const version = this.#version === undefined ? '' : `&resourceVersion=${this.#version}`;
+    const stream = new AbortController();
+    this.#stream = stream;
+    return new Promise((resolve) => {
+      void followWatch({
+        definition,
+        tls,
+        path: `${this.#path}${version}`,
+        signal: stream.signal,
+        onOpened: (answerer) => {
+          this.#onOpened(answerer);
+          resolve();
+        },
+        onEvent: (event) => this.#onEvent(event),
+      }).then(({ reason, retryAfterMs }) => {
+        if (this.#stream === stream) this.#close(reason, retryAfterMs);
+        resolve();
+      });
+    });
+  }
+
+  #onOpened(answerer: Answerer | undefined): void {
+    const gapMs = Math.round(msSince(this.#blindSince));
+    const failure = this.#lastFailure === undefined ? '' : `, last error: ${this.#lastFailure}`;
+    const detail = `after a gap of ${gapMs} ms; attempts: ${this.#attempts}${failure}`;
+    this.#openedNs = process.hrtime.bigint();
+    this.#answerer = answerer;
+    this.#attempts = 0;
+    this.#lastFailure = undefined;
+    this.#say('opened', detail);
+  }
+
+  #onEvent({ type, object }: WatchEvent): void {
+    const nowNs = process.hrtime.bigint();
+    if (type === 'ERROR') {
+      // The version has expired. Without a version, the watch starts with all existing records.
+      if (object.code === 410) this.#version = undefined;
+      this.#close(`ERROR ${object.code ?? ''} ${object.message ?? ''}`.trim());
+      return;
+    }
+    this.#version = object.metadata.resourceVersion ?? this.#version;
+    const record = Number(object.metadata.labels?.[RECORD_LABEL]);
+    const beganNs = type === 'ADDED' ? this.#book.deliver(record, nowNs) : undefined;
+    if (beganNs === undefined) return;
+    for (const waiting of this.#waiting) {
+      if (waiting.startNs > beganNs) continue;
+      const durationMs = msBetween(waiting.startNs, nowNs);
+      const firstByteMs = msBetween(beganNs, nowNs);
+      this.#settle(waiting, { durationMs, firstByteMs, answeredBy: this.#answerer?.() });
+    }
+  }
+
+  #closeIfSilent(nowNs: bigint): void {
+    if (this.#openedNs === undefined) return;
+    const { timeoutMs } = this.#setting.definition;
+    const record = this.#book.overdue(this.#openedNs, nowNs - BigInt(Math.round(timeoutMs * 1e6)));
+    if (record !== undefined) {
+      this.#close(`silent: record ${record} was acknowledged more than ${timeoutMs} ms ago`);
+    }
+  }
+
+  /** Closes the stream and schedules the next attempt. */
+  #close(reason: string, retryAfterMs = 0): void {
+    const stream = this.#stream;
+    this.#stream = undefined;
+    stream?.abort();
+    if (this.#openedNs === undefined) this.#lastFailure = reason;
+    else {
+      this.#openedNs = undefined;
+      this.#blindSince = process.hrtime.bigint();
+      this.#say('closed', reason);
+    }
+    if (this.#stopped) return;
+    const { intervalMs, timeoutMs } = this.#setting.definition;
+    const apartMs = Math.max(ATTEMPT_INTERVAL_MS, Math.min(intervalMs, timeoutMs / 4));
+    const waitMs = Math.max(retryAfterMs, apartMs - msSince(this.#attemptNs));
+    clearTimeout(this.#again);
+    this.#again = setTimeout(() => void this.#open(), waitMs);
+  }
+
+  #say(change: 'opened' | 'closed', detail: string): void {
+    const { definition, say } = this.#setting;
+    const answeredBy = this.#answerer?.();
+    say({
+      type: 'watch',
+      probe: definition.name,
+      change,
+      detail,
+      ...(answeredBy !== undefined && { answeredBy }),
+    });
+  }
+}

@@ -1,0 +1,96 @@
+// Creates a pod at every tick, waits until it runs, and deletes it.
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { newPod, newPodName } from '../../workload/new-pod.ts';
+import type { Reading, SeriesProgram, SeriesSetting } from '../series.ts';
+import { type Ask, onOneConnection } from '../transport/connections.ts';
+import { msSince, type RequestTarget } from '../transport/exchange.ts';
+import { requestTo, targetOf, withCredentials } from '../transport/target.ts';
+
+/** For each request. The time limit of the sample is that for the pod. Controllers wait longer than the clients of other probes. */
+const REQUEST_TIMEOUT_MS = 5_000;
+/** Adds up to this to the time that is measured. */
+const LOOK_MS = 100;
+
+interface PodStatus {
+  readonly status?: { readonly phase?: string; readonly message?: string };
+}
+
+/**
+ * The request that creates a pod is not repeated: like any other request, it fails if the API does. Afterwards, only the pod counts,
+ * and not whether each look at it succeeds.
+ */
+export function newPodProgram(setting: SeriesSetting): SeriesProgram {
+  const { definition, config, tls } = setting;
+  const { newPods } = config;
+  if (!newPods) throw new Error(`${definition.name} requires an image in the configuration`);
+  const { pathname } = new URL(definition.url);
+  const target: RequestTarget = { ...targetOf(setting), timeoutMs: REQUEST_TIMEOUT_MS, keepsBody: true };
+  const run = randomBytes(3).toString('hex');
+  let number = 0;
+  /** Pods that could not be deleted. */
+  const left = new Set<string>();
+
+  const send = (
+    ask: Ask,
+    path: string,
+    method: 'GET' | 'POST' | 'DELETE',
+    json?: object,
+  ): Promise<Reading> => {
+    // The last request of a sample closes its connection.
+    const connection = method === 'DELETE' ? 'new' : 'reused';
+    const client = withCredentials({ ...definition, connection }, tls);
+    return ask(process.hrtime.bigint(), requestTo(client, path, json && JSON.stringify(json), method));
+  };
+  const remove = async (name: string, ask = onOneConnection(target)): Promise<void> => {
+    const { failure, status } = await send(ask, `${pathname}/${name}`, 'DELETE');
+    if (failure === undefined || status === 404) left.delete(name);
+    else left.add(name);
+  };
+  const untilItRuns = async (ask: Ask, name: string, startNs: bigint): Promise<Partial<Reading>> => {
+    let phase = 'Pending';
+    while (msSince(startNs) < definition.timeoutMs) {
+      await sleep(LOOK_MS);
+      const { status = {} } = podIn(await send(ask, `${pathname}/${name}`, 'GET'));
+      phase = status.phase ?? phase;
+      // A program that ends immediately has run, too.
+      if (phase === 'Running' || phase === 'Succeeded') return {};
+      if (phase === 'Failed') return { failure: 'other', detail: status.message ?? 'the pod failed' };
+    }
+    return { failure: 'timeout', detail: `the pod is ${phase}` };
+  };
+
+  return {
+    take: async ({ startNs }) => {
+      for (const name of left) void remove(name);
+      number += 1;
+      const name = newPodName(`${run}-${number}`);
+      const ask = onOneConnection(target);
+      const { failure, status, detail, answeredBy } = await send(
+        ask,
+        pathname,
+        'POST',
+        newPod(name, newPods),
+      );
+      const refused = failure && { failure, ...(status !== undefined && { status }), detail };
+      const outcome = refused ?? (await untilItRuns(ask, name, startNs));
+      const reading = { durationMs: msSince(startNs), answeredBy, ...outcome };
+      void remove(name, ask);
+      return reading;
+    },
+    // Opens a connection without creating anything.
+    warmUp: () => send(onOneConnection(target), `${pathname}/${newPodName('none')}`, 'DELETE'),
+    stop: async () => {
+      await Promise.all([...left].map((name) => remove(name)));
+    },
+  };
+}
+
+function podIn({ failure, body }: Reading): PodStatus {
+  if (failure !== undefined) return {};
+  try {
+    return JSON.parse(body ?? '') as PodStatus;
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,88 @@
+// Keeps a watch open, as controllers do. Needs no writes, unlike the watch on the ledger.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Reading, SeriesProgram, SeriesSetting } from '../series.ts';
+import { leftMs, msSince } from '../transport/exchange.ts';
+import { H2Session } from '../transport/h2-session.ts';
+
+/** Minimum time between the starts of two attempts to open the watch; more at a slow pace. */
+const ATTEMPT_INTERVAL_MS = 100;
+
+interface Watch {
+  readonly session: H2Session;
+  /** Resolves when the server delivers events. */
+  readonly opened: Promise<void>;
+  /** The connection did not answer, so all its samples fail. */
+  isSilent: boolean;
+  isOver: boolean;
+}
+
+/**
+ * A sample succeeds if, within its timeout, the watch is open and its connection answers a PING (RFC 9113 section 6.7). Servers end
+ * watches every few minutes, and clients open them again immediately, so that is no failure. An apiserver that keeps its watches open
+ * without delivering events is not noticed here: it has lost etcd, and the series that read from there fail.
+ */
+export class OpenWatch implements SeriesProgram {
+  readonly #setting: SeriesSetting;
+  #watch: Watch | undefined;
+  #attemptNs = 0n;
+  #lastEnd = 'not opened yet';
+
+  constructor(setting: SeriesSetting) {
+    this.#setting = setting;
+  }
+
+  async take({ startNs }: { readonly startNs: bigint }): Promise<Reading> {
+    const { timeoutMs } = this.#setting.definition;
+    const late = sleep(leftMs(startNs, timeoutMs), 'late' as const);
+    for (;;) {
+      const watch = this.#current();
+      const { session, opened } = watch;
+      const answered = opened.then(() => session.answered()).then(() => 'answered' as const);
+      const outcome = await Promise.race([answered, session.ended.then(() => 'ended' as const), late]);
+      if (outcome === 'answered') return { durationMs: msSince(startNs) };
+      if (outcome === 'late' && !watch.isOver) {
+        watch.isSilent = true;
+        session.end(`no answer after ${timeoutMs} ms`);
+      }
+      if (outcome === 'late' || watch.isSilent) {
+        const detail = `the watch is not open: ${this.#lastEnd}`;
+        const [, status] = /HTTP status (\d+)/.exec(this.#lastEnd) ?? [];
+        return {
+          durationMs: msSince(startNs),
+          failure: watch.isSilent ? 'timeout' : 'other',
+          detail,
+          ...(status && { failure: 'status', status: Number(status) }),
+        };
+      }
+      await Promise.race([sleep(ATTEMPT_INTERVAL_MS), late]);
+    }
+  }
+
+  stop(): void {
+    this.#watch?.session.end('the probe was stopped');
+  }
+
+  /** The last watch, or a new one if that has ended. */
+  #current(): Watch {
+    const last = this.#watch;
+    const apartMs = Math.max(ATTEMPT_INTERVAL_MS, this.#setting.definition.intervalMs);
+    if (last && (!last.isOver || msSince(this.#attemptNs) < apartMs)) return last;
+    const { definition, tls } = this.#setting;
+    const { origin, pathname } = new URL(definition.url);
+    const { serverName, timeoutMs } = definition;
+    this.#attemptNs = process.hrtime.bigint();
+    const limits = { connectTimeoutMs: timeoutMs, pingIntervalMs: timeoutMs, pingTimeoutMs: timeoutMs };
+    const session = new H2Session({ url: origin, tls, serverName, ...limits });
+    const opened = new Promise<void>((resolve) =>
+      // Without a version, newer apiservers need a feature that etcd 3.4 lacks.
+      session.watch(`${pathname}?watch=1&resourceVersion=0`, () => undefined, resolve),
+    );
+    const watch: Watch = { session, opened, isSilent: false, isOver: false };
+    void session.ended.then((reason) => {
+      watch.isOver = true;
+      this.#lastEnd = reason;
+    });
+    this.#watch = watch;
+    return watch;
+  }
+}

@@ -1,0 +1,69 @@
+// A Kubernetes watch: a GET with an endless response, on its own HTTP/1.1 connection.
+import { once } from 'node:events';
+import http, { type IncomingMessage } from 'node:http';
+import { finished } from 'node:stream/promises';
+import { TLSSocket } from 'node:tls';
+import type { ProbeDefinition } from '../../../record/events.ts';
+import { retryAfterMs } from '../../../util/back-off.ts';
+import { asError } from '../../../util/errors.ts';
+import { opener } from '../transport/target.ts';
+import type { Answerer, TlsMaterial } from '../transport/tls-material.ts';
+import { type WatchEvent, WatchLines } from '../watch-lines.ts';
+
+/** Makes the new owner of an address reset connections to the previous one, so that they do not hang. */
+const TCP_KEEPALIVE_MS = 1000;
+
+export interface WatchStreamOptions {
+  /** Its timeout limits the time until the start of the response. */
+  readonly definition: ProbeDefinition;
+  readonly tls: TlsMaterial;
+  /** Includes the query. */
+  readonly path: string;
+  readonly signal: AbortSignal;
+  /** Called before the first event. */
+  readonly onOpened: (answerer: Answerer | undefined) => void;
+  readonly onEvent: (event: WatchEvent) => void;
+}
+
+export interface WatchEnd {
+  readonly reason: string;
+  /** How long a busy server asked to be left in peace. */
+  readonly retryAfterMs?: number | undefined;
+}
+
+/** Resolves with the end or failure. Never rejects. */
+export async function followWatch(options: WatchStreamOptions): Promise<WatchEnd> {
+  const { definition, tls, path, signal, onOpened, onEvent } = options;
+  const socket = opener(definition, tls)();
+  socket.setKeepAlive(true, TCP_KEEPALIVE_MS);
+  const headers = { host: new URL(definition.url).host, 'user-agent': 'holdfast' };
+  const request = http.request({ createConnection: () => socket, path, headers, signal }).end();
+  // Later errors also reach the response, which is awaited below.
+  request.on('error', () => undefined);
+  const notOpened = new Error(`not opened after ${definition.timeoutMs} ms`);
+  const limit = setTimeout(() => request.destroy(notOpened), definition.timeoutMs);
+  try {
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    clearTimeout(limit);
+    const { statusCode = 'missing', headers: answered } = response;
+    if (statusCode !== 200)
+      return { reason: `HTTP status ${statusCode}`, retryAfterMs: retryAfterMs(answered['retry-after']) };
+    onOpened(socket instanceof TLSSocket ? tls.answererOf(socket) : undefined);
+    const lines = new WatchLines();
+    response.setEncoding('utf8').on('data', (chunk: string) => {
+      try {
+        for (const event of lines.push(chunk)) onEvent(event);
+      } catch (thrown) {
+        response.destroy(new Error(`invalid event: ${asError(thrown).message}`));
+      }
+    });
+    await finished(response);
+    return { reason: 'ended by the server' };
+  } catch (thrown) {
+    const { code, message } = thrown as NodeJS.ErrnoException;
+    return { reason: code ?? message };
+  } finally {
+    clearTimeout(limit);
+    request.destroy();
+  }
+}

@@ -1,0 +1,87 @@
+// Removes labs, including those of crashed runs. Attached clusters are healed and unregistered, and keep running.
+import type { Testbed } from '../../hosts/provider.ts';
+import { removeBuildRemains } from '../../lab/images/index.ts';
+import { ensureEngine, findEngine, hasEngineDied, releaseEngine } from '../../lab/providers/engine/engine.ts';
+import { dismantleLedger } from '../../measure/workload/ledger.ts';
+import { needsConsent } from '../../scenario/safety/policy.ts';
+import { asError } from '../../util/errors.ts';
+import { withDefaults, type Caller } from '../caller.ts';
+import { describeHealing, healLeftovers } from '../healing/leftovers.ts';
+import { removeLoadRemains } from '../healing/load-remains.ts';
+import { requireOptions } from '../options/request.ts';
+import { SWITCH, TEXT } from '../options/values.ts';
+import { podsRecords } from '../pods/records.ts';
+import { clustersNamed, findTestbeds, openProviders, withCluster, withTestbed } from './find.ts';
+import { isTestbedBusy, requireUnused } from './leases.ts';
+
+/** Which existing clusters are meant. */
+export interface ClusterChoice {
+  /** Name or run ID. Default: all clusters. */
+  readonly cluster?: string | undefined;
+  /** Even if another holdfast process is using them. */
+  readonly force?: boolean | undefined;
+}
+
+export const CLUSTER_OPTIONS = { cluster: TEXT, force: SWITCH };
+
+/** @returns what was removed, such as hosts and networks */
+export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): Promise<readonly string[]> {
+  requireOptions('destroy', CLUSTER_OPTIONS, choice);
+  const { cluster, force } = choice;
+  const caller = withDefaults(hooks);
+  if (await hasEngineDied()) await caller.phase('looking for labs', (progress) => ensureEngine({ progress }));
+  const providers = await openProviders();
+  // A cluster in whose pod holdfast runs has no other record here. Its name does not mean a lab with the same name.
+  const isWithPods = cluster !== undefined && podsRecords(cluster).length > 0;
+  const testbeds = clustersNamed(await findTestbeds(caller.note, providers), cluster).filter(
+    ({ descriptor }) => !isWithPods || !descriptor.topology.cluster.isLab,
+  );
+  if (!force) await requireUnused(testbeds);
+  for (const found of testbeds) {
+    if (needsConsent(found.descriptor)) await withTestbed(found, (testbed) => healKeptHosts(testbed, caller));
+  }
+  const removed: string[] = [];
+  // Without a matching lab, there may still be containers of a run that was killed while it created them.
+  const runs =
+    testbeds.length > 0 && cluster !== undefined
+      ? testbeds.map((testbed) => testbed.descriptor.runId)
+      : [cluster];
+  for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
+  // A run ID means the pods of that cluster too.
+  const attached = testbeds.flatMap(({ descriptor: { topology } }) =>
+    topology.cluster.isLab ? [] : topology.name,
+  );
+  const names = cluster === undefined ? [undefined] : new Set([cluster, ...attached]);
+  for (const record of [...names].flatMap((name) => podsRecords(name))) {
+    // Imported on demand, because the client of Kubernetes is slow to load.
+    const { removePods } = await import('../pods/detach.ts');
+    removed.push(await removePods(record, { force, note: caller.note }));
+  }
+  const docker = await findEngine();
+  if (docker && cluster === undefined) await removeBuildRemains(docker);
+  // Stops an engine that holdfast started, once no lab needs it.
+  if (await releaseEngine()) removed.push('the Docker Engine that holdfast started');
+  return removed;
+}
+
+/**
+ * Hosts that holdfast did not create outlive the lab, so leftovers of crashed runs are healed before the lab is forgotten.
+ * Problems are only reported: these faults heal themselves at their limit.
+ */
+async function healKeptHosts(testbed: Testbed, { note, phase }: Required<Caller>): Promise<void> {
+  const { descriptor } = testbed;
+  const { name } = descriptor.topology;
+  const keepNotes = await isTestbedBusy(descriptor.runId);
+  const healing = await phase(`healing leftovers on ${name}`, (progress) =>
+    healLeftovers({ testbed, progress, keepNotes }),
+  );
+  for (const line of describeHealing(healing)) note(line);
+  if (descriptor.topology.cluster.isLab) return;
+  await removeLoadRemains(testbed, note);
+  await withCluster(testbed, dismantleLedger).catch((thrown: unknown) =>
+    note(
+      `${name}: could not remove the namespace holdfast: ${asError(thrown).message}\n` +
+        '→ remove it with: kubectl delete namespace -l holdfast.purpose=ledger',
+    ),
+  );
+}

@@ -1,0 +1,73 @@
+// What a run finds out about its cluster before the first scenario.
+import { availableParallelism } from 'node:os';
+import { knownCluster } from '../../cluster/survey/known-cluster.ts';
+import type { Testbed, Provider } from '../../hosts/provider.ts';
+import { atPace, baselineLines, findPace, timerOn } from '../../measure/probes/baseline.ts';
+import { selectProbes } from '../../measure/probes/selection.ts';
+import { endpointUrl, releaseOf } from '../../model/facts.ts';
+import { FULL_PACE, isFullPace, type Pace } from '../../model/pace.ts';
+import { withDefects } from '../defects.ts';
+import type { Frame } from '../experiment.ts';
+import { type CompleteRequest, previewRequestOf } from '../options/complete-request.ts';
+import { requirePossible } from '../scenario-preview.ts';
+import { withCluster } from './find.ts';
+
+const EMULATED = { intervalMs: 250, timeoutMs: 1000 };
+
+/** The same testbed, with what is true of its cluster now. A lab that this run has built has no defects. */
+export async function surveyed(
+  { note, journal, clock, folder, phase }: Frame,
+  testbed: Testbed,
+  provider: Provider,
+): Promise<Testbed> {
+  const { descriptor } = testbed;
+  const isNew = descriptor.runId === folder.id;
+  const [{ cluster: built, problem }, inspected] = await Promise.all([
+    knownCluster(testbed),
+    isNew ? undefined : phase('looking for hidden defects', () => withDefects(testbed, note)),
+  ]);
+  if (problem !== undefined) {
+    const instead = built.isPlanned ? 'its topology' : 'an earlier survey';
+    note(`cannot survey the cluster, so limits depend on ${instead}: ${problem}`);
+  }
+  if (built.isPlanned) return testbed;
+  const defects = inspected?.cluster.defects;
+  for (const { what } of defects ?? []) note(`hidden defect: ${what}`);
+  const cluster = { ...built, ...(defects && { defects }) };
+  journal.append({ type: 'cluster.surveyed', atMs: clock.now(), cluster });
+  testbed.close?.();
+  return provider.attach({ ...descriptor, topology: { ...descriptor.topology, cluster } });
+}
+
+/** @throws UsageError if a scenario restarts something that would not come back, and that is not allowed */
+export async function requireComingBack(testbed: Testbed, request: CompleteRequest): Promise<void> {
+  const { descriptor: clusterRecord } = testbed;
+  if (!clusterRecord.topology.cluster.defects?.some(({ shows }) => shows?.when === 'boot')) return;
+  await withCluster(testbed, (who) =>
+    requirePossible(request.scenarios, { ...previewRequestOf(request), clusterRecord, who }),
+  );
+}
+
+/** @returns the pace, unless it is the full one. Without an API, the first scenario says what is wrong. */
+export async function takeBaseline(
+  { journal, clock, note }: Frame,
+  testbed: Testbed,
+  request: CompleteRequest,
+): Promise<Pace | undefined> {
+  const { topology } = testbed.descriptor;
+  const time = timerOn(testbed.observer, `${endpointUrl(topology)}${releaseOf(topology).readyPath}`);
+  const { slowness } = topology;
+  // An emulated machine answers its baseline far better than it does while programs start.
+  const wanted = {
+    intervalMs: request.intervalMs ?? (slowness && slowness * EMULATED.intervalMs),
+    timeoutMs: request.timeoutMs ?? (slowness && slowness * EMULATED.timeoutMs),
+  };
+  const { intervalMs = FULL_PACE.intervalMs, timeoutMs = FULL_PACE.timeoutMs } = wanted;
+  const found = await findPace(time, wanted, testbed.cpuSeconds && availableParallelism());
+  if (!found && isFullPace({ intervalMs, timeoutMs })) return undefined;
+  const pace = { intervalMs, timeoutMs, roundTripMs: 0, usualMs: 0, ...found, slowness };
+  journal.append({ type: 'baseline', atMs: clock.now(), pace });
+  const series = [...selectProbes({ topology }), ...request.ownProbes].map((one) => atPace(one, pace));
+  baselineLines(series, pace).forEach(note);
+  return isFullPace(pace) ? undefined : pace;
+}
