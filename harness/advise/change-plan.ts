@@ -11,7 +11,7 @@ import {
   withChanges,
 } from '../model/topology/settings.ts';
 import { speaksWith, type TrackScript, type VrrpInstance } from '../model/vrrp.ts';
-import type { ChangeTried } from '../record/design-change.ts';
+import type { DesignChange } from '../record/design-change.ts';
 import { chosenScenarios } from '../run/options/complete-request.ts';
 import { designOfCluster, predictGain } from './predict.ts';
 
@@ -22,7 +22,7 @@ export interface ChangePlan {
   /** What to mind. */
   readonly advice: readonly string[];
   /** The longest outages that the design allows, without and with the change. */
-  readonly predicted: ChangeTried['predicted'];
+  readonly predicted: DesignChange['predicted'];
 }
 
 interface HostChange {

@@ -19,7 +19,7 @@ import {
 } from '../model/topology/settings.ts';
 import type { Plan } from '../model/topology/topology.ts';
 import { electMaster } from '../model/vrrp.ts';
-import type { ChangeTried } from '../record/design-change.ts';
+import type { DesignChange } from '../record/design-change.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { locateFaults } from '../run/scenario-preview.ts';
 import { findTestbeds, pickCluster, withCluster, withTestbed } from '../run/testbeds/find.ts';
@@ -68,7 +68,7 @@ export async function predictGain(
   now: Design,
   then: Design,
   scenarios: readonly string[],
-): Promise<ChangeTried['predicted']> {
+): Promise<DesignChange['predicted']> {
   const options = { scenarios, capabilities: COMPARED };
   const [before, after] = await Promise.all([
     predictScenarios(now, options),

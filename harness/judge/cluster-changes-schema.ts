@@ -16,7 +16,7 @@ const clusterChange = z
   })
   .readonly();
 
-export const watchResult = {
+export const clusterChangesResult = {
   watched: z.literal(true).optional().describe('holdfast only measured while others changed the cluster'),
   command: z
     .object({

@@ -22,7 +22,7 @@ const outage = z
   })
   .readonly();
 
-export const changeResult = z
+export const designChangeResult = z
   .object({
     settings: z.array(z.string()).readonly().describe('such as keepalived.advertInterval=500ms'),
     before: z.string().describe('ID of the run without the change'),
@@ -35,5 +35,5 @@ export const changeResult = z
   .optional()
   .describe('what a change of the design gained; absent unless the run tried one');
 
-export type ChangeResult = NonNullable<z.infer<typeof changeResult>>;
-export type ChangedOutage = ChangeResult['outages'][number];
+export type DesignChangeResult = NonNullable<z.infer<typeof designChangeResult>>;
+export type ChangedOutage = DesignChangeResult['outages'][number];

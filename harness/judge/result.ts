@@ -6,8 +6,8 @@ import type { Evidence } from '../record/events.ts';
 import { EXIT_CODES, type ExitCode } from '../util/errors.ts';
 import { workloadResults } from './bystanders/schema.ts';
 import { failureCauses, scenarioCauses } from './causes/schema.ts';
-import { watchResult } from './cluster-changes-schema.ts';
-import { changeResult } from './design-change-schema.ts';
+import { clusterChangesResult } from './cluster-changes-schema.ts';
+import { designChangeResult } from './design-change-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { betterOrders } from './order-schema.ts';
@@ -185,7 +185,7 @@ const scenarioResultSchema = object({
     .optional()
     .describe('retried: a later attempt counts towards the verdict of the run, this one does not'),
   unavailable: z.string().optional().describe('why the scenario is not available on this cluster'),
-  ...watchResult,
+  ...clusterChangesResult,
   ...workloadResults,
   hypothesis: z.string(),
   verdict,
@@ -285,7 +285,7 @@ export const runResultSchema = object({
     .describe('what the design promises for single losses, whether or not they were tried'),
   unknown: list(z.string()).optional().describe('what holdfast could not read, and where it looked'),
   ...failureCauses,
-  change: changeResult,
+  change: designChangeResult,
   scenarios: list(scenarioResultSchema),
   noise: noiseSummarySchema,
 });

@@ -10,7 +10,7 @@ export interface OutageRange {
   readonly upperMs?: number | undefined;
 }
 
-export interface ChangeTried {
+export interface DesignChange {
   /** "keepalived.advertInterval=500ms" */
   readonly settings: readonly string[];
   /** ID of the run without the change. */

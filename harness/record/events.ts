@@ -9,7 +9,7 @@ import type {
 import type { Answer } from '../model/inspection.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
 import type { ClockOrigin } from '../util/clock.ts';
-import type { ChangeTried } from './design-change.ts';
+import type { DesignChange } from './design-change.ts';
 import type { LogsCollected } from './logs.ts';
 import type { Observation } from './observations.ts';
 
@@ -38,7 +38,7 @@ export interface RunStarted {
   /** Set by --shard. */
   readonly shard?: ShardOfRun;
   /** Set by --change, for the run with the change. */
-  readonly change?: ChangeTried;
+  readonly change?: DesignChange;
 }
 
 /** One of several parts of a run, from 1. */

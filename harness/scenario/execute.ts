@@ -264,8 +264,8 @@ async function seeTheEnd(
   const hosts = await awaitSteady(options, cluster, 'after');
   const patienceMs = patienceWithWorkloads(options);
   await letTimePass(Math.max(patienceMs === undefined ? 0 : HARM_SHOWS_MS, untilMs - clock.now()), signal);
-  const watched = { live: measuring.live, topology: cluster.topology, signal };
-  if (!isFaultless(definition)) await outlastPendingPods(watched, healedMs, () => clock.now());
+  const observed = { live: measuring.live, topology: cluster.topology, signal };
+  if (!isFaultless(definition)) await outlastPendingPods(observed, healedMs, () => clock.now());
   await outlastFailures(measuring.live, signal, patienceMs);
   return hosts;
 }
@@ -281,7 +281,7 @@ function stageOf(
   const random = seededRandom(seedFor(seed, `${name} ${iteration}`));
   const hosts = (target: Targets): Promise<readonly string[]> => resolveTargets({ cluster, random }, target);
   const limitMs = faultLimitMs(options);
-  const watched = { live, signal, topology: cluster.topology };
+  const observed = { live, signal, topology: cluster.topology };
   return {
     cluster,
     signal,
@@ -298,11 +298,11 @@ function stageOf(
         ...step,
         // Like a fault, a step lasts until clients are served again: an apiserver tells its version before it is ready.
         finish: () =>
-          finish().then((evidence) => outlastOutage(watched, () => clock.now()).then(() => evidence)),
+          finish().then((evidence) => outlastOutage(observed, () => clock.now()).then(() => evidence)),
       }),
     observe: (durationMs) => letTimePass(durationMs, signal),
     vipLeaves: async (formerHolders, timeoutMs) => {
-      const missing = await awaitVipMove(watched, formerHolders, timeoutMs);
+      const missing = await awaitVipMove(observed, formerHolders, timeoutMs);
       if (missing !== undefined) recorder.append({ type: 'note', atMs: clock.now(), text: missing });
     },
     steadyAgain: async (timeoutMs = STEADY_AGAIN_MS) => {

@@ -24,7 +24,7 @@ const SPREADING = { fromLimitMs: 10_000, calmMs: 3_000 };
 const TAIL_MAX_MS = 10_000;
 const LOOK_MS = 50;
 
-interface Watched<Known extends keyof LiveState> {
+interface Observed<Known extends keyof LiveState> {
   readonly live: Pick<LiveState, Known>;
   readonly topology: Description;
   readonly signal: AbortSignal;
@@ -36,7 +36,7 @@ interface Watched<Known extends keyof LiveState> {
  * @param now the time of the run
  */
 export async function outlastOutage(
-  { live, topology, signal }: Watched<'clientFailedMs' | 'faults' | 'instances'>,
+  { live, topology, signal }: Observed<'clientFailedMs' | 'faults' | 'instances'>,
   now: () => number,
 ): Promise<void> {
   const faults = [...live.faults.values()].filter(({ injectedMs }) => injectedMs !== undefined);
@@ -71,7 +71,7 @@ export async function outlastFailures(live: LiveState, signal: AbortSignal, atLe
  * pod fails only after its timeout, so `outlastFailures` does not see it.
  */
 export async function outlastPendingPods(
-  { live, topology, signal }: Watched<'newPods' | 'series' | 'healingMs'>,
+  { live, topology, signal }: Observed<'newPods' | 'series' | 'healingMs'>,
   healedMs: number,
   now: () => number,
 ): Promise<void> {
@@ -91,7 +91,7 @@ export async function outlastPendingPods(
  * @returns what is missing after that time, if anything
  */
 export async function awaitVipMove(
-  { live, topology, signal }: Watched<'vipHolders'>,
+  { live, topology, signal }: Observed<'vipHolders'>,
   formerHolders: readonly string[],
   timeoutMs: number,
 ): Promise<string | undefined> {

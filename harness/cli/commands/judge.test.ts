@@ -16,7 +16,7 @@ import { parseRun } from '../../../fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../judge/result.ts';
 import { judgeRun } from '../../judge/results/judge.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { changesBetween } from '../views/judge-differences.ts';
+import { differencesBetween } from '../views/judge-differences.ts';
 import { defineCommand } from './judge.ts';
 
 const ID = '20260131-062720-9f3a';
@@ -43,13 +43,13 @@ describe('changes between two results', () => {
   const [first] = checks;
 
   it('the same journal and checks give no changes', () => {
-    expect(changesBetween(good, judged(goodRun()))).toEqual([]);
+    expect(differencesBetween(good, judged(goodRun()))).toEqual([]);
   });
 
   it('changed verdicts of the run and of checks are listed', () => {
     const failed = checks.map((check) => (check === first ? { ...check, verdict: 'fail' as const } : check));
     const before = { ...withScenario({ verdict: 'fail', checks: failed }), verdict: 'fail' as const };
-    const changes = changesBetween(before, good);
+    const changes = differencesBetween(before, good);
     expect(changes.map(({ scenario: of, what }) => [of, what])).toEqual([
       [undefined, 'verdict'],
       [SCENARIO, 'verdict'],
@@ -66,14 +66,14 @@ describe('changes between two results', () => {
       limit: 'reworded',
       explanation: 'Reworded.',
     }));
-    expect(changesBetween(withScenario({ checks: reworded }), good)).toEqual([]);
+    expect(differencesBetween(withScenario({ checks: reworded }), good)).toEqual([]);
   });
 
   it('new checks have no before, and removed checks have no after', () => {
     const fewer = withScenario({ checks: checks.slice(1) });
-    expect(changesBetween(fewer, good)).toMatchObject([{ what: `check ${first?.name}` }]);
-    expect(changesBetween(fewer, good)[0]).not.toHaveProperty('before');
-    expect(changesBetween(good, fewer)[0]).not.toHaveProperty('after');
+    expect(differencesBetween(fewer, good)).toMatchObject([{ what: `check ${first?.name}` }]);
+    expect(differencesBetween(fewer, good)[0]).not.toHaveProperty('before');
+    expect(differencesBetween(good, fewer)[0]).not.toHaveProperty('after');
   });
 
   it('former names of checks are not changes', () => {
@@ -88,7 +88,7 @@ describe('changes between two results', () => {
       limit: '',
       explanation: '',
     } as const;
-    expect(changesBetween(withScenario({ checks: [...renamed, merged] }), good)).toEqual([]);
+    expect(differencesBetween(withScenario({ checks: [...renamed, merged] }), good)).toEqual([]);
   });
 
   it('bounds that differ by at least one millisecond are listed', () => {
@@ -96,8 +96,8 @@ describe('changes between two results', () => {
       withScenario({
         outages: scenario?.outages.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + byMs })) ?? [],
       });
-    expect(changesBetween(longerBy(1), good).map(({ what }) => what)).toContain('outages of api-vip-new');
-    expect(changesBetween(longerBy(0.01), good)).toEqual([]);
+    expect(differencesBetween(longerBy(1), good).map(({ what }) => what)).toContain('outages of api-vip-new');
+    expect(differencesBetween(longerBy(0.01), good)).toEqual([]);
   });
 
   it('changes of VIP holder, availability and overrun term are listed', () => {
@@ -106,7 +106,7 @@ describe('changes between two results', () => {
       probes: scenario?.probes.map((probe) => ({ ...probe, available: { lower: 0.5, upper: 0.6 } })) ?? [],
       decomposition: { terms: [], overrun: 'gratuitous ARP on the wire' },
     });
-    const changed = changesBetween(before, good).map(({ what }) => what);
+    const changed = differencesBetween(before, good).map(({ what }) => what);
     expect(changed).toEqual(
       expect.arrayContaining([
         'VIP moves',
@@ -120,8 +120,12 @@ describe('changes between two results', () => {
 
   it('a scenario that is in only one of the results is listed', () => {
     const none = { ...good, scenarios: [] };
-    expect(changesBetween(none, good)).toContainEqual({ scenario: SCENARIO, what: 'verdict', after: 'pass' });
-    expect(changesBetween(good, none)).toContainEqual({
+    expect(differencesBetween(none, good)).toContainEqual({
+      scenario: SCENARIO,
+      what: 'verdict',
+      after: 'pass',
+    });
+    expect(differencesBetween(good, none)).toContainEqual({
       scenario: SCENARIO,
       what: 'verdict',
       before: 'pass',

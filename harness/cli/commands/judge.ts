@@ -10,7 +10,7 @@ import { reportOfJournal, writeReports } from '../../report/reports.ts';
 import { count } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { type OutputFormat, print } from '../terminal/outputs.ts';
-import { type Change, changesBetween, numbered } from '../views/judge-differences.ts';
+import { type Difference, differencesBetween, numbered } from '../views/judge-differences.ts';
 import { findRunFolder } from './report.ts';
 
 export interface Rejudged {
@@ -18,7 +18,7 @@ export interface Rejudged {
   /** The previous result.json, or the reason why it is missing. */
   readonly before: RunResultFile | { readonly missing: string };
   /** Empty if there is no previous result. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly Difference[];
 }
 
 interface JudgeOptions {
@@ -63,7 +63,7 @@ Examples:
 export function judgeAgain(folder: string): Rejudged {
   const report = reportOfJournal(join(folder, 'journal.jsonl'));
   const before = readResult(join(folder, 'result.json'));
-  const changes = 'missing' in before ? [] : changesBetween(before, report.result);
+  const changes = 'missing' in before ? [] : differencesBetween(before, report.result);
   return { report, before, changes };
 }
 
@@ -116,7 +116,7 @@ function verdicts({ scenarios }: RunResultFile): string[] {
   ]);
 }
 
-function comparison(changes: readonly Change[]): string[] {
+function comparison(changes: readonly Difference[]): string[] {
   if (changes.length === 0) return ['no changes'];
   const scenarios = [...new Set(changes.map(({ scenario }) => scenario))];
   return [
@@ -128,7 +128,7 @@ function comparison(changes: readonly Change[]): string[] {
   ];
 }
 
-function sentence({ what, before, after }: Change): string {
+function sentence({ what, before, after }: Difference): string {
   if (before === undefined) return `new: ${what}: ${after ?? ''}`;
   if (after === undefined) return `removed: ${what} (was ${before})`;
   return `${what}: ${before} → ${after}`;

@@ -16,7 +16,7 @@ import { type OutputFormat, print } from '../terminal/outputs.ts';
 const HELP = `
 A value counts as worse if an exact rank test finds the difference significant (95 % confidence) and it exceeds both 200 ms and
 20 %. Comparing one run takes at least 19 earlier runs; comparing three (--newest 3) takes 3. With fewer runs, values are not compared.
-A design that promises less than in the run before is worse at once, for example after a timer of keepalived was raised.
+A design that promises less than in the run before is worse immediately, for example after a timer of keepalived was raised.
 
 Only runs with the same topology, Kubernetes version and provider are compared. The command also updates index.html in the
 reports directory.

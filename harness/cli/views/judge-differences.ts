@@ -4,7 +4,7 @@ import type { RunResultFile, ScenarioResult } from '../../judge/result.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { bounds, measure, ms, percent } from '../../util/text.ts';
 
-export interface Change {
+export interface Difference {
   /** "power-off-vip-holder #1"; undefined for the whole run. */
   readonly scenario?: string;
   /** The changed value: "verdict", "check enough-samples", "outages of api-vip-new" … */
@@ -18,7 +18,7 @@ export interface Change {
 interface Value {
   readonly what: string;
   readonly text: string;
-  /** Compared instead of the text, if another wording is not a change. */
+  /** Compared instead of the text, if another wording is not a difference. */
   readonly key: string;
 }
 
@@ -27,22 +27,22 @@ function value(what: string, text: string, key = text): Value {
 }
 
 /** In the order of the new result, followed by removed values. */
-export function changesBetween(before: RunResultFile, after: RunResultFile): Change[] {
+export function differencesBetween(before: RunResultFile, after: RunResultFile): Difference[] {
   const byScenario = ({ scenarios }: RunResultFile): Map<string, Value[]> =>
     new Map(scenarios.map((one) => [numbered(one), scenarioValues(one)]));
   const [old, now] = [byScenario(before), byScenario(after)];
   return [
     ...differences(runValues(before), runValues(after)),
     ...[...new Set([...now.keys(), ...old.keys()])].flatMap((scenario) =>
-      differences(old.get(scenario) ?? [], now.get(scenario) ?? []).map((change) => ({
+      differences(old.get(scenario) ?? [], now.get(scenario) ?? []).map((difference) => ({
         scenario,
-        ...change,
+        ...difference,
       })),
     ),
   ];
 }
 
-function differences(before: readonly Value[], after: readonly Value[]): Change[] {
+function differences(before: readonly Value[], after: readonly Value[]): Difference[] {
   return [...new Set([...after, ...before].map(({ what }) => what))].flatMap((what) => {
     const was = before.find((one) => one.what === what);
     const is = after.find((one) => one.what === what);

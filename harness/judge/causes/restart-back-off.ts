@@ -66,7 +66,8 @@ function backOffs({ logs }: ScenarioRecord): BackOff[] {
 /** Whether no host had the VIP, because each was disturbed or did not restart kube-vip. */
 function isVipOrphaned(record: ScenarioRecord, backOff: BackOff, all: readonly BackOff[]): boolean {
   const orphaned = certainVipTimelineOf(record).stretches.filter(
-    (stretch) => stretch.holders.length === 0 && stretch.unwatched.length === 0 && overlap(stretch, backOff),
+    (stretch) =>
+      stretch.holders.length === 0 && stretch.unmonitored.length === 0 && overlap(stretch, backOff),
   );
   return orphaned.some((stretch) => {
     const waiting = all.filter((one) => one.program === 'kube-vip' && overlap(one, stretch));

@@ -30,14 +30,14 @@ export const oneHolderAfterwards = {
   },
 } as const satisfies Check;
 
-function judgeEnd(record: ScenarioRecord, { fromMs, holders, unwatched }: VipStretch): Judgement {
+function judgeEnd(record: ScenarioRecord, { fromMs, holders, unmonitored }: VipStretch): Judgement {
   if (!record.finished) return inconclusive('The record ends before the scenario does.');
   const isAwaited = eventsOfType(record.events, 'steady').some(({ when }) => when === 'after');
   if (record.finished.error !== undefined && !isAwaited)
     return inconclusive('The scenario stopped before the cluster had time to recover.');
   if (holders.length >= 2) return fail(`${holders.join(' and ')} hold the VIP at the same time.`);
-  if (unwatched.length > 0) {
-    return inconclusive(`The VIP was not watched on ${unwatched.join(' and ')} at the end.`);
+  if (unmonitored.length > 0) {
+    return inconclusive(`The VIP was not watched on ${unmonitored.join(' and ')} at the end.`);
   }
   const [holder] = holders;
   if (holder === undefined) return fail('No host holds the VIP at the end.');

@@ -150,8 +150,8 @@ function judgeNoTakeover(
   const lowerMs = Math.max(0, (healed?.atMs ?? recordEndMs(record)) - injected.toMs);
   const measured = { lowerMs, unit: 'ms' };
   const isBlind = vipTimelineOf(record).stretches.some(
-    ({ fromMs, toMs, unwatched }) =>
-      toMs > injected.toMs && fromMs < untilMs && takers.some((host) => unwatched.includes(host)),
+    ({ fromMs, toMs, unmonitored }) =>
+      toMs > injected.toMs && fromMs < untilMs && takers.some((host) => unmonitored.includes(host)),
   );
   if (!isBlind && lowerMs > budget.totalMs) {
     return {

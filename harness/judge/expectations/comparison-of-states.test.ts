@@ -31,7 +31,7 @@ describe('leases', () => {
       verdict: 'fail',
       text: expect.stringContaining('The lease kube-controller-manager was not renewed') as string,
     });
-    const unwatched = recordOf(
+    const unmonitored = recordOf(
       goodRun().filter(
         (event) =>
           (event.type !== 'lease' && event.type !== 'cluster.watch') ||
@@ -39,7 +39,7 @@ describe('leases', () => {
           (event.type === 'cluster.watch' && event.change === 'closed'),
       ),
     );
-    expect(compareScheduling(unwatched, predictionOf(renewed), { ...SPAN, untilMs: 99_000 }).verdict).toBe(
+    expect(compareScheduling(unmonitored, predictionOf(renewed), { ...SPAN, untilMs: 99_000 }).verdict).toBe(
       'inconclusive',
     );
   });

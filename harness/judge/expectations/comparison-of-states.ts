@@ -36,12 +36,12 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
   if (wholeMs === 0) {
     return { verdict: undefined, text: `the fault was healed before ${capability} was due to settle` };
   }
-  const broken = ({ holders, unwatched }: VipStretch): boolean =>
-    capability === 'vip' ? holders.length === 0 && unwatched.length === 0 : holders.length > 1;
+  const broken = ({ holders, unmonitored }: VipStretch): boolean =>
+    capability === 'vip' ? holders.length === 0 && unmonitored.length === 0 : holders.length > 1;
   const brokenMs = totalMs(stretches.filter(broken));
   const longest = stretches.filter(broken).toSorted((one, other) => lengthMs(other) - lengthMs(one))[0];
   const perhapsBrokenMs = Math.max(brokenMs, totalMs(atMost.filter(broken)));
-  const blindMs = totalMs(stretches.filter(({ unwatched }) => unwatched.length > 0));
+  const blindMs = totalMs(stretches.filter(({ unmonitored }) => unmonitored.length > 0));
   const state = capability === 'vip' ? 'No host held the VIP' : 'Two hosts held the VIP';
   if (works && brokenMs > TAKEOVER_ALLOWANCE_MS) {
     const moment = longest && { fromMs: longest.fromMs, toMs: longest.toMs };

@@ -166,17 +166,17 @@ function addressTerm(view: FailureView, departure: Departure, taker: string, due
     const toMs = added.atMs + (added.uncertaintyMs ?? 0);
     return { name, moment: { fromMs, toMs }, detail: 'found when the watch restarted', dueMs };
   }
-  const watchedMs = watchedWithoutMs(view, taker);
-  if (watchedMs === undefined) return notSeen(name, `${taker} was not watched`);
-  return { name, moment: { fromMs: watchedMs }, detail: 'not during the fault', dueMs };
+  const monitoredMs = monitoredWithoutMs(view, taker);
+  if (monitoredMs === undefined) return notSeen(name, `${taker} was not watched`);
+  return { name, moment: { fromMs: monitoredMs }, detail: 'not during the fault', dueMs };
 }
 
-/** Until when a host certainly did not hold the VIP; undefined when it was not watched after the fault. */
-function watchedWithoutMs({ record, injection, untilMs }: FailureView, host: string): number | undefined {
+/** Until when a host certainly did not hold the VIP; undefined when it was not monitored after the fault. */
+function monitoredWithoutMs({ record, injection, untilMs }: FailureView, host: string): number | undefined {
   const events = [...eventsOfType(record.events, 'vip.address'), ...eventsOfType(record.events, 'power')];
   const { stretches } = vipTimeline(events, mastersOf(record), untilMs);
-  const watched = stretches.findLast(({ unwatched }) => !unwatched.includes(host));
-  return watched && watched.toMs > injection.toMs ? watched.toMs : undefined;
+  const last = stretches.findLast(({ unmonitored }) => !unmonitored.includes(host));
+  return last && last.toMs > injection.toMs ? last.toMs : undefined;
 }
 
 function gratuitousArpTerm(view: FailureView, taker: string): Term {

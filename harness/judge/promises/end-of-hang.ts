@@ -21,7 +21,7 @@ export function lostUntilMs({ record, phase, prediction }: Subject): number {
   return Math.min(phase.untilMs, ...earlyMs.filter(mayWorkAfter));
 }
 
-/** Infinity if the fault paused nothing that was replaced. If the cluster did not report when, it may have been at once. */
+/** Infinity if the fault paused nothing that was replaced. If the cluster did not report when, it may have been immediately. */
 function hangsUntilMs({ events }: ScenarioRecord, { effect, beganMs }: InjectedFault): number {
   const vitals = eventsOfType(events, 'vitals');
   const endsMs = (effect?.processesDown ?? [])

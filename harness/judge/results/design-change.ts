@@ -1,8 +1,8 @@
 // Compares the outages of a run with those of the run before a change of the design.
-import type { ChangeTried, OutageRange } from '../../record/design-change.ts';
+import type { DesignChange, OutageRange } from '../../record/design-change.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import type { ChangedOutage, ChangeResult } from '../design-change-schema.ts';
+import type { ChangedOutage, DesignChangeResult } from '../design-change-schema.ts';
 import { counts, type ScenarioResult } from '../result.ts';
 
 type Capability = ChangedOutage['capability'];
@@ -43,10 +43,10 @@ function longestOutage(result: ScenarioResult, capability: Capability): Length |
   return longest ?? { lowerMs: 0, upperMs: 0 };
 }
 
-export function changeResult(
-  { settings, before, outages, predicted }: ChangeTried,
+export function designChangeResult(
+  { settings, before, outages, predicted }: DesignChange,
   scenarios: readonly ScenarioResult[],
-): ChangeResult {
+): DesignChangeResult {
   const after = outageRanges(scenarios);
   const names = [...new Set([...outages, ...after].map(({ scenario }) => scenario))];
   const rangeIn = (

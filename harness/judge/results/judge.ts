@@ -29,7 +29,7 @@ import { betterOrders } from './better-order.ts';
 import { compareFingerprints } from './cleanliness.ts';
 import { changesOf } from './cluster-changes.ts';
 import { conditionsOf } from './conditions.ts';
-import { changeResult } from './design-change.ts';
+import { designChangeResult } from './design-change.ts';
 import { designResult } from './design.ts';
 import { findingsOf } from './findings.ts';
 import { loadResult } from './load.ts';
@@ -193,7 +193,7 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
     design: eventsOfType(events, 'scenario.started').some(({ changedByOthers }) => changedByOthers)
       ? undefined
       : designResult(run.topology, latestInstances(events)),
-    ...(run.change && { change: changeResult(run.change, scenarios) }),
+    ...(run.change && { change: designChangeResult(run.change, scenarios) }),
     scenarios,
     noise: summarizeNoise(events),
   };

@@ -18,7 +18,7 @@ export interface ArpStretch extends Span {
 }
 
 export interface ArpTimeline {
-  /** Excludes times in which the entry or all holders were unwatched. */
+  /** Excludes times in which the entry or all holders were unmonitored. */
   readonly stretches: readonly ArpStretch[];
   /** Time in which the entry was certainly stale. */
   readonly staleMs: number;
@@ -65,13 +65,13 @@ export function arpTimeline(
 
 function judged(
   { linkAddress, host }: ArpEntry,
-  { holders, unwatched }: VipStretch,
+  { holders, unmonitored }: VipStretch,
   doubted: ReadonlySet<string>,
 ): Pick<ArpStretch, 'state' | 'host' | 'isHeldElsewhere'> {
   if (linkAddress === undefined) return { state: 'unresolved', isHeldElsewhere: false };
   const isHeldElsewhere = holders.some((name) => name !== host && !doubted.has(name));
   const isHolder = host !== undefined && holders.includes(host);
-  if (host === undefined || unwatched.includes(host) || (isHolder && doubted.has(host))) {
+  if (host === undefined || unmonitored.includes(host) || (isHolder && doubted.has(host))) {
     return { host, state: 'unsure', isHeldElsewhere };
   }
   return { host, state: isHolder ? 'fresh' : 'stale', isHeldElsewhere };

@@ -151,15 +151,15 @@ export function availabilityBounds(
   const times = samples.map(({ atMs }) => atMs);
   const firstMs = times.reduce((least, atMs) => Math.min(least, atMs), Infinity);
   const lastMs = times.reduce((most, atMs) => Math.max(most, atMs), -Infinity);
-  const watchedMs = lastMs - firstMs - unmeasuredMs;
-  if (!(watchedMs > 0)) return undefined;
+  const measuredMs = lastMs - firstMs - unmeasuredMs;
+  if (!(measuredMs > 0)) return undefined;
   const gaps = gapsOf(samples);
   const certainlyDownMs = gaps.reduce((sum, { lowerMs }) => sum + lowerMs, 0);
   const possiblyDownMs = gaps.reduce(
     (sum, { lastGoodMs = firstMs, endMs = lastMs }) => sum + endMs - lastGoodMs,
     0,
   );
-  return { lower: Math.max(0, 1 - possiblyDownMs / watchedMs), upper: 1 - certainlyDownMs / watchedMs };
+  return { lower: Math.max(0, 1 - possiblyDownMs / measuredMs), upper: 1 - certainlyDownMs / measuredMs };
 }
 
 /** By how long it lasted at least. */

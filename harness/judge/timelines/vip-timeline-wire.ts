@@ -39,14 +39,14 @@ export function advertisers(
   const adverts = inOrder(events.filter((event) => event.type === 'vrrp.advert'));
   // The start and end of the capture are timestamped by holdfast's clock.
   const offMs = adverts.reduce((most, { uncertaintyMs = 0 }) => Math.max(most, uncertaintyMs), 0);
-  const watched = captured.map(({ fromMs, toMs }) => ({ fromMs: fromMs - offMs, toMs: toMs + offMs }));
+  const monitored = captured.map(({ fromMs, toMs }) => ({ fromMs: fromMs - offMs, toMs: toMs + offMs }));
   const senderOf = ({ host, source }: VrrpAdvert): string => host ?? source;
   const bySender = groupedBy(adverts, (advert) => `${advert.virtualRouterId} ${senderOf(advert)}`);
   const senders = [...bySender.values()].flatMap((own): Advertiser[] => {
     const last = own.at(-1);
     if (!last) return [];
     const { virtualRouterId, atMs: lastMs } = last;
-    const reigns = reignsOf(own, watched);
+    const reigns = reignsOf(own, monitored);
     return [{ sender: senderOf(last), virtualRouterId, adverts: own.length, lastMs, reigns }];
   });
   return { advertisers: senders, captured, dual: overlaps(senders) };

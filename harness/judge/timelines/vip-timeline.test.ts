@@ -10,7 +10,7 @@ describe('the VIP holder', () => {
   test('is known from the first snapshots, which do not count as moves', () => {
     const timeline = vipTimeline(snapshots, HOSTS, 1000);
     expect(timeline).toMatchObject({ moves: [], noHolderMs: 0, dualHolderMs: 0 });
-    expect(vipAt(timeline, 500)).toMatchObject({ holders: ['one'], unwatched: [] });
+    expect(vipAt(timeline, 500)).toMatchObject({ holders: ['one'], unmonitored: [] });
   });
 
   test('changes when another host takes over after a power cut, with no holder in between', () => {
@@ -42,27 +42,30 @@ describe('the VIP holder', () => {
     ]);
   });
 
-  test('may be an unwatched host, so this time does not count as time without a holder', () => {
+  test('may be an unmonitored host, so this time does not count as time without a holder', () => {
     const timeline = vipTimeline([...snapshots, lost(200, 'one')], HOSTS, 1000);
     expect(timeline.noHolderMs).toBe(0);
-    expect(vipAt(timeline, 900)).toMatchObject({ holders: [], unwatched: ['one'] });
+    expect(vipAt(timeline, 900)).toMatchObject({ holders: [], unmonitored: ['one'] });
   });
 
   test('may be a rebooted host until that host is watched again', () => {
     const events = [...snapshots, power(100, 'one', 'off'), added(200, 'two'), power(300, 'one', 'on')];
-    expect(vipAt(vipTimeline(events, HOSTS, 1000), 1000)?.unwatched).toEqual(['one']);
+    expect(vipAt(vipTimeline(events, HOSTS, 1000), 1000)?.unmonitored).toEqual(['one']);
     const watched = [...events, snapshot(400, 'one', false)];
-    expect(vipAt(vipTimeline(watched, HOSTS, 1000), 1000)).toMatchObject({ holders: ['two'], unwatched: [] });
+    expect(vipAt(vipTimeline(watched, HOSTS, 1000), 1000)).toMatchObject({
+      holders: ['two'],
+      unmonitored: [],
+    });
   });
 
   test('cannot be a host whose watch ended because of a power cut', () => {
     const events = [...snapshots, power(100, 'one', 'off'), lost(140, 'one')];
-    expect(vipAt(vipTimeline(events, HOSTS, 1000), 1000)?.unwatched).toEqual([]);
+    expect(vipAt(vipTimeline(events, HOSTS, 1000), 1000)?.unmonitored).toEqual([]);
   });
 
   test('may be any host that has not been watched yet', () => {
     expect(vipTimeline(snapshots.slice(0, 1), HOSTS, 10).stretches).toEqual([
-      { fromMs: 0, toMs: 10, holders: ['one'], unwatched: ['two', 'three'] },
+      { fromMs: 0, toMs: 10, holders: ['one'], unmonitored: ['two', 'three'] },
     ]);
     expect(vipTimeline([], HOSTS, 10)).toMatchObject({ stretches: [], moves: [] });
   });

@@ -9,14 +9,14 @@ export interface VipStretch extends Span {
   /** Hosts known to hold the VIP. */
   readonly holders: readonly string[];
   /** Running hosts without a watch: not started yet, lost, or just back from a power cut. */
-  readonly unwatched: readonly string[];
+  readonly unmonitored: readonly string[];
 }
 
 export interface VipTimeline {
   readonly stretches: readonly VipStretch[];
   /** Excludes the first holder of the record; `to` is undefined when no other host took over. */
   readonly moves: readonly VipMove[];
-  /** Time in which certainly no host held it, so times with unwatched hosts do not count. */
+  /** Time in which certainly no host held it, so times with unmonitored hosts do not count. */
   readonly noHolderMs: number;
   /** Time in which two or more hosts were known to hold it. */
   readonly dualHolderMs: number;
@@ -35,7 +35,7 @@ export function vipTimeline(
   const stretches: VipStretch[] = [];
   const moves = new MoveLog();
   const holders = new Set<string>();
-  const unwatched = new Set(hosts);
+  const unmonitored = new Set(hosts);
   const off = new Set<string>();
   const change = (set: Set<string>, host: string, isMember: boolean): unknown =>
     isMember ? set.add(host) : set.delete(host);
@@ -44,19 +44,19 @@ export function vipTimeline(
     const { host } = event;
     const before = new Set(holders);
     // A power cut removes the address; after the boot, only a new watch shows whether it is back.
-    const isWatched = event.type === 'vip.address' && event.source !== 'lost';
-    const isOff = event.type === 'power' ? event.state === 'off' : !isWatched && off.has(host);
+    const isMonitored = event.type === 'vip.address' && event.source !== 'lost';
+    const isOff = event.type === 'power' ? event.state === 'off' : !isMonitored && off.has(host);
     change(off, host, isOff);
-    change(unwatched, host, !isWatched && !isOff);
-    change(holders, host, isWatched && event.present);
+    change(unmonitored, host, !isMonitored && !isOff);
+    change(holders, host, isMonitored && event.present);
     moves.note(event, before, holders);
     const [fromMs, toMs] = [event.atMs, ordered[index + 1]?.atMs ?? endMs];
-    if (toMs > fromMs) stretches.push({ fromMs, toMs, holders: [...holders], unwatched: [...unwatched] });
+    if (toMs > fromMs) stretches.push({ fromMs, toMs, holders: [...holders], unmonitored: [...unmonitored] });
   }
   return {
     stretches,
     moves: moves.moves,
-    noHolderMs: totalMs(stretches.filter((one) => one.holders.length === 0 && one.unwatched.length === 0)),
+    noHolderMs: totalMs(stretches.filter((one) => one.holders.length === 0 && one.unmonitored.length === 0)),
     dualHolderMs: totalMs(stretches.filter((one) => one.holders.length >= 2)),
   };
 }

@@ -7,7 +7,7 @@ import { vipAt, vipTimeline, type VipTimeline, withHoldings } from './vip-timeli
 
 type Holdings = readonly (VipAddress | PowerChanged)[];
 
-/** The holders of the VIP. A host without power is known not to hold it, although it cannot be watched. */
+/** The holders of the VIP. A host without power is known not to hold it, although it cannot be monitored. */
 export const vipTimelineOf = timelineWith((events) => events);
 /** The same with the shortest possible holdings: overlaps are certain. */
 export const certainVipTimelineOf = timelineWith((events) => withHoldings(events, 'shortest'));
@@ -48,7 +48,7 @@ function offByMs(host: string, { fromMs, toMs }: FaultInjected, addresses: reado
   return lost?.atMs ?? toMs;
 }
 
-/** @returns undefined when the observer's ARP entry was never watched together with the holders */
+/** @returns undefined when the observer's ARP entry was never monitored together with the holders */
 export const arpTimelineOf = memoize(arpTimelineIn, ({ events }) => events.length);
 
 function arpTimelineIn(record: ScenarioRecord): ArpTimeline | undefined {

@@ -13,14 +13,14 @@ const APISERVER_LOGS = '/var/log/containers/*_kube-apiserver-*.log';
 const POD_REFUSED = `journalctl --unit kubelet --lines 300 --output short-unix --no-pager |
 grep -E '(pod infra container|CreatePodSandbox).*kube-apiserver-'`;
 
-interface Watched {
+interface Program {
   readonly name: string;
   /** Shell: prints a number that grows with each failure, or nothing. */
   readonly failures: string;
   readonly lastError: string;
 }
 
-const WATCHED: readonly Watched[] = [
+const PROGRAMS: readonly Program[] = [
   {
     name: 'kubelet',
     // Without credentials it has to fail.
@@ -52,7 +52,7 @@ export async function unlessCrashing<T>(
 ): Promise<T> {
   const ended = new AbortController();
   const either = AbortSignal.any([signal, ended.signal]);
-  const looks = WATCHED.map((watched) => crashMonitor(watched, host, either));
+  const looks = PROGRAMS.map((program) => crashMonitor(program, host, either));
   let timer: NodeJS.Timeout | undefined;
   const crashing = new Promise<never>((_, reject) => {
     // A host that does not answer is the problem of kubeadm's command.
@@ -70,20 +70,20 @@ export async function unlessCrashing<T>(
 }
 
 /** @returns a function that looks at the program, and throws once it has been crashing for too long */
-function crashMonitor(watched: Watched, host: Host, signal: AbortSignal): () => Promise<void> {
+function crashMonitor(program: Program, host: Host, signal: AbortSignal): () => Promise<void> {
   const print = async (script: string): Promise<string> =>
     (await host.run(['sh', '-c', script], { signal, timeoutMs: 10_000 })).stdout.trim();
   let failures = Infinity;
   let firstMs: number | undefined;
   return async () => {
-    const found = await print(watched.failures);
+    const found = await print(program.failures);
     if (found === '') return;
     const hasFailed = Number(found) > failures;
     failures = Number(found);
     if (!hasFailed) return;
     firstMs ??= performance.now();
     if (performance.now() - firstMs < CRASHES_FOR_MS) return;
-    const reason = (await print(watched.lastError)) || 'it gives no reason';
-    throw new HoldfastError(`${host.name}: ${watched.name} cannot start: ${reason}`);
+    const reason = (await print(program.lastError)) || 'it gives no reason';
+    throw new HoldfastError(`${host.name}: ${program.name} cannot start: ${reason}`);
   };
 }

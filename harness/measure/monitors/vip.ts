@@ -1,5 +1,5 @@
 // Watches which host holds the VIP, from the address events of the kernels of all control-plane nodes. A host that goes down is
-// recorded as lost and watched again, starting with a new snapshot, as soon as it answers.
+// recorded as lost and monitored again, starting with a new snapshot, as soon as it answers.
 import type { Host } from '../../hosts/host.ts';
 import { monitorCommand, type MonitorUpdate, MonitorView } from './monitor-view.ts';
 import { startStreamMonitor, type Monitor, type VipMonitorOptions, type MonitoredStream } from './stream.ts';
@@ -15,7 +15,7 @@ export function startVipMonitor(
   const { hosts, vip, journal, onReturn } = options;
   const lost = new Set<Host>();
   const argv = monitorCommand('address', '-o', '-4', 'address', 'show');
-  const watched = (host: Host): MonitoredStream => ({
+  const monitored = (host: Host): MonitoredStream => ({
     host,
     what: 'address monitor',
     argv,
@@ -43,7 +43,7 @@ export function startVipMonitor(
     },
   });
   const names = hosts.map(({ name }) => name).join(', ');
-  return startStreamMonitor(`first snapshot of the addresses of ${names}`, options, hosts.map(watched));
+  return startStreamMonitor(`first snapshot of the addresses of ${names}`, options, hosts.map(monitored));
 }
 
 type AddressChange = Pick<MonitorUpdate, 'epochMs' | 'source'> & { readonly present: boolean };

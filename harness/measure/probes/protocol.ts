@@ -105,7 +105,7 @@ export interface ClusterWatchConfig {
 }
 
 /**
- * One line of output: an event of the journal, or an answer to a mark. "marked" follows a mark at once, "settled" when all samples
+ * One line of output: an event of the journal, or an answer to a mark. "marked" follows a mark immediately, "settled" when all samples
  * that began before it have been written. The last event is `probes.stopped`.
  */
 export type ProberLine = (

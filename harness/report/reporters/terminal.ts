@@ -11,7 +11,7 @@ import {
   type Text,
   verdictMark,
 } from './sections/blocks.ts';
-import { changeSection } from './sections/design-change.ts';
+import { designChangeSection } from './sections/design-change.ts';
 import { sectionsOf } from './sections/run.ts';
 
 type Paint = (text: Text) => string;
@@ -58,7 +58,10 @@ export function renderTerminal(
     '',
     ...(isShort ? [] : blockLines([...shown, ...run], paint)),
     titleLine(headline, [verdictMark(verdict)], paint),
-    ...blockLines([paragraph(...about), ...(isShort ? [changeSection(report.result)] : summary)], paint),
+    ...blockLines(
+      [paragraph(...about), ...(isShort ? [designChangeSection(report.result)] : summary)],
+      paint,
+    ),
   ].join('\n');
 }
 

@@ -10,7 +10,7 @@ import { subjectsOf } from '../../measure/probes/selection.ts';
 import type { TestbedDescriptor } from '../../model/description.ts';
 import { describePlan, type Plan, planIn } from '../../model/topology/topology.ts';
 import { BYSTANDERS } from '../../record/capabilities.ts';
-import type { ChangeTried } from '../../record/design-change.ts';
+import type { DesignChange } from '../../record/design-change.ts';
 import type { ProbeDefinition, ShardOfRun } from '../../record/events.ts';
 import { rolesByDesign } from '../../scenario/by-design.ts';
 import { scenarioFile, scenarioName, scenarioNames, scenariosOf } from '../../scenario/files.ts';
@@ -49,7 +49,7 @@ export interface CompleteRequest extends Omit<RunRequest, 'topology' | 'load' | 
   /** Never use a lab that exists. Unlike with `fresh`, saved disks are used. */
   readonly isOnOwnLab?: boolean;
   /** The change of the design that the run tries. */
-  readonly change?: ChangeTried;
+  readonly change?: DesignChange;
   readonly command: string;
   /** Which scenarios were left out, and why. */
   readonly selection: readonly string[];

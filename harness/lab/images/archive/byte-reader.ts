@@ -43,7 +43,7 @@ function bufferOf({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
 }
 
 /** Calls `look` with each chunk before passing it on. */
-export async function* watched(source: Bytes, look: (chunk: Uint8Array) => void): AsyncGenerator<Uint8Array> {
+export async function* tapped(source: Bytes, look: (chunk: Uint8Array) => void): AsyncGenerator<Uint8Array> {
   for await (const chunk of source) {
     look(chunk);
     yield chunk;

@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Header } from 'tar-stream';
 import { asError } from '../../../util/errors.ts';
-import { type Bytes, watched } from './byte-reader.ts';
+import { type Bytes, tapped } from './byte-reader.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 import { BundleRefusal, COPY_AGAIN, inside, printable } from './refusal.ts';
 
@@ -30,7 +30,7 @@ export async function* tarEntries(
   const unpacker = extract();
   const guard = new Guard(where, limits);
   let tail = Buffer.alloc(0);
-  const chunks = watched(source, (chunk) => {
+  const chunks = tapped(source, (chunk) => {
     tail = Buffer.concat([tail, chunk.subarray(-TRAILER_BYTES)]).subarray(-TRAILER_BYTES);
   });
   const feeding = pipeline(chunks, unpacker as unknown as Writable);

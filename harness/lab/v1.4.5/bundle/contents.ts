@@ -6,7 +6,7 @@ import { join, posix, relative } from 'node:path';
 import { asError, UsageError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { nearestName } from '../../../util/suggest.ts';
-import { type Bytes, drain, watched } from '../../images/archive/byte-reader.ts';
+import { type Bytes, drain, tapped } from '../../images/archive/byte-reader.ts';
 import { unpacked } from '../../images/archive/decompress.ts';
 import { type ImageArchive, readImageArchive } from '../../images/archive/image-archive.ts';
 import { FOLDER_LIMITS } from '../../images/archive/limits.ts';
@@ -123,7 +123,7 @@ async function readFileOf(path: string, options: ReadBundleOptions, found: Found
   let bytesRead = 0;
   const startedAtMs = performance.now();
   progress.started(path);
-  const chunks = watched(
+  const chunks = tapped(
     createReadStream(onDisk, { highWaterMark: 256 * 1024, ...(signal && { signal }) }),
     (chunk) => {
       hash.update(chunk);

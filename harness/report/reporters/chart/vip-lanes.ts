@@ -28,16 +28,16 @@ export function vipLanes(record: ScenarioRecord, axis: Axis): Lane[] {
   ];
 }
 
-function holding({ fromMs: atMs, holders, unwatched }: VipStretch, host: string): StateChange {
-  if (unwatched.includes(host)) return { atMs, kind: 'unsure', label: `${host} was not watched` };
+function holding({ fromMs: atMs, holders, unmonitored }: VipStretch, host: string): StateChange {
+  if (unmonitored.includes(host)) return { atMs, kind: 'unsure', label: `${host} was not watched` };
   if (!holders.includes(host)) return { atMs };
   const others = holders.filter((other) => other !== host);
   if (others.length === 0) return { atMs, kind: 'good', label: `${host} holds the VIP` };
   return { atMs, kind: 'bad', label: `${host} and ${others.join(', ')} hold the VIP` };
 }
 
-function withoutHolder({ fromMs: atMs, holders, unwatched }: VipStretch): StateChange {
-  if (holders.length > 0 || unwatched.length > 0) return { atMs };
+function withoutHolder({ fromMs: atMs, holders, unmonitored }: VipStretch): StateChange {
+  if (holders.length > 0 || unmonitored.length > 0) return { atMs };
   return { atMs, kind: 'bad', label: 'no host holds the VIP' };
 }
 

@@ -8,7 +8,7 @@ import { cleanupFailureLines, firstSentence, nameOf, notStarted, reproduceComman
 import { survivalOf, untriedOf } from '../survival.ts';
 import { type Block, code, paragraph, section, type Text } from './blocks.ts';
 import { bystanderFacts } from './bystanders.ts';
-import { changeSection } from './design-change.ts';
+import { designChangeSection } from './design-change.ts';
 import { survivalLines } from './survival.ts';
 
 const SHOWN_MAX = 5;
@@ -19,7 +19,7 @@ export function briefOf(report: RunReport): readonly Block[] {
   const { result, scenarios, topology } = report;
   const untried = untriedOf(result.design ?? [], topology, scenarios).map(({ loss }) => loss);
   return [
-    changeSection(result),
+    designChangeSection(result),
     shortList(survivalLines(survivalOf(scenarios)), result.verdict === 'fail' ? FEW : SHOWN_MAX),
     paragraph(
       ...(untried.length > 0 ? [`Known weakness, not tried: no API after ${untried.join(' or ')}.`] : []),

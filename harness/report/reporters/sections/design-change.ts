@@ -12,7 +12,7 @@ const NAMES: Readonly<Record<ChangedOutage['capability'], string>> = {
 };
 
 /** Without content unless the run tried a change. */
-export function changeSection({ change, scenarios }: RunResultFile): Section {
+export function designChangeSection({ change, scenarios }: RunResultFile): Section {
   if (!change) return section('');
   const { settings, before, outages } = change;
   const times = Math.max(0, ...scenarios.map(({ iteration }) => iteration));

@@ -23,7 +23,7 @@ import {
 import { briefOf, howItEnded } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
 import { causesSection } from './causes.ts';
-import { changeSection } from './design-change.ts';
+import { designChangeSection } from './design-change.ts';
 import { findings, PROBE_NAMES } from './findings.ts';
 import { linkTo, mainFacts } from './scenario.ts';
 import { summaryOfMany } from './summary.ts';
@@ -44,7 +44,7 @@ export function openingOfFaults(report: RunReport, shared: readonly string[]): O
     headline: [headline(report), ...reservations(report)].join('; '),
     brief: briefOf(report),
     summary: [
-      changeSection(result),
+      designChangeSection(result),
       ...whatItSurvives(report),
       bystanderFacts(result.scenarios.filter(counts)),
       ...howItEnded(report),
