@@ -28,7 +28,7 @@ export { nodeGraceMs } from './model/facts.ts';
 export { leaderTakeoverMs } from './judge/expectations/timers.ts';
 export type { DeclaredFaults } from './scenario/declared-faults.ts';
 export { performSchedule, soakSchedule } from './scenario/soak.ts';
-export { WORKLOAD_FIRST } from './scenario/workload-probes.ts';
+export { WORKLOAD_FIRST } from './measure/probes/probe.ts';
 export { scenario } from './scenario/definition.ts';
 export { inWords, missingOf } from './measure/workload/logapi.ts';
 export * from './library.ts';

@@ -4,7 +4,6 @@ import { topologySchema } from '../model/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { nearestName } from '../util/suggest.ts';
-import { embeddedFiles } from './embedded-files.ts';
 import { isSectionKeyword, splitWords } from './haproxy/haproxy-syntax.ts';
 import { type K0sConfig, k0sConfigsIn } from './k0s-config.ts';
 import { type KubeVipManifest, kubeVipManifestsIn, type YamlFile } from './kube-vip/manifests.ts';
@@ -126,4 +125,21 @@ function topologyIn({ file, text, documents }: YamlFile): Plan {
   throw new UsageError(`${file} is neither a topology nor another file that holdfast knows`, {
     hint: `${JUDGED_FILES}; for a running cluster: holdfast lint --context <name>`,
   });
+}
+
+/**
+ * The files in a YAML file: keys of a ConfigMap, or path and content as in cloud-init and Ansible. Each has empty lines in front, so that
+ * its lines keep their numbers.
+ */
+function embeddedFiles(document: LocatedYaml, name: string): readonly string[] {
+  const visit = (value: unknown, path: readonly (string | number)[]): readonly string[] => {
+    if (Array.isArray(value)) return value.flatMap((one, index) => visit(one, [...path, index]));
+    if (!isMapping(value)) return [];
+    const key = String(value['path'] ?? value['dest']).endsWith(`/${name}`) ? 'content' : name;
+    const text = value[key];
+    if (typeof text === 'string' && text.includes('\n') && !value['encoding'])
+      return [`${'\n'.repeat(document.lineOf([...path, key]))}${text}`];
+    return Object.entries(value).flatMap(([inner, one]) => visit(one, [...path, inner]));
+  };
+  return visit(document.value, []);
 }

@@ -6,7 +6,7 @@ import { Coverage, sampleInWords, sampleOf } from '../cluster/inspection/coverag
 import { inspectHost } from '../cluster/inspection/hosts.ts';
 import { apiUsers, dnsNodes, mirroredPrograms, readWorkloads } from '../cluster/inspection/objects.ts';
 import { etcdPeers, tryPaths } from '../cluster/inspection/paths.ts';
-import { tiedWorkloads } from '../cluster/inspection/placement.ts';
+import { tiedWorkloads } from '../cluster/inspection/selectors.ts';
 import { tryVrrp } from '../cluster/inspection/vrrp-paths.ts';
 import { SERVICE_NAME } from '../cluster/survey/certified-name.ts';
 import { surveyHost } from '../cluster/survey/host-survey.ts';

@@ -66,21 +66,16 @@ export async function perform(
     });
     const original: ScenarioDefinition['body'] = (stage) => definition.body(stage);
     const body = manipulation.body?.(original) ?? original;
-    const manipulated = {
-      testbed: manipulation.lab?.(lab) ?? lab,
-      recorder: manipulation.recorder?.(journal) ?? journal,
-    };
-    const measuring = new ClusterRecorder({
-      testbed: manipulated.testbed,
-      journal: manipulated.recorder,
-      clock,
-    });
+    const testbed = manipulation.lab?.(lab) ?? lab;
+    const recorder = manipulation.recorder?.(journal) ?? journal;
+    const measuring = new ClusterRecorder({ testbed, journal: recorder, clock });
     await executeScenario({
       name,
       iteration: 1,
       seed: 1,
       definition: { ...definition, body },
-      ...manipulated,
+      testbed,
+      recorder,
       measuring,
       clock,
       signal: AbortSignal.timeout(SCENARIO_LIMIT_MS),

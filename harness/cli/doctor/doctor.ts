@@ -2,9 +2,9 @@
 import { hasProgram } from '../../hosts/local.ts';
 import { type Finding, isUnmet } from '../../lab/providers/engine/finding.ts';
 import { labFindings } from '../../lab/providers/engine/requirements.ts';
+import { chooseHypervisor, libvirtDriver } from '../../lab/providers/vagrant/available.ts';
 import { profileFrom } from '../../run/labs/choose-profile.ts';
 import { EXIT_CODES, type ExitCode } from '../../util/errors.ts';
-import { machinesFinding } from './doctor-machines.ts';
 import { diskFinding, memoryFinding, nodeFinding } from './doctor-resources.ts';
 
 export type { Finding } from '../../lab/providers/engine/finding.ts';
@@ -65,4 +65,25 @@ async function chromiumFinding(): Promise<Finding> {
     detail: 'diagrams cannot be rendered as images',
     fix: 'as root: apt-get install chromium',
   };
+}
+
+/** Only the provider `vagrant` needs virtual machines. */
+async function machinesFinding(): Promise<Finding> {
+  const base = { requirement: 'Vagrant', required: false } as const;
+  const choice = await chooseHypervisor(undefined);
+  if ('reason' in choice) {
+    return {
+      ...base,
+      state: 'missing',
+      detail: `${choice.reason}: provider vagrant is not available`,
+      fix: 'as root: apt-get install vagrant vagrant-libvirt libvirt-daemon-system qemu-system-x86 dnsmasq-base, then start libvirtd',
+    };
+  }
+  const { name } = choice.hypervisor;
+  if (name === 'libvirt' && (await libvirtDriver()) === 'qemu') {
+    const detail =
+      'with libvirt, but without hardware virtualisation: machines are emulated and ten times slower';
+    return { ...base, state: 'limited', detail };
+  }
+  return { ...base, state: 'ok', detail: `with ${name}` };
 }

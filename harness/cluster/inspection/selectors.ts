@@ -1,5 +1,7 @@
 // Selectors of labels and nodes, evaluated as Kubernetes does.
 import type * as k8s from '@kubernetes/client-node';
+import type { TiedWorkload } from '../../model/inspection.ts';
+import type { Workload } from './objects.ts';
 
 /** An empty selector matches everything. */
 export function matches(
@@ -38,4 +40,15 @@ function isMet({ operator, values = [] }: k8s.V1NodeSelectorRequirement, value: 
     Lt: Number(value) < Number(values[0]),
   };
   return results[operator] ?? true;
+}
+
+/** Those that only one node may run. A single replica outside of kube-system is often tied on purpose, to a disk or a device. */
+export function tiedWorkloads(workloads: readonly Workload[], nodes: readonly k8s.V1Node[]): TiedWorkload[] {
+  return workloads.flatMap(({ kind, metadata: { namespace = '', name = '' } = {}, pod, replicas = 0 }) => {
+    const isAddOn = namespace === 'kube-system';
+    if (!pod || nodes.length < 2 || replicas < (isAddOn ? 1 : 2)) return [];
+    const [only, other] = nodes.filter((node) => mayRunOn(pod, node));
+    if (!only || other) return [];
+    return { name, where: `${kind} ${namespace}/${name}`, node: only.metadata?.name ?? '', isAddOn };
+  });
 }

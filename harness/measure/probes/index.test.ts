@@ -4,9 +4,9 @@ import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
 import type { ClusterDescription } from '../../model/description.ts';
 import { describePlan } from '../../model/topology/topology.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
-import { WORKLOAD_FIRST } from '../../scenario/workload-probes.ts';
 import { UsageError } from '../../util/errors.ts';
 import { probes } from './index.ts';
+import { WORKLOAD_FIRST } from './probe.ts';
 import type { ProbeSelection } from './probe.ts';
 import { canSwitch, selectProbes } from './selection.ts';
 

@@ -57,3 +57,18 @@ export interface ProbeSelection extends Partial<Cadence> {
   /** Applies to single probes or series; a series takes precedence over its probe. */
   readonly each?: Readonly<Record<string, Partial<Cadence>>>;
 }
+
+const SELDOM = { intervalMs: 250 };
+
+/** For scenarios that test the workload: probes the API less often, because starting pods need all the cores of a small machine. */
+export const WORKLOAD_FIRST: ProbeSelection = {
+  without: ['api-vip-new-h2', 'api-vip-reused-h2', 'apiserver-<host>-livez'],
+  each: {
+    'api-vip-new': SELDOM,
+    'api-vip-reused': SELDOM,
+    'api-read-quorum': SELDOM,
+    'api-read-cached': SELDOM,
+    'api-write': SELDOM,
+    'apiserver-<host>': SELDOM,
+  },
+};

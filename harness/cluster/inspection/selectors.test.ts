@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { tiedWorkloads } from './placement.ts';
+import { tiedWorkloads } from './selectors.ts';
 
 const NODES = [
   { metadata: { name: 'a', labels: { role: 'edge', disk: 'ssd' } } },

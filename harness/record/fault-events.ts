@@ -1,0 +1,106 @@
+// The events in the life of a fault.
+import type { ProcessName } from '../model/description.ts';
+
+export type FaultEvent =
+  FaultRefused | FaultPrepared | FaultInjected | FaultEvidence | FaultHealed | HealingFailed;
+
+/** Written before the injection, so that any process can undo it. */
+export interface FaultPrepared {
+  readonly type: 'fault.prepared';
+  readonly atMs: number;
+  readonly id: string;
+  readonly kind: string;
+  /** One or more host names, separated by commas. */
+  readonly target: string;
+  readonly params: Readonly<Record<string, string | number | boolean>>;
+  /** After this time the fault is undone automatically. Absent in older journals. */
+  readonly limitMs?: number;
+  readonly effect?: FaultEffect;
+  /** Set for a step of maintenance, which is not healed: the parts of the fingerprint that it changes for good. */
+  readonly changes?: readonly string[];
+}
+
+/** What does not work while the fault is active. Expectations are computed from this. */
+export interface FaultEffect {
+  /** Hosts without power. */
+  readonly hostsDown?: readonly string[];
+  /** Those of `hostsDown` that boot again while the fault is active. */
+  readonly hostsComeBack?: readonly string[];
+  /** Hosts whose processes are paused while the kernel still answers: connections open, requests hang. */
+  readonly hostsFrozen?: readonly string[];
+  readonly processesDown?: readonly {
+    readonly host: string;
+    readonly process: ProcessName;
+    /**
+     * stopped: asked to end, so it can clean up; killed (the default): ended immediately; paused: it exists but does nothing.
+     */
+    readonly how?: 'stopped' | 'killed' | 'paused';
+    /** Its supervisor restarts it while the fault is active. */
+    readonly comesBack?: true;
+  }[];
+  /** Lost packets, in one direction each. */
+  readonly cuts?: readonly {
+    readonly from: string;
+    readonly to: string;
+    /** vrrp: only VRRP adverts. */
+    readonly traffic: 'all' | 'vrrp';
+  }[];
+  /** Hosts that are too slow or unreliable to expect anything of them. */
+  readonly impaired?: readonly { readonly host: string; readonly by: string }[];
+  /** etcd answers reads, but refuses every write. */
+  readonly etcdRefusesWrites?: true;
+  /** The API rejects every new pod. */
+  readonly podsRefused?: true;
+  /** etcd gets the data of a snapshot with this revision, so writes after it are lost, and no others. */
+  readonly etcdRestoredTo?: number;
+}
+
+/** A fault that was not allowed. Nothing was touched. */
+export interface FaultRefused {
+  readonly type: 'fault.refused';
+  readonly atMs: number;
+  readonly kind: string;
+  readonly target: string;
+  readonly reason: string;
+}
+
+export interface FaultInjected {
+  readonly type: 'fault.injected';
+  readonly atMs: number;
+  readonly id: string;
+  /** The fault took effect between these two times. */
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export interface FaultEvidence {
+  readonly type: 'fault.evidence';
+  readonly atMs: number;
+  readonly id: string;
+  readonly evidence: readonly Evidence[];
+}
+
+/** What an independent witness found about a fault. */
+export interface Evidence {
+  readonly witness: string;
+  readonly holds: boolean;
+  readonly detail: string;
+}
+
+export interface FaultHealed {
+  readonly type: 'fault.healed';
+  readonly atMs: number;
+  /** When healing began: the fault may have lost its effect since then. Absent in older journals. */
+  readonly fromMs?: number;
+  readonly id: string;
+  readonly by: 'scenario' | 'harness';
+}
+
+/** An attempt to heal has failed. The fault may have lost its effect nevertheless, since `fromMs`. */
+export interface HealingFailed {
+  readonly type: 'healing.failed';
+  readonly atMs: number;
+  readonly fromMs: number;
+  readonly id: string;
+  readonly reason: string;
+}
