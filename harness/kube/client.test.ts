@@ -133,6 +133,25 @@ test('a request without an answer is named in the error', async () => {
   );
 });
 
+test('connections that are still opening count for the limit', async () => {
+  let accepted = 0;
+  const silent = createTcpServer(() => (accepted += 1)).listen(0, '127.0.0.1');
+  onTestFinished(() => void silent.close());
+  await once(silent, 'listening');
+  const { port } = silent.address() as AddressInfo;
+  const client = new KubeClient({
+    url: `https://127.0.0.1:${port}`,
+    client: {},
+    sockets: 2,
+    timeoutMs: 1_000,
+  });
+  const requests = Promise.allSettled(Array.from({ length: 6 }, () => client.request('GET', '/version')));
+  await once(silent, 'connection');
+  await letTimePass(300);
+  expect(accepted).toBe(2);
+  await requests;
+});
+
 test('a connection is used again, but not after a pause in which it may have died', async () => {
   const { cluster, dialled } = await clusterWithApi();
   const connections = (): number => dialled.filter((address) => address === '127.0.0.1').length;

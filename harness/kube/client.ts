@@ -7,6 +7,7 @@ import { Agent, request } from 'node:https';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { finished } from 'node:stream/promises';
 import { checkServerIdentity, connect, type ConnectionOptions } from 'node:tls';
 import type { Host } from '../hosts/host.ts';
 import { inUrl } from '../model/facts.ts';
@@ -72,6 +73,8 @@ export interface ApiConnection {
   readonly timeoutMs?: number;
   /** How many connections are kept for requests at the same time. */
   readonly sockets?: number;
+  /** Answers are read to their end, but their bodies are not kept: they may be endless. */
+  readonly dropsBodies?: true;
 }
 
 export class KubeClient implements Api {
@@ -90,10 +93,16 @@ export class KubeClient implements Api {
     const { sockets: maxSockets = connection.from && 2 } = connection;
     this.agent = new Agent(maxSockets === undefined ? {} : { keepAlive: true, maxSockets, timeout: IDLE_MS });
     this.agent.createConnection = (_, callback) => {
-      this.#connect().then(
-        (socket) => callback?.(null, socket),
-        (error: unknown) => callback?.(asError(error), undefined as never),
-      );
+      const { host, port } = this.#server;
+      // Only a connection that is returned counts for the limit while it opens.
+      if (!connection.from) return this.#secure({ port, ...connection.connect });
+      connection.from
+        .dial(host, port)
+        .then((socket) => this.#secure({ socket }))
+        .then(
+          (socket) => callback?.(null, socket),
+          (error: unknown) => callback?.(asError(error), undefined as never),
+        );
       return null;
     };
   }
@@ -120,11 +129,10 @@ export class KubeClient implements Api {
     this.agent.destroy();
   }
 
-  async #connect(): Promise<Duplex> {
-    const { host, port } = this.#server;
-    const { from, caPem: ca, serverName: name = host } = this.#connection;
+  #secure(way: ConnectionOptions): Duplex {
+    const { host } = this.#server;
+    const { caPem: ca, serverName: name = host } = this.#connection;
     const { certPem: cert, keyPem: key } = this.identity;
-    const way = from ? { socket: await from.dial(host, port) } : { port, ...this.#connection.connect };
     // SNI does not allow IP addresses (RFC 6066 §3).
     const expected: ConnectionOptions = {
       ...(isIP(name) === 0 && { servername: name }),
@@ -140,7 +148,7 @@ export class KubeClient implements Api {
     body?: object,
     accept = 'application/json',
   ): Promise<[ApiAnswer, retryAfter: string | undefined]> {
-    const { url } = this.#connection;
+    const { url, dropsBodies } = this.#connection;
     const timeoutMs = stretched(this.#connection.timeoutMs ?? TIMEOUT_MS);
     const signal = AbortSignal.timeout(timeoutMs);
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
@@ -156,10 +164,8 @@ export class KubeClient implements Api {
       // A request that has no connection yet ignores its signal.
       outgoing.on('error', () => undefined);
       const [response] = (await once(outgoing, 'response', { signal })) as [IncomingMessage];
-      return [
-        { status: response.statusCode ?? 0, body: await text(response) },
-        response.headers['retry-after'],
-      ];
+      const content = dropsBodies ? await finished(response.resume()).then(() => '') : await text(response);
+      return [{ status: response.statusCode ?? 0, body: content }, response.headers['retry-after']];
     } catch (cause) {
       if (!signal.aborted) throw cause;
       throw new HoldfastError(

@@ -2,7 +2,6 @@
 // watch them. They run on the observer as a single file without dependencies (Node ≥ 18), in a process apart from the prober.
 import { createInterface } from 'node:readline';
 import type { LoadConfig, LoadReport } from '../levels.ts';
-import { ApiClient } from './api-client.ts';
 import { Pace } from './pace.ts';
 import { Workload } from './workload.ts';
 
@@ -36,8 +35,7 @@ async function main(): Promise<void> {
   setTimeout(() => process.exit(0), config.maxDurationMs);
   process.stdout.on('error', () => process.exit(0));
 
-  const api = new ApiClient(config);
-  const workload = new Workload(api, config);
+  const workload = new Workload(config);
   const pace = new Pace(config.perS);
   let counter = new Counter();
   let underWay = 0;

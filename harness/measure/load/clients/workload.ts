@@ -1,7 +1,7 @@
 // What the clients do, in the proportions of a cluster at work: most requests renew leases, a third changes objects, some list them.
 import { setTimeout as pause } from 'node:timers/promises';
+import { type ApiAnswer, KubeClient } from '../../../kube/client.ts';
 import type { LoadConfig } from '../levels.ts';
-import type { ApiClient } from './api-client.ts';
 
 type Work = 'renew' | 'create' | 'change' | 'list';
 
@@ -13,13 +13,17 @@ const ROUND: readonly Work[] = [
 const KUBELETS_PER_REQUEST = 6;
 /** Of a ConfigMap. */
 const CONTENT = 'x'.repeat(2_048);
+const TIMEOUT_MS = 5_000;
+const CONNECTIONS = 50;
 const RETRY_MS = 1_000;
 /** Objects that are created at the same time in the beginning. etcd writes those that arrive together to its disk at once. */
 const AT_ONCE = 50;
 
 export class Workload {
-  readonly #api: Pick<ApiClient, 'send' | 'follow'>;
-  readonly #config: Pick<LoadConfig, 'perS' | 'objects' | 'stored' | 'watches'>;
+  readonly #requests: KubeClient;
+  /** With connections of their own, so that they do not take those of requests. */
+  readonly #watches: KubeClient;
+  readonly #config: LoadConfig;
   readonly #maps: string;
   readonly #leases: string;
   readonly #secrets: string;
@@ -33,11 +37,11 @@ export class Workload {
   /** Requests under way. */
   #creating = 0;
 
-  constructor(
-    api: Pick<ApiClient, 'send' | 'follow'>,
-    config: Pick<LoadConfig, 'namespace' | 'perS' | 'objects' | 'stored' | 'watches'>,
-  ) {
-    this.#api = api;
+  constructor(config: LoadConfig) {
+    const client = { ...config.client, headers: { 'user-agent': 'holdfast-load', ...config.client.headers } };
+    const connection = { ...config, client, dropsBodies: true } as const;
+    this.#requests = new KubeClient({ ...connection, sockets: CONNECTIONS, timeoutMs: TIMEOUT_MS });
+    this.#watches = new KubeClient({ ...connection, timeoutMs: config.maxDurationMs });
     this.#config = config;
     this.#maps = `/api/v1/namespaces/${config.namespace}/configmaps`;
     this.#secrets = `/api/v1/namespaces/${config.namespace}/secrets`;
@@ -72,14 +76,16 @@ export class Workload {
 
   async #store(name: string): Promise<boolean> {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData: { content: CONTENT } };
-    return isGood(await this.#api.send('POST', this.#secrets, secret), 409);
+    return isGood(this.#requests.requestOnce('POST', this.#secrets, secret), 409);
   }
 
   /** Keeps the watches open, as informers do. */
   watch(): void {
     const keepOpen = async (): Promise<void> => {
       for (;;) {
-        await this.#api.follow(`${this.#maps}?watch=1&allowWatchBookmarks=true`);
+        await this.#watches
+          .requestOnce('GET', `${this.#maps}?watch=1&allowWatchBookmarks=true`)
+          .catch(() => undefined);
         await pause(RETRY_MS);
       }
     };
@@ -95,10 +101,10 @@ export class Workload {
     const [oldest] = this.#numbers;
     if (work === 'change' && oldest !== undefined) {
       const changed = { data: { changed: String(this.#turn) } };
-      return isGood(await this.#api.send('PATCH', `${this.#maps}/${nameOf(oldest)}`, changed), 404);
+      return isGood(this.#requests.requestOnce('PATCH', `${this.#maps}/${nameOf(oldest)}`, changed), 404);
     }
     // Informers list from the cache.
-    return isGood(await this.#api.send('GET', `${this.#maps}?resourceVersion=0`));
+    return isGood(this.#requests.requestOnce('GET', `${this.#maps}?resourceVersion=0`));
   }
 
   async #renew(): Promise<boolean> {
@@ -107,9 +113,9 @@ export class Workload {
     const renewTime = new Date().toISOString().replace('Z', '000Z');
     const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime };
     if (this.#kubelets.has(number))
-      return isGood(await this.#api.send('PATCH', `${this.#leases}/${name}`, { spec }));
+      return isGood(this.#requests.requestOnce('PATCH', `${this.#leases}/${name}`, { spec }));
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec };
-    const hasLease = isGood(await this.#api.send('POST', this.#leases, lease), 409);
+    const hasLease = await isGood(this.#requests.requestOnce('POST', this.#leases, lease), 409);
     if (hasLease) this.#kubelets.add(number);
     return hasLease;
   }
@@ -124,7 +130,7 @@ export class Workload {
       data: { content: CONTENT },
     };
     this.#creating += 1;
-    const isCreated = isGood(await this.#api.send('POST', this.#maps, map));
+    const isCreated = await isGood(this.#requests.requestOnce('POST', this.#maps, map));
     this.#creating -= 1;
     if (isCreated) this.#numbers.push(number);
     return isCreated;
@@ -134,7 +140,7 @@ export class Workload {
   async #replace(): Promise<boolean> {
     const oldest = this.#numbers.shift();
     if (oldest === undefined) return this.#create();
-    return isGood(await this.#api.send('DELETE', `${this.#maps}/${nameOf(oldest)}`), 404);
+    return isGood(this.#requests.requestOnce('DELETE', `${this.#maps}/${nameOf(oldest)}`), 404);
   }
 }
 
@@ -142,6 +148,7 @@ function nameOf(number: number): string {
   return `object-${number}`;
 }
 
-function isGood(status: number, ...others: readonly number[]): boolean {
+async function isGood(answer: Promise<ApiAnswer>, ...others: readonly number[]): Promise<boolean> {
+  const { status } = await answer.catch(() => ({ status: 0 }));
   return (status >= 200 && status < 300) || others.includes(status);
 }
