@@ -43,6 +43,14 @@ test('a run is summarized where holdfast.yaml says, and again after an error', a
   expect(bodies[0]).toMatch(/^\/secret \{"text":"\*PASS\* .* on seed \(v1\.20\.2\), clean"\}$/);
 });
 
+test('a measurement that nothing judged is not announced as a pass', async () => {
+  const unjudged = { checks: ['scenario-completed'], changedByOthers: true } as const;
+  const events = goodRun().map((one) => (one.type === 'scenario.started' ? { ...one, ...unjudged } : one));
+  const { url, bodies } = await receiver();
+  await sendNotifications([{ url, format: 'slack', when: 'always' }], reportOf(events));
+  expect(bodies[0]).toContain('{"text":"*WATCHED* ');
+});
+
 test('a notification about problems is only sent if there are some', async () => {
   const { url, bodies } = await receiver();
   const json = { url, format: 'json', when: 'problem' } as const;

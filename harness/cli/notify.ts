@@ -63,9 +63,10 @@ function messageFor(report: RunReport): { readonly text: string } & Readonly<Rec
       return `• ${name}: ${shown}${worst ? `. ${firstSentence(withReadableTimes(worst.explanation))}` : ''}`;
     });
   const job = linkToJob();
+  const sections = sectionsOf(report);
   return {
     text: [
-      `*${verdict.toUpperCase()}* ${sectionsOf(report).headline} on ${run.topology} (${run.profile}), ${cleanliness}`,
+      `*${sections.verdict.toUpperCase()}* ${sections.headline} on ${run.topology} (${run.profile}), ${cleanliness}`,
       ...badNews(report).map((line) => `• ${line}`),
       ...lines,
       ...(job === undefined ? [] : [job]),
