@@ -22,7 +22,20 @@ export function addFlags(command: Command, table: OptionTable): Command {
     if (spec.choices) flag.choices(spec.choices);
     command.addOption('parse' in spec ? flag.argParser(parserOf(spec)) : flag);
   }
-  return command;
+  return command.hook('preAction', () => void command.setOptionValue('command', commandLine(command, table)));
+}
+
+/** As it was typed, and with the flags that variables have set, so that it does the same without them. */
+function commandLine(command: Command, table: OptionTable): string {
+  const flags = Object.entries(table).flatMap(([key, { flag }]) => (key === 'reports' ? [] : flag));
+  const set = command.options.flatMap((option) => {
+    const { long = '', envVar = '' } = option;
+    if (!flags.includes(option.flags) || command.getOptionValueSource(option.attributeName()) !== 'env')
+      return [];
+    return option.isBoolean() ? [long] : [long, process.env[envVar] ?? ''];
+  });
+  // Before the arguments, which may end with a command of the user.
+  return pasteableCommand(['holdfast', ...process.argv.slice(2).toSpliced(1, 0, ...set)]);
 }
 
 /** commander reports its errors with the name of the flag. */
@@ -44,7 +57,7 @@ export function requestFrom<Table extends OptionTable>(
   settings: object = {},
 ): RequestOf<Table> {
   const entries = Object.entries(table).flatMap(([key, { flag }]) => {
-    if (key === 'command') return [[key, pasteableCommand(['holdfast', ...process.argv.slice(2)])]];
+    if (key === 'command') return [[key, Reflect.get(flags, key)]];
     if (flag === undefined) return [];
     const given: unknown = Reflect.get(flags, new Option(flag).attributeName());
     const set: unknown = Reflect.get(settings, key);
