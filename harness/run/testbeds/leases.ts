@@ -61,9 +61,9 @@ function inUse(runId: string): UsageError {
 
 /** @throws UsageError if another holdfast process is using one of the testbeds */
 export async function requireUnused(
-  labs: readonly { readonly descriptor: Pick<TestbedDescriptor, 'runId'> }[],
+  testbeds: readonly { readonly descriptor: Pick<TestbedDescriptor, 'runId'> }[],
 ): Promise<void> {
-  for (const { descriptor } of labs) {
+  for (const { descriptor } of testbeds) {
     if (await isTestbedBusy(descriptor.runId)) throw inUse(descriptor.runId);
   }
 }
