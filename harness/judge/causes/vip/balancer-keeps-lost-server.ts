@@ -1,6 +1,7 @@
 // A load balancer keeps sending new connections to an apiserver that does not serve. The kernel accepts connections for a program that
 // hangs, and an apiserver without etcd even answers, so a check that only connects notices neither.
 import { hasVipHolder } from '../../../model/facts.ts';
+import { THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample, ScenarioRecord } from '../../../record/events.ts';
 import { knownFrom, SLOW_CHECK_MS, withCondition } from '../../lint/known.ts';
 import { HAPROXY_CERTIFICATE } from '../../lint/lint-health-check.ts';
@@ -65,13 +66,18 @@ function proofsUntil(toMs: number, record: ScenarioRecord, fault: InjectedFault)
   if (!lost || !suspects.every((host) => hits(fault, host))) return [];
   const all = since(lost.startMs);
   const share = `${all.filter(({ ok }) => !ok).length} of ${all.length}`;
+  // If the balancer takes servers in turn, another series can still fail afterwards (fixtures/runs/cases/balancer-takes-turns.jsonl.gz).
+  const lastMs = seriesOf(record)
+    .filter(({ definition }) => THROUGH_VIP.has(definition.capability) && definition.connection === 'new')
+    .flatMap(({ samples }) => samples.findLast(({ ok, atMs }) => !ok && atMs < toMs) ?? [])
+    .reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), last.atMs);
   const steps = [
     injection(fault),
     { atMs: lost.startMs, text: `the apiserver of ${lost.host} fails when it is asked directly` },
     {
-      atMs: last.atMs,
+      atMs: lastMs,
       text: `new connections still fail (${share} since then), while the other apiservers serve`,
     },
   ];
-  return [{ steps, effectMs: last.atMs - lost.startMs }];
+  return [{ steps, effectMs: lastMs - lost.startMs }];
 }
