@@ -12,6 +12,11 @@ export interface Operation {
   readonly effect: FaultEffect;
   /** Aspects of the hosts' fingerprints that stay different. */
   readonly changes: readonly string[];
+  /**
+   * Tries what the step and its way back need, and leaves the cluster as it was. --dry-run calls it too.
+   * @returns why the step could not be completed, one clause each; also what could not be checked
+   */
+  readonly obstacles?: () => Promise<readonly string[]>;
   /** Starts it. @returns bounds of the moment at which the effect begins, on CLOCK_MONOTONIC */
   readonly begin: () => Promise<{ readonly fromNs: bigint; readonly toNs: bigint }>;
   /** Resolves when it is complete. */

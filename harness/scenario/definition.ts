@@ -46,6 +46,11 @@ export interface ScenarioDefinition<FaultName extends string = string> {
    * --allow-lasting-changes.
    */
   readonly lastingChanges?: readonly string[];
+  /**
+   * The steps that the body will `perform`. They are checked before the scenario changes anything, and by --dry-run. Without this,
+   * each step is checked only when its turn comes.
+   */
+  readonly steps?: (stage: Pick<Stage, 'cluster' | 'hosts'>) => Promise<readonly Operation[]>;
   /** Preparations beyond the topology. Both are idempotent and run without probes. */
   readonly setting?: {
     prepare(cluster: Cluster): Promise<void>;

@@ -33,6 +33,7 @@ const KEYS = {
     sameHost: true,
     otherChanges: true,
     lastingChanges: true,
+    steps: true,
     setting: true,
     bodyTimeoutMs: true,
     plannedMs: true,
