@@ -9,22 +9,22 @@ const TIMEOUT_S = 5;
  * @param host one that runs etcd
  */
 export function etcdCurl(topology: Description, host: string, path: string, timeoutS = TIMEOUT_S): string {
-  return `curl -s -m ${timeoutS} ${loginFlags(topology)}${ownHttpUrl(topology, host)}/${path}`;
+  return `curl -s -m ${timeoutS} ${etcdLoginFlags(topology)}${ownHttpUrl(topology, host)}/${path}`;
 }
 
 /** Shell: the same for the member on another host; undefined if it does not let others speak HTTP. */
 export function remoteEtcdCurl(topology: Description, host: string, path: string): string | undefined {
   const url = etcdHttpUrl(topology, addressOf(topology, host));
-  return url && `curl -s -m ${TIMEOUT_S} ${loginFlags(topology)}${url}/${path}`;
+  return url && `curl -s -m ${TIMEOUT_S} ${etcdLoginFlags(topology)}${url}/${path}`;
 }
 
 /** Shell: the flags with which etcdctl reaches the member on its own host. */
 export function etcdctlFlags(topology: Description, host: string): string {
-  return `${loginFlags(topology)}--endpoints ${ownUrl(topology, host)}`;
+  return `${etcdLoginFlags(topology)}--endpoints ${ownUrl(topology, host)}`;
 }
 
 /** curl and etcdctl have the same. */
-function loginFlags(topology: Description): string {
+export function etcdLoginFlags(topology: Description): string {
   const tls = topology.cluster.etcd.tls;
   return tls ? `--cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key} ` : '';
 }
@@ -33,7 +33,7 @@ function ownUrl(topology: Description, host: string): string {
   return topology.cluster.etcd.localUrl ?? etcdUrl(topology, addressOf(topology, host));
 }
 
-function ownHttpUrl(topology: Description, host: string): string {
+export function ownHttpUrl(topology: Description, host: string): string {
   const listener = topology.cluster.etcd.httpUrl;
   if (listener === undefined) return ownUrl(topology, host);
   return etcdHttpUrl(topology, addressOf(topology, host)) ?? listener;

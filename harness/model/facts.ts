@@ -163,6 +163,11 @@ export function etcdHttpUrl(description: Description, address: string): string |
   return isLoopbackUrl(listener) ? undefined : `${protocol}//${inUrl(address)}:${port}`;
 }
 
+/** For hosts that lack the certificate of etcd's clients. Older records do not have it; the default is kubeadm's. */
+export function etcdMetricsUrl({ cluster }: Description): string {
+  return cluster.etcd.metricsUrl ?? 'http://127.0.0.1:2381';
+}
+
 export function isLoopbackUrl(url: string): boolean {
   return /^https?:\/\/(127\.[\d.]+|localhost|\[::1\]):/.test(url);
 }

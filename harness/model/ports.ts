@@ -7,3 +7,5 @@ export const LOGAPI_NODE_PORT = 31_070;
 
 /** On which etcd serves clients by default. */
 export const ETCD_PORT = 2379;
+/** On which its members talk to each other by default. */
+export const ETCD_PEER_PORT = 2380;

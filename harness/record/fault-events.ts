@@ -1,8 +1,16 @@
 // The events in the life of a fault.
 import type { ProcessName } from '../model/description.ts';
+import type { Snapshot } from '../model/snapshot.ts';
 
 export type FaultEvent =
-  FaultRefused | FaultPrepared | FaultInjected | FaultEvidence | FaultHealed | HealingFailed;
+  SnapshotTaken | FaultRefused | FaultPrepared | FaultInjected | FaultEvidence | FaultHealed | HealingFailed;
+
+/** The state of the cluster just before the fault that is prepared or refused next. Absent in older journals. */
+export interface SnapshotTaken {
+  readonly type: 'snapshot';
+  readonly atMs: number;
+  readonly snapshot: Snapshot;
+}
 
 /** Written before the injection, so that any process can undo it. */
 export interface FaultPrepared {

@@ -112,3 +112,10 @@ export function explainError(thrown: unknown): string {
   }
   return lines.join('\n');
 }
+
+/** Why something failed, in one line: for a command, without its text. */
+export function reasonOf(thrown: unknown): string {
+  if (!(thrown instanceof CommandError)) return asError(thrown).message;
+  const { stderr, reason = 'the command failed' } = thrown.failure;
+  return stderr.trim().split('\n').at(-1) || reason;
+}

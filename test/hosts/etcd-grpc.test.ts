@@ -5,22 +5,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import Docker from 'dockerode';
 import { expect, onTestFinished, test } from 'vitest';
 import { byGrpc } from '../../harness/measure/prober/programs/etcd-grpc.ts';
 import { tlsMaterial } from '../../harness/measure/prober/transport/tls-material.ts';
-import { testImages } from './test-images.ts';
-
-/** @returns its path */
-async function copyEtcd(folder: string): Promise<string> {
-  const container = await new Docker().createContainer({ Image: (await testImages()).host });
-  try {
-    execFileSync('docker', ['cp', `${container.id}:/usr/bin/etcd`, folder]);
-  } finally {
-    await container.remove({ v: true });
-  }
-  return join(folder, 'etcd');
-}
+import { copyEtcd } from './etcd-program.ts';
 
 async function freeUrl(): Promise<string> {
   const server = createServer();

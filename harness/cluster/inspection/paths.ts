@@ -14,7 +14,7 @@ type Wanted = Omit<NetworkPath, 'isOpen'>;
  * Prints the targets that are closed: "address:port" to two connections, "address" to packets of full size while small ones arrive and
  * no router reports a limit. Without TLS, because curl reports no connection after a failed handshake.
  */
-const SCRIPT = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
+export const CLOSED_PATHS = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
 connects() { $inside curl -gs --noproxy '*' -m 2 -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
 carries() {
   ping -c 1 -W 1 "$1" > /dev/null 2>&1 || return 0
@@ -31,7 +31,7 @@ const FROM_POD = `inside=$(for pid in $(pgrep -x coredns) $(pgrep -x pause); do
   [ "$(readlink "/proc/$pid/ns/net")" = "$(readlink /proc/self/ns/net)" ] || { echo "nsenter -t $pid -n" && break; }
 done)
 [ -n "$inside" ] && $inside true || { echo none && exit; }
-${SCRIPT}`;
+${CLOSED_PATHS}`;
 
 /** Host → address and port at which the other members of etcd reach it. */
 export async function etcdPeers(testbed: Testbed): Promise<ReadonlyMap<string, string>> {
@@ -95,5 +95,5 @@ export async function tryPaths(
   const ofPods = wanted
     .filter(({ kind }) => kind === 'apiserver')
     .map((path): Wanted => ({ ...path, kind: 'apiserver-from-pod' }));
-  return (await Promise.all([tryWith(SCRIPT, wanted), tryWith(FROM_POD, ofPods)])).flat();
+  return (await Promise.all([tryWith(CLOSED_PATHS, wanted), tryWith(FROM_POD, ofPods)])).flat();
 }

@@ -6,6 +6,7 @@ import type { KubeCredentials } from '../../kube/client.ts';
 import { answerIn, type EtcdAnswer } from '../../kube/etcd.ts';
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import { etcdCurl, etcdEndpoint, NEEDS_CURL } from '../../model/etcd-shell.ts';
+import { etcdMetricsUrl } from '../../model/facts.ts';
 import { CommandError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 
@@ -13,11 +14,6 @@ const TIMEOUT_MS = 10_000;
 const ANSWER_S = 3;
 /** Exit code of a shell when the program does not exist. */
 const NOT_FOUND = 127;
-
-/** For hosts that lack the client's certificate. Older records do not have it; the default is kubeadm's. */
-function metricsUrl({ cluster }: Description): string {
-  return cluster.etcd.metricsUrl ?? 'http://127.0.0.1:2381';
-}
 
 function isAskedOnHosts(topology: Description): boolean {
   return topology.cluster.etcd.tls !== undefined || topology.cluster.etcd.httpUrl !== undefined;
@@ -32,7 +28,7 @@ export async function healthyEtcdEndpoints(testbed: Testbed): Promise<readonly s
     const answer = await (isAskedOnHosts(topology)
       ? onHost(
           testbed.host(name),
-          `${health} || curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/health || true`,
+          `${health} || curl -fsS -m ${ANSWER_S} ${etcdMetricsUrl(topology)}/health || true`,
         )
       : fromObserver(testbed, ['-fsS', '-m', '3', `${etcdEndpoint(topology, plan)}/health`]));
     return /"health"\s*:\s*"?true/.test(answer);
@@ -46,7 +42,7 @@ export async function etcdLeaderOf(testbed: Testbed): Promise<string | undefined
   const [leader] = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
     const path = 'v3/maintenance/status';
     const status = `${etcdCurl(topology, plan.name, path, ANSWER_S)} -f -d '{}'`;
-    const metric = `curl -fsS -m ${ANSWER_S} ${metricsUrl(topology)}/metrics | grep '^etcd_server_is_leader ' || true`;
+    const metric = `curl -fsS -m ${ANSWER_S} ${etcdMetricsUrl(topology)}/metrics | grep '^etcd_server_is_leader ' || true`;
     const answer = await (isAskedOnHosts(topology)
       ? onHost(testbed.host(plan.name), `${status} || ${metric}`)
       : fromObserver(testbed, ['-s', '-m', '2', '-d', '{}', `${etcdEndpoint(topology, plan)}/${path}`]));

@@ -1,0 +1,114 @@
+// The hosts that can hold the address of the API: which one has it, and whether each could serve clients with it.
+import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
+import { priorityWhile } from '../../judge/expectations/election.ts';
+import { type Description, type HostPlan, vipHosts } from '../../model/description.ts';
+import { endpointPort, hasVipHolder, hasVrrp, inUrl, keepalivedConf } from '../../model/facts.ts';
+import { type Holder, isUnread } from '../../model/snapshot.ts';
+import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
+import { KEEPALIVED_CONF } from '../survey/keepalived-reader.ts';
+import type { Hosts } from './hosts.ts';
+
+type Sections = ReadonlyMap<string, string>;
+
+/** Its log, because a check script may have effects, and a signal that dumps its state writes a file with the password. */
+const KEEPALIVED_LOG = `echo '@@ log'
+pids=$(grep -hE '^[0-9]+ .keepalived. ' /proc/[0-9]*/stat | cut -d ' ' -f 1)
+for pid in $pids; do
+  container=$(grep -oE '[0-9a-f]{64}' /proc/$pid/cgroup | tail -n 1)
+  started=$(($(sed -n 's/^btime //p' /proc/stat) + $(cut -d ' ' -f 22 /proc/$pid/stat) / 100 - 1))
+  tail -n 2000 /var/log/containers/*-"$container".log ||
+    timeout 5 journalctl --quiet --output cat --lines 2000 --since "@$started" _PID=$pid
+done | grep -E 'Entering [A-Z]+ STATE|VRRP_Script'`;
+
+export async function readHolders(hosts: Hosts): Promise<readonly Holder[]> {
+  const { topology } = hosts;
+  if (!hasVipHolder(topology)) return [];
+  const script = holderScript(topology);
+  const read = await Promise.all(
+    vipHosts(topology).map(async (plan) => {
+      const sections = await hosts.read(plan.name, script(plan));
+      return {
+        plan,
+        sections,
+        instance: isUnread(sections) ? undefined : instanceIn(sections, plan, topology),
+      };
+    }),
+  );
+  // If no file has the address, not even that of its holder, it is written in a way that holdfast does not understand.
+  const isUnderstood = read.some(({ instance }) => instance !== undefined);
+  return read.map(({ plan: { name: host }, sections, instance }): Holder => {
+    if (isUnread(sections)) return { host, holds: false, isCandidate: true, health: sections };
+    const holds = (sections.get('address') ?? '').includes(topology.vip.address);
+    const out = (broken: string): Holder => ({ host, holds, isCandidate: false, health: { broken } });
+    const absence = absenceOfKeeper(sections, topology);
+    if (absence !== undefined) return out(absence);
+    if (isUnderstood && !instance) return out('does not have the VIP in its keepalived.conf');
+    const { priority, failing = [] } = instance ? rankOf(instance, sections.get('log') ?? '') : {};
+    const ofChecks = failing.length > 0 ? `fails keepalived's check ${failing.join(', ')}` : undefined;
+    if (instance && priority === undefined) return out(ofChecks ?? 'has keepalived in the state FAULT');
+    const broken = problemOfProxy(sections, topology) ?? ofChecks;
+    const health = broken === undefined ? 'healthy' : { broken };
+    return { host, holds, isCandidate: true, ...(priority !== undefined && { priority }), health };
+  });
+}
+
+function holderScript(topology: Description): (plan: HostPlan) => string {
+  const { vip, cluster } = topology;
+  const port = proxyPort(topology);
+  const ofKeepalived = `${KEEPALIVED_CONF}
+echo '@@ keepalived.conf'; keepalived_conf ${keepalivedConf(topology)}; echo
+${KEEPALIVED_LOG}`;
+  // A proxy that listens only on the VIP cannot be asked on a standby.
+  const ofProxy = ({ address }: HostPlan): string => `echo '@@ proxy'
+curl -sk --noproxy '*' -m 3 -o /dev/null https://${inUrl(address)}:${port}/readyz; echo $?
+echo '@@ sockets'; cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" { print $2 }'`;
+  return (plan) => `exec 2> /dev/null
+echo '@@ address'; ip -oneline address show to ${vip.address}
+echo '@@ processes'; grep -hE '^[0-9]+ .${cluster.vip.by}. ' /proc/[0-9]*/stat
+${hasVrrp(topology) ? ofKeepalived : ''}
+${port === undefined ? '' : ofProxy(plan)}`;
+}
+
+function proxyPort(topology: Description): number | undefined {
+  const { balancer } = topology.cluster;
+  return balancer && (balancer.port ?? endpointPort(topology));
+}
+
+/** Talos moves its VIP in the program that runs the whole host. */
+function absenceOfKeeper(sections: Sections, { cluster: { vip } }: Description): string | undefined {
+  if (vip.by === 'Talos') return undefined;
+  const states = [...(sections.get('processes') ?? '').matchAll(/\) (\w) /g)].map(([, state]) => state);
+  if (states.every((state) => state === 'Z')) return `does not run ${vip.by}`;
+  return states.includes('T') ? `has a ${vip.by} that is paused` : undefined;
+}
+
+function instanceIn(sections: Sections, plan: HostPlan, topology: Description): VrrpInstance | undefined {
+  const place = { host: plan.name, address: plan.address, file: keepalivedConf(topology) };
+  return parseKeepalivedConf(sections.get('keepalived.conf') ?? '', place).find(({ virtualAddresses }) =>
+    virtualAddresses.some((address) => address.split('/')[0] === topology.vip.address),
+  );
+}
+
+/** keepalived logs changes only. Without a line about it, a check succeeds. @returns no priority in the state FAULT */
+function rankOf(instance: VrrpInstance, log: string): { priority?: number | undefined; failing?: string[] } {
+  const last = (...words: readonly string[]): string =>
+    log.split('\n').findLast((line) => words.every((word) => line.includes(word))) ?? '';
+  const isFailing = ({ name, reverse = false }: TrackScript): boolean => {
+    const [, outcome] = /\) (succeeded|failed|timed.out)/.exec(last(`VRRP_Script(${name})`)) ?? [];
+    return outcome !== undefined && (outcome === 'succeeded') === reverse;
+  };
+  const failing = instance.trackScripts.filter(isFailing).map(({ name }) => name);
+  if (last(`(${instance.name})`, 'Entering').includes('FAULT')) return { failing };
+  const priority = priorityWhile(instance, (script) => isFailing(script) === (script.reverse ?? false));
+  return { priority, failing };
+}
+
+function problemOfProxy(sections: Sections, topology: Description): string | undefined {
+  const port = proxyPort(topology);
+  const code = sections.get('proxy')?.trim();
+  if (port === undefined || code === '0') return undefined;
+  const socket = `:${port.toString(16).toUpperCase().padStart(4, '0')}\n`;
+  if (!sections.get('sockets')?.includes(socket)) return `has no proxy on port ${port}`;
+  // 7: it listens on another address. 127: the host has no curl.
+  return code === '7' || code === '127' ? undefined : `has a proxy on port ${port} that reaches no apiserver`;
+}

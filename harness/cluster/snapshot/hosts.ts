@@ -1,0 +1,32 @@
+// How the parts of a snapshot run their scripts on hosts.
+import { YIELD } from '../../hosts/host.ts';
+import type { Testbed } from '../../hosts/provider.ts';
+import type { Description } from '../../model/description.ts';
+import type { Unread } from '../../model/snapshot.ts';
+import { reasonOf } from '../../util/errors.ts';
+import { sectionsOf } from '../sections.ts';
+
+const TIMEOUT_MS = 15_000;
+
+export const AWAY = 'a fault has switched it off or frozen it';
+
+export interface Hosts {
+  readonly topology: Description;
+  /** Runs a script for POSIX sh that prints sections. Never rejects. */
+  readonly read: (host: string, script: string) => Promise<ReadonlyMap<string, string> | Unread>;
+}
+
+export function hostsOf(testbed: Testbed, away: readonly string[]): Hosts {
+  return {
+    topology: testbed.descriptor.topology,
+    read: async (host, script) => {
+      if (away.includes(host)) return { unread: AWAY };
+      try {
+        const argv = ['sh', '-c', `${YIELD}\n${script}\ntrue`];
+        return sectionsOf((await testbed.host(host).run(argv, { timeoutMs: TIMEOUT_MS })).stdout);
+      } catch (thrown) {
+        return { unread: reasonOf(thrown) };
+      }
+    },
+  };
+}
