@@ -78,7 +78,19 @@ export interface Power {
   readonly frozenKernel?: 'answers' | 'stands still';
   /** The reason why an operation is not supported; undefined if it is. If the method is missing, all are supported. */
   cannot?(operation: 'off' | 'freeze' | 'reboot'): string | undefined;
+  /** Mistakes in the user's power commands that show without running them. Absent: there are no such commands. */
+  mistakes?(): Promise<readonly string[]>;
+  /** The same, and runs the command that switches the host on, if the host is on. */
+  tryOn?(): Promise<PowerTrial>;
 }
+
+/** Clauses. With neither, the command works. */
+export interface PowerTrial {
+  readonly mistake?: string | undefined;
+  /** It failed, perhaps only because the power is on. */
+  readonly doubt?: string | undefined;
+}
+
 /** unreachable: no command can be run on the host, and its power state is unknown. */
 export type PowerState = 'on' | 'off' | 'frozen' | 'unreachable';
 

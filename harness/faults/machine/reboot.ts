@@ -48,9 +48,9 @@ export const reboot = {
   },
 
   outside: (plan) =>
-    describeOutOfBand(plan, ({ off }) => ({
-      inject: plan.params['how'] === ORDERLY ? 'clean reboot' : `short power cut: ${off}`,
-      undo: 'the host boots by itself; healing waits for its init system',
+    describeOutOfBand(plan, ({ off, on }) => ({
+      inject: plan.params['how'] === ORDERLY ? 'clean shutdown' : `short power cut: ${off}`,
+      undo: `power on, immediately: ${on}; healing waits for its init system`,
     })),
 
   async inject(call) {

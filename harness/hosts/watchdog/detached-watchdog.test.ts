@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, test as base } from 'vitest';
+import { describe, expect, onTestFinished, test as base, vi } from 'vitest';
 import { waitFor } from '../../util/wait.ts';
 import { DetachedWatchdog, disarmAll, type PowerSwitches } from './detached-watchdog.ts';
 
@@ -131,6 +131,23 @@ describe('a watchdog', () => {
     await ended();
     expect(engine.changes).toEqual([]);
     await watchdog.disarm('power-off-1');
+  });
+
+  test('runs power commands in the folder and with the variables of holdfast', async ({
+    setup: { folder },
+  }) => {
+    vi.stubEnv('BMC_LOGIN', 'admin');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const seen = join(folder, 'seen');
+    const lines = [`echo "$BMC_LOGIN $(pwd -P)" > ${seen}.new && mv ${seen}.new ${seen}`];
+    const watchdog = new DetachedWatchdog({
+      runId: RUN,
+      folder,
+      switchesOf: () => ({ kind: 'commands', lines }),
+    });
+    await watchdog.arm('power-off-1', ['m1'], 10);
+    await until('the command', () => existsSync(seen));
+    expect(readFileSync(seen, 'utf8')).toBe(`admin ${process.cwd()}\n`);
   });
 
   test('ends when its lab is removed', async ({ setup: { folder, watchdog, ended } }) => {

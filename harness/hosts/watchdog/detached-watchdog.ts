@@ -59,7 +59,7 @@ export class DetachedWatchdog implements Watchdog {
       await withTimeout(
         `starting the watchdog of ${id}`,
         START_TIMEOUT_MS,
-        startDetached([programPath, orderPath]),
+        startDetached([programPath, orderPath], order.switches),
       );
     } catch (thrown) {
       await this.disarm(id);
@@ -88,13 +88,14 @@ function ordersOf(folder: string, runId?: string): string {
 }
 
 /** Resolves when the watchdog reports that it is armed. */
-function startDetached(argv: readonly string[]): Promise<void> {
-  // A minimal environment: NODE_OPTIONS, for example, may refer to files that are deleted by the time it runs.
+function startDetached(argv: readonly string[], { kind }: PowerSwitches): Promise<void> {
   const child: ChildProcessByStdio<null, Readable, null> = spawn(process.execPath, argv, {
     argv0: 'holdfast-watchdog',
-    cwd: '/',
+    // Power commands were tried in this folder and with these variables, which may hold their passwords.
+    cwd: kind === 'commands' ? process.cwd() : '/',
+    // NODE_OPTIONS may refer to files that are deleted by the time it runs.
+    env: { ...process.env, NODE_OPTIONS: undefined },
     detached: true,
-    env: { PATH: process.env['PATH'] ?? '', HOME: process.env['HOME'] ?? '/' },
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   return new Promise<void>((resolve, reject) => {

@@ -1,10 +1,11 @@
 // Power control of an existing host, through commands that the user configures in the topology. They run on this machine.
-import type { Host, Power, PowerState } from '../../../hosts/host.ts';
+import type { Host, Power, PowerState, PowerTrial } from '../../../hosts/host.ts';
 import { runLocal } from '../../../hosts/local.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
 import type { PowerCommands } from '../../../model/description.ts';
 import { asError, EnvironmentError, HoldfastError } from '../../../util/errors.ts';
 import { waitFor, type WaitOptions } from '../../../util/wait.ts';
+import { mistakeIn, tryWhileOn } from './power-trial.ts';
 
 const COMMAND_TIMEOUT_MS = 60_000;
 /** Physical machines test their memory before they boot. */
@@ -34,6 +35,27 @@ export class CommandPower implements Power {
       return `${this.#host.name} cannot be frozen: only containers and virtual machines can`;
     if (this.#commands) return undefined;
     return `no power commands configured for ${this.#host.name} (power: { off: …, on: … } in the topology)`;
+  }
+
+  async mistakes(): Promise<readonly string[]> {
+    const found = Object.entries(this.#commands ?? {}).map(async ([key, line]) => {
+      const mistake = await mistakeIn(line);
+      return mistake === undefined ? [] : `power.${key} of ${this.#host.name} cannot work: ${mistake}`;
+    });
+    return (await Promise.all(found)).flat();
+  }
+
+  async tryOn(): Promise<PowerTrial> {
+    const mistakes = await this.mistakes();
+    if (mistakes.length > 0) return { mistake: mistakes.join('; ') };
+    // It would end a fault that is in force.
+    if (!this.#commands || (await this.state()) !== 'on') return {};
+    const { mistake, doubt } = await tryWhileOn(this.#commands.on, COMMAND_TIMEOUT_MS);
+    const what = `power.on of ${this.#host.name}`;
+    return {
+      mistake: mistake && `${what} does not work (${mistake})`,
+      doubt: doubt && `${what} is not confirmed: it failed, perhaps because the host is on (${doubt})`,
+    };
   }
 
   async off(): Promise<void> {

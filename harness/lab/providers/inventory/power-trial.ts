@@ -1,0 +1,63 @@
+// Finds mistakes in power commands before a host depends on them.
+import { ANY_EXIT_CODE, type PowerTrial } from '../../../hosts/host.ts';
+import { hasProgram, runLocal } from '../../../hosts/local.ts';
+import { reasonOf } from '../../../util/errors.ts';
+
+/** Exit codes of a shell for a program that cannot be run, or does not exist. */
+const NOT_RUN = [126, 127];
+/** What tools print if the machine runs already: virsh, VirtualBox, Proxmox, govc, and curl for Redfish. */
+const IS_ON = /already|powered on|is (running|active)|\b409\b/i;
+/** A wrong name, login, address or option, whatever the state of the power. */
+const IS_WRONG =
+  /not found|no such|does not exist|failed to get|unable to (establish|connect|locate)|could not (find|resolve)|failed to connect|connection refused|denied|unauthori[sz]ed|\b40[134]\b|(unknown|invalid|unrecognized) (\w+ )*(command|option|flag|argument|choice)|is not a \w+ command|^usage:/im;
+
+/** From these on, the shell may find programs elsewhere, or the words are no programs. */
+const TOO_CLEVER = /^(cd|\.|source|export|eval|alias|if|for|while|until|case|function|PATH=.*)$|[()`{}#]|<</;
+
+/** Without running it: a mistake of syntax, or a program that this machine lacks. */
+export async function mistakeIn(line: string): Promise<string | undefined> {
+  const { exitCode, stderr } = await runLocal(['sh', '-n', '-c', line], { acceptExitCodes: ANY_EXIT_CODE });
+  if (exitCode !== 0) return lastLine(stderr);
+  for (const program of programsIn(line)) {
+    if (!(await hasProgram(program))) return `this machine has no program ${program}`;
+  }
+  return undefined;
+}
+
+/** The first word of each simple command, as far as the line is simple. */
+function programsIn(line: string): readonly string[] {
+  const words = line.match(/(?:\d*[<>]&?|\\.|'[^']*'|"(?:\\.|[^"\\])*"|[^\s;&|])+|[;&|\n]+/gs) ?? [];
+  const programs: string[] = [];
+  let isFirst = true;
+  for (const word of words) {
+    if (TOO_CLEVER.test(word.replaceAll(/'[^']*'|"[^"]*"/g, ''))) break;
+    if (/^[;&|\n]/.test(word)) isFirst = true;
+    else if (isFirst && !/^(\w+=|!$)/.test(word)) {
+      isFirst = false;
+      if (/^[\w./+-]+$/.test(word)) programs.push(word);
+    }
+  }
+  return programs;
+}
+
+/** Runs the command for a host that is on. Some commands fail just for that reason, so only a clear error counts as a mistake. */
+export async function tryWhileOn(line: string, timeoutMs: number): Promise<PowerTrial> {
+  try {
+    const { exitCode, stdout, stderr } = await runLocal(['sh', '-c', line], {
+      acceptExitCodes: ANY_EXIT_CODE,
+      timeoutMs,
+    });
+    const output = `${stdout}\n${stderr}`;
+    const said = `exit code ${exitCode}: ${lastLine(stderr) || lastLine(stdout) || 'no output'}`;
+    // A pipe or "|| true" hides the exit code.
+    if (NOT_RUN.includes(exitCode) || /: (command )?not found$/m.test(stderr)) return { mistake: said };
+    if (exitCode === 0 || IS_ON.test(output)) return {};
+    return IS_WRONG.test(output) ? { mistake: said } : { doubt: said };
+  } catch (thrown) {
+    return { mistake: reasonOf(thrown) };
+  }
+}
+
+function lastLine(text: string): string {
+  return text.trim().split('\n').at(-1) ?? '';
+}
