@@ -2,6 +2,7 @@
 import { describeLoad } from '../measure/load/levels.ts';
 import type { Defect } from '../model/finding.ts';
 import type { Design } from '../model/topology/settings.ts';
+import { unreadSnapshot } from '../model/snapshot.ts';
 import { withDefaults, type Caller } from '../run/caller.ts';
 import { withDefects } from '../run/defects.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
@@ -12,6 +13,7 @@ import {
   requireHosts,
   type ScenarioPreview,
 } from '../run/scenario-preview.ts';
+import { presentOf } from '../run/present.ts';
 import { countLabs } from '../run/shards/parallel-labs.ts';
 import { findTestbeds, withCluster, withTestbed } from '../run/testbeds/find.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
@@ -65,7 +67,8 @@ async function previewLive(request: CompleteRequest, note: (text: string) => voi
     withCluster(testbed, async (cluster) => {
       const clusterRecord = { ...descriptor, topology: await withDefects(testbed, note) };
       const design = { topology: clusterRecord.topology, instances: await cluster.vrrpInstances() };
-      return previewOn(request, { clusterRecord, who: cluster, testbed, design }, roles);
+      const now = await presentOf(cluster);
+      return previewOn(request, { clusterRecord, who: cluster, testbed, design, now }, roles);
     }),
   );
 }
@@ -74,9 +77,11 @@ function previewDesign(request: CompleteRequest, why: string): Promise<RunPrevie
   const { topology, providerName: provider } = request;
   const roles = `taken from the topology, because ${why}`;
   const design = topology.cluster.isLab ? designOf(topology) : undefined;
+  const refusals = [{ reason: `the state of ${topology.name} is unknown`, isOfState: true } as const];
+  const now = request.attached && { snapshot: unreadSnapshot('the cluster did not respond'), refusals };
   return previewOn(
     request,
-    { clusterRecord: { provider, topology }, who: rolesByDesign(topology), design },
+    { clusterRecord: { provider, topology }, who: rolesByDesign(topology), design, now },
     roles,
   );
 }
@@ -86,7 +91,9 @@ async function previewOn(
   {
     design,
     ...on
-  }: Pick<PreviewRequest, 'clusterRecord' | 'who' | 'testbed'> & { readonly design: Design | undefined },
+  }: Pick<PreviewRequest, 'clusterRecord' | 'who' | 'testbed' | 'now'> & {
+    readonly design: Design | undefined;
+  },
   roles: string,
 ): Promise<RunPreview> {
   const { scenarios, safety, seed, durationMs, selection, limits, load } = request;

@@ -1,4 +1,5 @@
 // Performs a scenario with one fault without measuring it: recorded, injected, confirmed, active for its time, healed.
+import type { Cluster } from '../cluster/cluster.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import type { Evidence, JournalEvent, JournalWriter } from '../record/events.ts';
 import { readEvents } from '../record/journal.ts';
@@ -22,6 +23,10 @@ export interface HandOrder extends OneFault {
   /** After this time the hosts undo the fault by themselves. */
   readonly limitMs: number;
   readonly testbed: Testbed;
+  /** Absent: a lab without an API. */
+  readonly cluster?: Cluster | undefined;
+  /** The ID of the lock on the cluster. */
+  readonly lock?: string | undefined;
   /** The Kubernetes version, or how the lab was built. */
   readonly profile: string;
   readonly safety: SafetyPolicy;
@@ -57,24 +62,33 @@ export async function injectByHand(order: HandOrder, caller: Required<InjectCall
     return { ...outcome, failure: failure ?? (left && new HoldfastError(left.reason)) };
   const unhealed = new HoldfastError(`${fault.name} could not be healed: ${left.reason}`, {
     cause: failure,
-    hint: 'run holdfast heal; the hosts also heal themselves at the time limit',
+    hint: fault.scripts
+      ? 'run holdfast heal; a host that is running also tries to undo the fault at its time limit'
+      : `run holdfast heal, or switch ${order.targets.join(', ')} on yourself: a host that is off or frozen cannot heal itself`,
   });
   return { ...outcome, failure: unhealed };
 }
 
 async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller>): Promise<void> {
-  const { testbed, fault, targets, safety, limitMs } = order;
+  const { testbed, fault, targets, safety, limitMs, cluster, lock } = order;
   const { journal, clock } = frame;
   const events: JournalEvent[] = [];
   const recorder: JournalWriter = {
     append: (event) => {
       journal.append(event);
       events.push(event);
+      if (event.type === 'note') caller.note(event.text);
     },
   };
   const scenario = scenarioWith(order);
   const losesQuorum = scenario.losesQuorum === true;
-  const injections = new Injections(testbed, recorder, clock, { policy: safety, losesQuorum });
+  const injections = new Injections(testbed, recorder, clock, {
+    policy: safety,
+    losesQuorum,
+    isUnjudged: true,
+    cluster,
+    lock,
+  });
   const inject: Stage['inject'] = async (name) => {
     const known = (): Promise<readonly string[]> => Promise.resolve(targets);
     const wanted = await declaredInjection(scenario.faults, { name, chosen: undefined }, known);

@@ -1,5 +1,8 @@
 // Injects one fault into a running cluster, and heals it after its time.
 import { randomInt } from 'node:crypto';
+import type { Cluster } from '../cluster/cluster.ts';
+import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
+import { takeSnapshot } from '../cluster/snapshot/snapshot.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
@@ -14,7 +17,7 @@ import { type OneFault, scenarioWith } from '../scenario/one-fault.ts';
 import { requireAllowed, requireHealthy } from '../scenario/safeguard.ts';
 import { needsConsent, type ClusterRecord, requireConsent } from '../scenario/safety/policy.ts';
 import { faultHeadline, type FaultPreview } from '../scenario/safety/preview.ts';
-import { plannedFault } from '../scenario/safety/refusals.ts';
+import { type PlannedFault, plannedFault } from '../scenario/safety/refusals.ts';
 import { namedTargets, resolveTargets } from '../scenario/targets.ts';
 import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
 import { seededRandom } from '../util/random.ts';
@@ -24,8 +27,9 @@ import { withDefects } from './defects.ts';
 import { requireReachable } from './healing/leftovers.ts';
 import { INJECT_OPTIONS, type InjectRequest, REPORTS, SAFETY_OPTIONS } from './options/options.ts';
 import { commandFor, partOf, requireOptions } from './options/request.ts';
-import { previewDefinition } from './scenario-preview.ts';
-import { findTestbeds, pickCluster, withCluster, withTestbed } from './testbeds/find.ts';
+import { presentOf } from './present.ts';
+import { previewDefinition, type PreviewRequest } from './scenario-preview.ts';
+import { attachCluster, findTestbeds, pickCluster, withCluster, withTestbed } from './testbeds/find.ts';
 import { claimTestbed, requireUnused } from './testbeds/leases.ts';
 
 export interface Injected extends HandOutcome {
@@ -57,22 +61,59 @@ export async function inject(request: InjectRequest, hooks: InjectCaller = {}): 
   const named = namedTargets(topology, request.target);
   const safety = partOf(SAFETY_OPTIONS, request);
   requireConsent(descriptor, safety, `${request.fault} on ${request.target}`);
-  if (!request.force) await requireUnused([found]);
+  // Only a lab may get faults from two processes at once.
+  const isShared = request.force === true && !needsConsent(descriptor);
   return withTestbed(found, async (testbed) => {
-    const seed = randomInt(SEED_LIMIT);
-    const targets = await targetsOn(testbed, named ?? request.target, seed);
-    const params = await withHosts(intended.params, (role) => targetsOn(testbed, role, seed));
-    const plan = { topology, targets, params };
-    const circumstances = { clusterRecord: descriptor, policy: safety, standing: [], losesQuorum: true };
-    const planned = plannedFault(intended.fault, plan);
-    requireAllowed(planned, circumstances);
-    if (needsConsent(descriptor)) await withCluster(testbed, requireHealthy);
-    requireAllowed(planned, {
-      ...circumstances,
-      clusterRecord: await inspectedFor(planned.effect, testbed, caller),
-    });
-    caller.signal.throwIfAborted();
-    return injectOn(testbed, request, { ...intended, targets, params, safety, seed }, caller);
+    const lock = isShared ? undefined : await ClusterLock.take(testbed, { what: `inject ${request.fault}` });
+    try {
+      if (!request.force) await requireUnused([found]);
+      const seed = randomInt(SEED_LIMIT);
+      const targets = await targetsOn(testbed, named ?? request.target, seed);
+      const params = await withHosts(intended.params, (role) => targetsOn(testbed, role, seed));
+      await lock?.requireHeld();
+      const planned = plannedFault(intended.fault, { topology, targets, params });
+      const signal = AbortSignal.any([caller.signal, ...(lock ? [lock.lost] : [])]);
+      return await withApi(testbed, async (cluster) => {
+        await requireInjectable(planned, { testbed, cluster, safety }, caller);
+        signal.throwIfAborted();
+        const order = { ...intended, targets, params, safety, seed, cluster, lock: lock?.id };
+        return injectOn(testbed, request, order, { ...caller, signal });
+      });
+    } finally {
+      await lock?.release();
+    }
+  });
+}
+
+/** A lab gets faults in any state, also if no control-plane node has its credentials. */
+async function withApi<T>(testbed: Testbed, work: (cluster: Cluster | undefined) => Promise<T>): Promise<T> {
+  const cluster = await attachCluster(testbed).catch((thrown: unknown) => {
+    if (needsConsent(testbed.descriptor)) throw thrown;
+    return undefined;
+  });
+  try {
+    return await work(cluster);
+  } finally {
+    cluster?.close();
+  }
+}
+
+/** The quick answers come first. The same rules apply again just before the fault. @throws like `requireAllowed` */
+async function requireInjectable(
+  planned: PlannedFault,
+  { testbed, cluster, safety: policy }: Pick<HandOrder, 'testbed' | 'cluster' | 'safety'>,
+  caller: Required<Caller>,
+): Promise<void> {
+  const { descriptor } = testbed;
+  const attached = needsConsent(descriptor) ? cluster : undefined;
+  const snapshot = attached && (await takeSnapshot(attached));
+  const circumstances = { policy, snapshot, standing: [], losesQuorum: true, isUnjudged: true };
+  requireAllowed(planned, { ...circumstances, clusterRecord: descriptor });
+  if (!attached) return;
+  await requireHealthy(attached);
+  requireAllowed(planned, {
+    ...circumstances,
+    clusterRecord: await inspectedFor(planned.effect, testbed, caller),
   });
 }
 
@@ -90,7 +131,7 @@ async function inspectedFor(
 async function injectOn(
   testbed: Testbed,
   request: InjectRequest,
-  intended: Intended & Pick<HandOrder, 'safety' | 'seed'>,
+  intended: Intended & Pick<HandOrder, 'safety' | 'seed' | 'cluster' | 'lock'>,
   caller: Required<InjectCaller>,
 ): Promise<Injected> {
   const { topology, runId } = testbed.descriptor;
@@ -130,7 +171,7 @@ export async function previewInjection(
     const context = { cluster: rolesByDesign(clusterRecord.topology), random: seededRandom(seed) };
     const targets = namedTargets(clusterRecord.topology, target) ?? (await resolveTargets(context, target));
     const note = 'roles are taken from the topology, not from a running cluster';
-    return { ...(await previewOn(clusterRecord, { ...intended, targets }, request)), note };
+    return { ...(await previewOn({ clusterRecord }, { ...intended, targets }, request)), note };
   }
   const found = pickCluster(await findTestbeds(withDefaults(hooks).note), request.cluster);
   const named = namedTargets(found.descriptor.topology, target);
@@ -147,25 +188,29 @@ export async function previewInjection(
       ? undefined
       : `${target} is currently ${targets.join(', ')}; it is resolved again at injection`;
     const inspected = await inspectedFor(fault.effect(call), testbed, withDefaults(hooks));
-    return { ...(await previewOn(inspected, { ...intended, targets, params }, request)), note };
+    const now = needsConsent(inspected) ? await withCluster(testbed, presentOf) : undefined;
+    const on = { clusterRecord: inspected, testbed, now };
+    return { ...(await previewOn(on, { ...intended, targets, params }, request)), note };
   });
 }
 
 async function previewOn(
-  clusterRecord: ClusterRecord,
+  found: Pick<PreviewRequest, 'clusterRecord' | 'testbed' | 'now'>,
   one: Intended,
   request: InjectRequest,
 ): Promise<FaultPreview> {
   const { forMs, limitMs } = one;
   const on = {
-    clusterRecord,
+    ...found,
     policy: partOf(SAFETY_OPTIONS, request),
-    who: rolesByDesign(clusterRecord.topology),
+    who: rolesByDesign(found.clusterRecord.topology),
     seed: 0,
+    isUnjudged: true,
   };
-  const { faults } = await previewDefinition(one.fault.name, scenarioWith(one), on);
+  const { faults, refused = [] } = await previewDefinition(one.fault.name, scenarioWith(one), on);
   const [fault] = faults;
-  if (fault && 'preview' in fault) return { ...fault.preview, forMs, limitMs };
+  if (fault && 'preview' in fault)
+    return { ...fault.preview, forMs, limitMs, refused: [...refused, ...fault.preview.refused] };
   throw new HoldfastError(fault?.unresolved ?? `${one.fault.name} cannot be previewed`);
 }
 

@@ -1,5 +1,6 @@
 // One run: get a cluster, perform the scenarios, heal, judge, report, clean up.
 import { join } from 'node:path';
+import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
 import { collectHostLogs } from '../cluster/state/host-logs.ts';
 import type { Testbed, Provider } from '../hosts/provider.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
@@ -14,12 +15,13 @@ import { serveRun } from '../report/live.ts';
 import type { Served } from '../report/serve.ts';
 import type { ScenarioContext } from '../scenario/context.ts';
 import { scenarioName } from '../scenario/files.ts';
-import { requireConsent } from '../scenario/safety/policy.ts';
-import { asError, explainError, HoldfastError, UsageError } from '../util/errors.ts';
+import { needsConsent, requireConsent } from '../scenario/safety/policy.ts';
+import { asError, explainError, HoldfastError } from '../util/errors.ts';
 import { withDefaults, type Caller } from './caller.ts';
 import { experiment, type Frame, healAtEnd, type RunOutcome } from './experiment.ts';
-import { describeHealing, healLeftovers, unreachableError } from './healing/leftovers.ts';
+import { describeHealing, healLeftovers, requireReachable, unreachableError } from './healing/leftovers.ts';
 import { removeLoadRemains } from './healing/load-remains.ts';
+import { notedRuns } from './healing/noted-runs.ts';
 import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
 import { requireCapacity } from './labs/capacity.ts';
 import { findIdleCluster } from './labs/idle-cluster.ts';
@@ -29,14 +31,16 @@ import {
   type CompleteRequest,
   completeRequest,
   planOf,
+  previewRequestOf,
   requirePermitted,
 } from './options/complete-request.ts';
 import type { RunRequest } from './options/options.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
+import { requirePowerCommands } from './scenario-preview.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { countLabs, runOnLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
-import { claimFound, claimTestbed, isTestbedBusy } from './testbeds/leases.ts';
+import { claimFound, claimTestbed } from './testbeds/leases.ts';
 import { requireComingBack, surveyed, takeBaseline } from './testbeds/surveyed.ts';
 
 /**
@@ -72,9 +76,11 @@ export async function perform(request: CompleteRequest, caller: Required<Caller>
   };
   caller.note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
   const open: Open = {};
+  const stop = new AbortController();
+  const stoppable = { ...caller, signal: AbortSignal.any([caller.signal, stop.signal]) };
   try {
-    return await experiment({ folder, details, caller }, (frame) =>
-      act({ ...frame, request, caller, signal: caller.signal }, open),
+    return await experiment({ folder, details, caller: stoppable }, (frame) =>
+      act({ ...frame, request, caller: stoppable, signal: stoppable.signal, stop }, open),
     );
   } finally {
     open.testbed?.close?.();
@@ -101,6 +107,9 @@ async function act(context: RunContext, open: Open): Promise<void> {
     open.testbed = found;
     if (found.descriptor.runId === folder.id && !request.keep)
       context.atEnd({ name: 'removing the cluster', what: 'lab', work: () => provider.destroy(folder.id) });
+    const lock = await lockFor(context, found);
+    if (found.descriptor.runId !== folder.id) await healDeadRuns(context, found, lock);
+    await lock.requireHeld();
     const testbed = await surveyed(context, found, provider);
     open.testbed = testbed;
     await requireComingBack(testbed, request);
@@ -112,26 +121,30 @@ async function act(context: RunContext, open: Open): Promise<void> {
       context.atEnd({
         name: 'removing the namespace holdfast',
         what: 'namespace',
-        work: () => withCluster(testbed, dismantleLedger),
+        // Without the lock, the objects in it are those of another run.
+        work: async () => (await lock.renew()) && withCluster(testbed, dismantleLedger),
       });
     await healAtEnd(context, testbed);
     requireConsent(testbed.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
-    await performScenarios(context, testbed, { performer, recorder });
+    await performScenarios(context, testbed, { performer, recorder, lock });
   } finally {
     await recorder.stop();
     performer.close();
   }
 }
 
-interface OwnProcesses {
+interface Owned {
   readonly performer: ScenarioProcess;
   readonly recorder: RecorderProcess;
+  readonly lock: ClusterLock;
 }
 
 interface RunContext extends Frame {
   readonly request: CompleteRequest;
   readonly caller: Required<Caller>;
   readonly signal: AbortSignal;
+  /** Ends the run like a signal. */
+  readonly stop: AbortController;
 }
 
 /** Errors are only reported: the run continues without the live report. */
@@ -149,12 +162,7 @@ async function serveLive(folder: RunFolder, note: Caller['note']): Promise<Serve
 /** A running cluster to use; undefined if one has to be created. */
 async function standingCluster({ request }: RunContext, provider: Provider): Promise<Testbed | undefined> {
   const { attached, fresh, isOnOwnLab, topology, build } = request;
-  if (attached) {
-    if (!(await isTestbedBusy(attached.runId))) return provider.attach(attached);
-    throw new UsageError(`${topology.name} is in use by another holdfast process`, {
-      hint: 'wait for it to finish, or stop it',
-    });
-  }
+  if (attached) return provider.attach(attached);
   return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name);
 }
 
@@ -164,7 +172,6 @@ async function clusterFor(context: RunContext, provider: Provider): Promise<Test
   const idle = await claimFound(signal, () => standingCluster(context, provider));
   if (idle) {
     journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: idle.descriptor, reused: true });
-    await healDeadRuns(context, idle);
     return idle;
   }
   if (!request.force) await requireCapacity(providerKind(provider.name), topology);
@@ -185,8 +192,25 @@ async function clusterFor(context: RunContext, provider: Provider): Promise<Test
   return lab;
 }
 
+/** @throws UsageError if another run uses the cluster, or if a power command cannot work */
+async function lockFor({ request, folder, atEnd, stop }: RunContext, testbed: Testbed): Promise<ClusterLock> {
+  if (needsConsent(testbed.descriptor))
+    await requirePowerCommands(request.scenarios, previewRequestOf(request), testbed);
+  const lock = await ClusterLock.take(testbed, { what: `run ${folder.id}` });
+  lock.lost.addEventListener('abort', () => stop.abort(lock.lost.reason));
+  // The survey replaces this testbed, whose connections the lock has opened again.
+  atEnd({ name: 'unlocking the cluster', work: () => lock.release().finally(() => testbed.close?.()) });
+  return lock;
+}
+
 /** Heals what killed runs left, so that this run does not measure it. */
-async function healDeadRuns({ phase, caller, signal, note }: RunContext, testbed: Testbed): Promise<void> {
+async function healDeadRuns(
+  { phase, caller, signal, note }: RunContext,
+  testbed: Testbed,
+  lock: ClusterLock,
+): Promise<void> {
+  // Another machine's run may have switched off all hosts of the lock.
+  if (!lock.isHeld && (await notedRuns(testbed)).length === 0) await requireReachable(testbed);
   const healing = await phase('healing leftovers of earlier runs', (progress) =>
     healLeftovers({ testbed, progress, signal }),
   );
@@ -204,7 +228,7 @@ async function healDeadRuns({ phase, caller, signal, note }: RunContext, testbed
 async function performScenarios(
   context: RunContext,
   testbed: Testbed,
-  { performer, recorder }: OwnProcesses,
+  { performer, recorder, lock }: Owned,
 ): Promise<void> {
   const { folder, request, origin: clock } = context;
   const { journal } = folder;
@@ -229,6 +253,7 @@ async function performScenarios(
           seed,
           durationMs,
           safety,
+          lock: lock.id,
           limits,
           journal,
           recorder: await recorder.socket(measured),

@@ -1,15 +1,18 @@
 // Previews the faults that scenarios declare, for --dry-run and to refuse forbidden faults before a run starts.
+import type { Cluster } from '../cluster/cluster.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import { missingRequirement } from '../model/facts.ts';
+import type { Snapshot } from '../model/snapshot.ts';
 import { type DeclaredFault, describeFault, describeTarget, withHosts } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { faultLimitMs } from '../scenario/execute.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { mayRepair, POSSIBLE_REPAIR } from '../scenario/flaw-repair.ts';
+import { obstaclesOf, poweredOff, powerError } from '../scenario/safeguard.ts';
 import { needsConsent, type ClusterRecord, type SafetyPolicy } from '../scenario/safety/policy.ts';
 import {
   faultHeadline,
@@ -21,6 +24,7 @@ import {
   lastingRefusal,
   type PlannedFault,
   plannedFault,
+  plannedStep,
   type Refusal,
   refusalsOf,
   refusalText,
@@ -42,6 +46,18 @@ export interface PreviewRequest {
   readonly testbed?: Testbed;
   readonly seed: number;
   readonly durationMs?: number | undefined;
+  /** Absent: the answers are for the topology. */
+  readonly now?: Present | undefined;
+  readonly isUnjudged?: boolean;
+}
+
+/** What a preview has found on the running cluster. */
+export interface Present {
+  readonly snapshot: Snapshot;
+  /** Against every scenario: the cluster is not healthy, or another run uses it. */
+  readonly refusals: readonly Refusal[];
+  /** Absent if it does not answer. */
+  readonly cluster?: Cluster;
 }
 
 interface DeclaredFaultPreview {
@@ -123,7 +139,32 @@ export async function previewDefinition(
     const others = located.flatMap((other) => (other === one || 'unresolved' in other ? [] : other.choices));
     return previewFault(one, others, definition, request);
   });
-  return { ...preview, ...(refusal && { refused: [refusal] }), faults: await Promise.all(faults) };
+  const ofSteps = await refusalsOfSteps(definition, { cluster: request.who, random }, request);
+  const refused = uniqueRefusals([
+    ...(request.now?.refusals ?? []),
+    ...ofSteps,
+    ...(refusal ? [refusal] : []),
+  ]);
+  return { ...preview, ...(refused.length > 0 && { refused }), faults: await Promise.all(faults) };
+}
+
+async function refusalsOfSteps(
+  { steps, losesQuorum: isMeant, lastingChanges }: ScenarioDefinition,
+  context: TargetContext,
+  { clusterRecord, policy, now }: PreviewRequest,
+): Promise<readonly Refusal[]> {
+  if (!steps || !now?.cluster) return [];
+  const { cluster, snapshot } = now;
+  const [losesQuorum, hasLastingChanges] = [isMeant === true, lastingChanges !== undefined];
+  const circumstances = { clusterRecord, policy, snapshot, losesQuorum, hasLastingChanges, standing: [] };
+  const refusals: Refusal[] = [];
+  try {
+    for (const step of await steps({ cluster, hosts: (target) => resolveTargets(context, target) }))
+      refusals.push(...refusalsOf(plannedStep(step), circumstances), ...(await obstaclesOf(step)));
+  } catch (thrown) {
+    refusals.push({ reason: `its steps are unknown: ${asError(thrown).message}` });
+  }
+  return refusals;
 }
 
 /** Resolves the targets of all declared faults. */
@@ -173,7 +214,7 @@ async function previewFault(
   { name, declared, params, choices }: LocatedFault,
   others: readonly PlannedFault[],
   definition: ScenarioDefinition,
-  { clusterRecord, policy, testbed, durationMs }: PreviewRequest,
+  { clusterRecord, policy, testbed, durationMs, now, isUnjudged }: PreviewRequest,
 ): Promise<DeclaredFaultPreview> {
   const fault = faultNamed(declared.fault);
   const limitMs = faultLimitMs({ definition, durationMs });
@@ -187,12 +228,22 @@ async function previewFault(
     const possible = others.filter(({ targets }) => !sameHost || targets.join() === choice.targets.join());
     const inForce = [[], ...possible.map((other) => [other])];
     return inForce.flatMap((standing) =>
-      refusalsOf(choice, { clusterRecord, policy, losesQuorum, standing }),
+      refusalsOf(choice, {
+        clusterRecord,
+        policy,
+        losesQuorum,
+        standing,
+        snapshot: now?.snapshot,
+        isUnjudged,
+      }),
     );
   });
   const refused = [
     ...uniqueRefusals(refusals),
     ...(unavailable === undefined ? [] : [{ reason: unavailable }]),
+    ...(testbed ? await powerMistakes(testbed, choices.flatMap(poweredOff)) : []).map((reason) => ({
+      reason,
+    })),
   ];
   const plan = { topology, targets: choices[0]?.targets ?? [], params };
   return {
@@ -201,6 +252,29 @@ async function previewFault(
     ...(declared.oneOf !== undefined && { choices: targets }),
     preview: previewOf(fault, { plan, limitMs, refused }),
   };
+}
+
+async function powerMistakes(testbed: Testbed, hosts: readonly string[]): Promise<readonly string[]> {
+  const found = [...new Set(hosts)].map(async (host) => (await testbed.power(host).mistakes?.()) ?? []);
+  return (await Promise.all(found)).flat();
+}
+
+/**
+ * Before the first scenario, because some drain a node before they switch it off.
+ * @throws UsageError
+ */
+export async function requirePowerCommands(
+  names: readonly string[],
+  request: PreviewRequest,
+  testbed: Testbed,
+): Promise<void> {
+  const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
+  const hosts = previews
+    .flatMap(({ faults }) => faults.flatMap((fault) => ('preview' in fault ? fault : [])))
+    .filter(({ preview }) => !preview.onHosts && preview.effect.hostsDown)
+    .flatMap(({ choices, preview }) => choices ?? preview.targets);
+  const mistakes = await powerMistakes(testbed, hosts);
+  if (mistakes.length > 0) throw powerError('the run is refused', mistakes);
 }
 
 /** One refusal for each flag, because the reasons differ only in the hosts; and one for each host that would be lost. */

@@ -20,6 +20,8 @@ interface Settings {
   readonly limits?: readonly string[] | undefined;
   /** What the user has allowed. Default: nothing that needs a flag. */
   readonly safety?: SafetyPolicy | undefined;
+  /** The ID of the run's lock on the cluster. */
+  readonly lock?: string | undefined;
 }
 
 /** Plain JSON. */

@@ -30,6 +30,7 @@ import {
   outlastPendingPods,
   patienceWithWorkloads,
 } from './observing.ts';
+import { UnfitClusterError } from './safeguard.ts';
 import { abortConditions } from './safety/policy.ts';
 import { awaitSteady, logapiOf, recordHosts, recordNodes } from './state.ts';
 import { type Questionnaire, questionnaireOf, Survivor } from './survivor.ts';
@@ -106,7 +107,7 @@ export async function executeScenario(
 /** Makes a scenario unavailable, not invalid. A lab lacks only what its machine cannot do. */
 export function whatIsLacking(failure: Error | undefined, topology: Description): string | undefined {
   const lacking = topology.cluster.isLab ? UnavailableFaultError : EnvironmentError;
-  return failure instanceof lacking ? failure.message : undefined;
+  return failure instanceof lacking && !(failure instanceof UnfitClusterError) ? failure.message : undefined;
 }
 
 function isState(event: JournalEvent): event is State {
@@ -196,13 +197,16 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handov
     policy: safety,
     losesQuorum,
     hasLastingChanges,
+    cluster,
+    lock: options.lock,
   });
   const errors: Error[] = [];
   const note = (thrown: unknown): undefined => void errors.push(asError(thrown));
   try {
     guard.start();
-    const body = definition
-      .body(stageOf(guarded, cluster, injections, survivor))
+    const stage = stageOf(guarded, cluster, injections, survivor);
+    const body = requireSteps(definition, stage, injections)
+      .then(() => definition.body(stage))
       .then(() => untilTested(guarded, survivor));
     await withTimeout(`body of ${name}`, bodyLimitMs(options), unlessAborted(guard.signal, body));
   } catch (thrown) {
@@ -224,6 +228,14 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handov
   if (errors.length === 1) throw errors[0] as Error;
   if (errors.length > 1) throw new AggregateError(errors, `${errors.length} errors`);
   return { questionnaire };
+}
+
+async function requireSteps(
+  { steps }: ScenarioDefinition,
+  stage: Stage,
+  injections: Injections,
+): Promise<void> {
+  for (const step of (await steps?.(stage)) ?? []) await injections.requirePerformable(step);
 }
 
 /** A fault lasts as long as its promise needs to be tested. */

@@ -35,6 +35,35 @@ describe('a fault', () => {
     expect(lab.powerStates.size).toBe(0);
   });
 
+  it('is not injected if the command that would switch its host on again is wrong', async () => {
+    const lab = fakeLab(topology);
+    lab.observer.when('sh -c', {});
+    const tryOn = () => Promise.resolve({ mistake: 'power.on does not work' });
+    const { events, injections } = injecting({ ...lab, power: (name) => ({ ...lab.power(name), tryOn }) });
+    await expect(injections.inject(POWER_OFF)).rejects.toThrow('is refused: power.on does not work');
+    expect([events.map(({ type }) => type), lab.powerStates.size]).toEqual([['fault.refused'], 0]);
+  });
+
+  it('is not injected into an attached cluster whose state is unknown', async () => {
+    const power = { off: 'true', on: 'true' };
+    const hosts = topology.hosts.map((host) => ({ ...host, power, roles: [...host.roles, 'etcd' as const] }));
+    const lab = fakeLab({ ...topology, hosts });
+    const events: JournalEvent[] = [];
+    const injections = new Injections(
+      { ...lab, descriptor: { ...lab.descriptor, provider: 'inventory' } },
+      { append: (event) => void events.push(event) },
+      runClock(clockOriginNow()),
+      { policy: { yesBreak: topology.name }, losesQuorum: false },
+    );
+    await expect(injections.inject(POWER_OFF)).rejects.toThrow(
+      'cannot tell whether etcd would keep its quorum',
+    );
+    expect([events.map(({ type }) => type), lab.powerStates.size]).toEqual([
+      ['snapshot', 'fault.refused'],
+      0,
+    ]);
+  });
+
   it('cannot be injected after healAll', async () => {
     const lab = fakeLab(topology);
     const { injections } = injecting(lab);
@@ -108,6 +137,20 @@ describe('a step of maintenance', () => {
   it('is refused on a protected host, before it begins', async () => {
     const { events, injections } = injecting(fakeLab({ ...topology, protect: [NODE] }));
     await expect(injections.perform(upgrade)).rejects.toThrow(`upgrade on ${NODE} is refused`);
-    expect(events).toEqual([]);
+    expect(events).toMatchObject([{ type: 'fault.refused', kind: 'upgrade', target: NODE }]);
+  });
+
+  it.each([
+    ['has an obstacle', () => Promise.resolve(['it could not join again']), 'it could not join again'],
+    [
+      'cannot look for obstacles',
+      () => Promise.reject(new Error('no answer')),
+      'cannot tell whether it could be completed: no answer',
+    ],
+  ])('is refused if it %s', async (_what, obstacles, reason) => {
+    const { events, injections } = injecting(fakeLab(topology));
+    await expect(injections.perform({ ...upgrade, obstacles })).rejects.toThrow(`is refused: ${reason}`);
+    await expect(injections.requirePerformable({ ...upgrade, obstacles })).rejects.toThrow(reason);
+    expect(events.map(({ type }) => type)).toEqual(['fault.refused', 'fault.refused']);
   });
 });

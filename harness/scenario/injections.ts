@@ -11,13 +11,12 @@ import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, HoldfastError } from '../util/errors.ts';
 import { Scope } from '../util/scope.ts';
 import { letTimePass } from '../util/wait.ts';
+import { Admission, type Safety } from './admission.ts';
 import { lateExitMs } from './lost-lease.ts';
-import { requireAllowed, requireUndoable } from './safeguard.ts';
-import { type Circumstances, type PlannedFault, plannedFault } from './safety/refusals.ts';
+import { obstaclesOf, refuse, requireUndoable, tryPower } from './safeguard.ts';
+import { type PlannedFault, plannedFault, plannedStep } from './safety/refusals.ts';
 
 const HEAL_TIMEOUT_MS = 90_000;
-
-type Safety = Pick<Circumstances, 'policy' | 'losesQuorum' | 'hasLastingChanges'>;
 
 export interface Injection {
   readonly id: string;
@@ -45,10 +44,8 @@ export class Injections {
   readonly #testbed: Testbed;
   readonly #recorder: JournalWriter;
   readonly #clock: RunClock;
-  readonly #safety: Safety;
+  readonly #admission: Admission;
   readonly #scope = new Scope();
-  /** Faults in force or being injected, by id. */
-  readonly #standing = new Map<string, PlannedFault>();
   readonly #underWay = new Set<Promise<unknown>>();
   #isClosed = false;
   #settledAtMs = 0;
@@ -57,7 +54,7 @@ export class Injections {
     this.#testbed = testbed;
     this.#recorder = recorder;
     this.#clock = clock;
-    this.#safety = safety;
+    this.#admission = new Admission(testbed, recorder, clock, safety);
   }
 
   /**
@@ -113,17 +110,14 @@ export class Injections {
    * Like a fault, but it is completed instead of healed.
    * @throws like `inject`, or if it fails
    */
-  async perform({ kind, host, effect, changes, begin, finish }: Operation): Promise<void> {
-    const targets = [host].flat();
-    const planned: PlannedFault = { kind, targets, effect, actions: undefined, isLasting: true };
-    const standing = [...this.#standing.values()];
-    this.#requireOpen(kind);
-    requireAllowed(planned, { ...this.#safety, clusterRecord: this.#testbed.descriptor, standing });
+  async perform(step: Operation): Promise<void> {
+    const { kind, effect, changes, begin, finish } = step;
+    const { targets } = plannedStep(step);
     const id = `${kind}-${randomBytes(4).toString('hex')}`;
+    await this.#admitStep(id, step);
     const parts = targets.flatMap((one) => changes.map((aspect) => `${one} ${aspect}`));
     const prepared = { id, kind, target: targets.join(','), params: {}, effect, changes: parts };
     this.#recorder.append({ type: 'fault.prepared', atMs: this.#clock.now(), ...prepared });
-    this.#standing.set(id, planned);
     try {
       const { fromNs, toNs } = await begin();
       this.#requireOpen(kind);
@@ -140,8 +134,14 @@ export class Injections {
       const atMs = this.#clock.now();
       this.#recorder.append({ type: 'fault.healed', fromMs: atMs, atMs, id, by: 'scenario' });
     } finally {
-      this.#standing.delete(id);
+      this.#admission.end(id);
     }
+  }
+
+  /** Checks a step that is to be performed later, so that a scenario does not stop halfway. @throws like `perform` */
+  async requirePerformable(step: Operation): Promise<void> {
+    await this.#admitStep(step.kind, step);
+    this.#admission.end(step.kind);
   }
 
   /** Heals all faults at once and returns the errors. Afterwards no more faults can be injected. */
@@ -159,25 +159,24 @@ export class Injections {
     if (leftMs > 0) await letTimePass(leftMs, signal).catch(() => signal.throwIfAborted());
   }
 
-  /** Checks everything that may prevent the fault, before anything is changed, and registers it as in force. */
   async #admit(fault: Fault, call: FaultCall, intended: PlannedFault): Promise<void> {
-    const { id, targets } = call;
-    const standing = [...this.#standing.values()];
-    try {
-      this.#requireOpen(intended.kind);
-      requireAllowed(intended, { ...this.#safety, clusterRecord: this.#testbed.descriptor, standing });
-      this.#standing.set(id, intended);
+    this.#requireOpen(intended.kind);
+    await this.#admission.admit(call.id, intended, async (standing) => {
       const reason = await fault.unavailable?.(call);
       if (reason !== undefined)
         throw new UnavailableFaultError(`${fault.name} cannot be injected here: ${reason}`);
       await requireUndoable(intended, this.#testbed, standing);
-      this.#requireOpen(intended.kind);
-    } catch (thrown) {
-      this.#standing.delete(id);
-      const refusal = { kind: fault.name, target: targets.join(','), reason: asError(thrown).message };
-      this.#recorder.append({ type: 'fault.refused', atMs: this.#clock.now(), ...refusal });
-      throw thrown;
-    }
+      for (const text of await tryPower(intended, this.#testbed))
+        this.#recorder.append({ type: 'note', atMs: this.#clock.now(), text });
+    });
+    this.#requireOpen(intended.kind);
+  }
+
+  async #admitStep(id: string, step: Operation): Promise<void> {
+    const intended = plannedStep(step);
+    this.#requireOpen(step.kind);
+    await this.#admission.admit(id, intended, async () => refuse(intended, await obstaclesOf(step)));
+    this.#requireOpen(step.kind);
   }
 
   #requireOpen(kind: string): void {
@@ -199,7 +198,7 @@ export class Injections {
         await healFault(this.#testbed, this.#recorder, this.#clock, fault, 'scenario');
         const lateMs = lateExitMs(this.#testbed.descriptor.topology, effect);
         this.#settledAtMs = Math.max(this.#settledAtMs, this.#clock.now() + lateMs);
-        this.#standing.delete(fault.id);
+        this.#admission.end(fault.id);
       } catch (thrown) {
         // Allows a retry, at the latest at the end of the scenario, when the host may be reachable again.
         healed = undefined;

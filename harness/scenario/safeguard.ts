@@ -5,24 +5,45 @@ import { pendingUndosOn } from '../faults/undo/on-host.ts';
 import { UNDO_REHEARSAL } from '../faults/undo/own-undo.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { asError, EnvironmentError, UsageError } from '../util/errors.ts';
+import type { Operation } from '../maintenance/operation.ts';
+import { asError, EnvironmentError, reasonOf, UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
-import { affectedHosts, type Circumstances, type PlannedFault, refusalsOf } from './safety/refusals.ts';
+import {
+  affectedHosts,
+  type Circumstances,
+  type PlannedFault,
+  type Refusal,
+  refusalsOf,
+} from './safety/refusals.ts';
 
 const TIMER_TIMEOUT_MS = 15_000;
 
+/** The cluster could take the fault if it were repaired. Unlike a fault that it never supports, this must not let a run pass. */
+export class UnfitClusterError extends EnvironmentError {}
+
 /** @throws UsageError if flags can allow the fault, otherwise EnvironmentError; both with all reasons */
 export function requireAllowed(intended: PlannedFault, circumstances: Circumstances): void {
-  const what = `${intended.kind} on ${intended.targets.join(', ')}`;
-  requireConsent(circumstances.clusterRecord, circumstances.policy, what);
-  const refusals = refusalsOf(intended, circumstances);
+  requireConsent(circumstances.clusterRecord, circumstances.policy, nameOf(intended));
+  refuse(intended, refusalsOf(intended, circumstances));
+}
+
+/** Throws like `requireAllowed`, unless there are no refusals. */
+export function refuse(intended: PlannedFault, refusals: readonly Refusal[]): void {
   if (refusals.length === 0) return;
-  const text = `${what} is refused: ${refusals.map(({ reason }) => reason).join('; ')}`;
+  const text = `${nameOf(intended)} is refused: ${refusals.map(({ reason }) => reason).join('; ')}`;
   const flags = refusals.flatMap(({ flag = [] }) => flag);
-  if (flags.length === refusals.length)
-    throw new UsageError(text, { hint: `Add ${flags.join(' ')} to allow this` });
-  throw new EnvironmentError(text);
+  const isOfState = refusals.some((one) => one.isOfState);
+  if (flags.length === refusals.length) {
+    const hint = `${isOfState ? 'Repair the cluster, or add' : 'Add'} ${flags.join(' ')} to allow this`;
+    throw new UsageError(text, { hint });
+  }
+  if (!isOfState) throw new EnvironmentError(text);
+  throw new UnfitClusterError(text, { hint: 'Nothing was injected. Repair this first, and run it again' });
+}
+
+function nameOf({ kind, targets }: PlannedFault): string {
+  return `${kind} on ${targets.join(', ')}`;
 }
 
 /**
@@ -47,19 +68,55 @@ export async function requireUndoable(
   );
   const reasons = [...others, ...timers].flat();
   if (reasons.length === 0) return;
-  throw new EnvironmentError(
-    `${intended.kind} on ${intended.targets.join(', ')} is refused: ${reasons.join('; ')}`,
-    { hint: 'Nothing was changed' },
-  );
+  throw new EnvironmentError(`${nameOf(intended)} is refused: ${reasons.join('; ')}`, {
+    hint: 'Nothing was changed',
+  });
+}
+
+/** The hosts that only a power command can bring back from this fault. */
+export function poweredOff({ effect, actions }: Pick<PlannedFault, 'effect' | 'actions'>): readonly string[] {
+  return actions === undefined ? (effect.hostsDown ?? []) : [];
+}
+
+/**
+ * Tries the command that switches each host on, while the host is still on.
+ * @returns what the user should know about commands that failed, perhaps only because the power is on
+ * @throws UsageError
+ */
+export async function tryPower(intended: PlannedFault, testbed: Testbed): Promise<readonly string[]> {
+  const trials = await Promise.all(poweredOff(intended).map(async (host) => testbed.power(host).tryOn?.()));
+  const mistakes = trials.flatMap((trial) => trial?.mistake ?? []);
+  if (mistakes.length > 0) throw powerError(`${nameOf(intended)} is refused`, mistakes);
+  return trials.flatMap((trial) => trial?.doubt ?? []);
+}
+
+export function powerError(what: string, mistakes: readonly string[]): UsageError {
+  return new UsageError(`${what}: ${mistakes.join('; ')}`, {
+    hint: 'Correct "power" in the topology, and run holdfast attach again. No host was switched off',
+  });
+}
+
+/** What would stop a step of maintenance halfway. */
+export async function obstaclesOf({ obstacles }: Operation): Promise<readonly Refusal[]> {
+  const reasons = await obstacles?.().catch((thrown: unknown) => [
+    `cannot tell whether it could be completed: ${reasonOf(thrown)}`,
+  ]);
+  return (reasons ?? []).map((reason) => ({ reason, isOfState: true }));
+}
+
+/** Why no fault is injected into this attached cluster now; undefined if it is healthy. */
+export async function whyUnhealthy(cluster: Cluster): Promise<string | undefined> {
+  if (!needsConsent(cluster.testbed.descriptor)) return undefined;
+  const { ok, broken } = await inspectSteadyState(cluster);
+  const reasons = broken.map(({ line }) => line).join('; ');
+  return ok ? undefined : `${cluster.topology.name} is not healthy: ${reasons}`;
 }
 
 /** For `holdfast inject`; scenarios wait for steady state instead. @throws EnvironmentError */
 export async function requireHealthy(cluster: Cluster): Promise<void> {
-  if (!needsConsent(cluster.testbed.descriptor)) return;
-  const { ok, broken } = await inspectSteadyState(cluster);
-  if (ok) return;
-  const reasons = broken.map(({ line }) => line).join('; ');
-  throw new EnvironmentError(`${cluster.topology.name} is not healthy: ${reasons}`, {
+  const reason = await whyUnhealthy(cluster);
+  if (reason === undefined) return;
+  throw new EnvironmentError(reason, {
     hint: 'Faults are only injected into a healthy cluster. Nothing was changed',
   });
 }

@@ -40,10 +40,14 @@ interface Recording {
   readonly injections: Injections;
 }
 
-function recording(lab: Testbed, policy: SafetyPolicy): Recording {
+function recording(cluster: Cluster, policy: SafetyPolicy): Recording {
   const events: JournalEvent[] = [];
   const recorder = { append: (event: JournalEvent): void => void events.push(event) };
-  const injections = new Injections(lab, recorder, runClock(clockOriginNow()), { policy, losesQuorum: true });
+  const injections = new Injections(cluster.testbed, recorder, runClock(clockOriginNow()), {
+    policy,
+    losesQuorum: true,
+    cluster,
+  });
   return { events, injections };
 }
 
@@ -51,27 +55,30 @@ export function testSafety(created: () => Testbed): void {
   describe('an attached cluster', () => {
     let lab: Testbed;
     let attached: Testbed;
+    let cluster: Cluster;
 
     const shell = async (script: string, host = NODE): Promise<string> =>
       (await lab.host(host).run(['sh', '-eu', '-c', script])).stdout.trim();
 
     /** Tries to isolate the node, which must be rejected without a change. @returns the error */
     const refused = async (policy: SafetyPolicy): Promise<Error> => {
-      const { events, injections } = recording(attached, policy);
+      const { events, injections } = recording(cluster, policy);
       const wanted = { kind: 'isolate-host', targets: [NODE], params: {}, limitMs: AN_HOUR_MS };
       const error = await injections.inject(wanted).then(
         () => undefined,
         (thrown: unknown) => thrown,
       );
       await injections.healAll();
-      expect(events.map(({ type }) => type)).toEqual(['fault.refused']);
+      expect(events.map(({ type }) => type).filter((type) => type !== 'snapshot')).toEqual(['fault.refused']);
       if (!(error instanceof Error)) throw new Error('it was not refused');
       return error;
     };
 
-    beforeAll(() => {
+    beforeAll(async () => {
       lab = created();
       attached = asAttached(lab);
+      cluster = await Cluster.attach(attached);
+      return () => cluster.close();
     });
 
     test('is not changed without --yes-break', async () => {
@@ -82,12 +89,13 @@ export function testSafety(created: () => Testbed): void {
     });
 
     test('gets a fault with --yes-break and is healed, and the check of systemd timers leaves nothing behind', async () => {
-      const { events, injections } = recording(attached, CONSENT);
+      const { events, injections } = recording(cluster, CONSENT);
       const wanted = { kind: 'isolate-host', targets: [NODE], params: {}, limitMs: AN_HOUR_MS };
       await injections.inject(wanted);
       expect(await pendingUndosOn(lab.host(NODE))).toHaveLength(1);
       expect(await injections.healAll()).toEqual([]);
       expect(events.map(({ type }) => type)).toEqual([
+        'snapshot',
         'fault.prepared',
         'fault.injected',
         'fault.evidence',
@@ -143,7 +151,6 @@ export function testSafety(created: () => Testbed): void {
 
     test('rejects "holdfast inject" while it is not healthy', async () => {
       const master = '10-10-102-92.master';
-      const cluster = await Cluster.attach(attached);
       const steady = (): Promise<unknown> =>
         waitFor('steady state', { timeoutMs: 120_000, intervalMs: 1_000 }, steadyStateAttempts(cluster));
       try {
@@ -156,7 +163,6 @@ export function testSafety(created: () => Testbed): void {
       } finally {
         await shell('systemctl start keepalived', master);
         await steady();
-        cluster.close();
       }
     }, 300_000);
 

@@ -10,11 +10,11 @@ import { LOSS_HANDLE } from './network-loss.ts';
 
 const INTERVAL_MS = 1_000;
 
-/** Files, units, control groups, firewall rules and queueing disciplines. The folder of the undos may remain. */
+/** Files, units, control groups, firewall rules and queueing disciplines. The folder of the undos may remain, and so does the lock of a killed run, which expires. */
 const REMAINS = `
 ls -d /var/lib/holdfast/* /var/lib/holdfast/undo/* /run/holdfast-* /etc/systemd/system/holdfast-* /etc/systemd/system/*/holdfast-* \\
   /run/systemd/system/holdfast-* /run/systemd/system/*/holdfast-* /run/systemd/transient/holdfast-* 2> /dev/null |
-  grep -vx /var/lib/holdfast/undo
+  grep -vx -e /var/lib/holdfast/undo -e /var/lib/holdfast/lock -e /run/holdfast-lock
 find /etc/kubernetes /var/lib/kubelet -maxdepth 2 -name '*.holdfast-*' 2> /dev/null
 find /sys/fs/cgroup -maxdepth 4 -type d -name '*holdfast*' 2> /dev/null | grep -v holdfast-guard
 systemctl list-units --all --plain --no-legend 'holdfast-*' 2> /dev/null | awk '{ print $1, $3 }'

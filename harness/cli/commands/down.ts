@@ -21,7 +21,7 @@ interface DownFlags extends ProgressFlags {
 export function defineCommand(command: Command): void {
   command
     .option(CLUSTER_FLAG, 'remove only the cluster with this name or run ID')
-    .option('--force', 'remove labs even if another holdfast process is using them')
+    .option('--force', 'remove the cluster even if another holdfast process is using it')
     .addOption(jsonFlag('print JSON: {"removed": […]}'))
     .addHelpText('after', HELP)
     .action(async (flags: DownFlags) => {

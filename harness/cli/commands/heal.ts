@@ -19,7 +19,8 @@ const HELP = `
 holdfast switches on hosts that are powered off, resumes frozen hosts, heals the faults recorded in the journals of crashed runs,
 and runs all pending undo scripts on the hosts. The command is idempotent.
 
-A host that is unreachable over SSH is switched on only if a recorded fault switched it off.
+While a run on any machine uses the cluster, healing needs --force. That run then stops before its next fault.
+A host that is unreachable over SSH is switched on only if a fault that this machine recorded switched it off.
 
 Examples:
   holdfast heal
@@ -28,7 +29,7 @@ Examples:
 export function defineCommand(command: Command): void {
   command
     .option(CLUSTER_FLAG, 'heal only the cluster with this name or run ID')
-    .option('--force', 'heal labs even if another holdfast process is using them')
+    .option('--force', 'heal even if another holdfast process is using the cluster, and stop that process')
     .addOption(jsonFlag('print JSON: {"labs": [{run, hosts, faults, unfinished, problems}]}'))
     .addHelpText('after', HELP)
     .action(async (flags: HealFlags) => {

@@ -22,8 +22,8 @@ interface InjectFlags extends ProgressFlags {
 const HELP = `
 A target is a host name, an alias (master2), a role (vip-holder, standbys, etcd-leader), or a comma-separated list of these.
 
-holdfast heals the fault after --for, or immediately on Ctrl-C. If holdfast is killed, the hosts heal themselves after --limit;
-\`holdfast heal\` heals them earlier.
+holdfast heals the fault after --for, or immediately on Ctrl-C. If holdfast is killed, the hosts undo the fault after --limit,
+and \`holdfast heal\` does it earlier. A host that is off or frozen depends on a process on this machine to bring it back.
 
 Examples:
   holdfast inject kill-process vip-holder --param process=kubelet --param stays=true --for 30s

@@ -83,8 +83,7 @@ function faultLine({ kind, target, limitMs, injectedMs }: LiveFault, nowMs: numb
   const what = `fault: ${kind} on ${target}`;
   if (injectedMs === undefined) return `${what}, injecting`;
   const forMs = nowMs - injectedMs;
-  const left =
-    limitMs === undefined ? '' : `, heals itself in ${formatDuration(Math.max(0, limitMs - forMs))}`;
+  const left = limitMs === undefined ? '' : `, time limit in ${formatDuration(Math.max(0, limitMs - forMs))}`;
   return `${what} for ${formatDuration(forMs)}${left}`;
 }
 

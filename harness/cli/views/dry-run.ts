@@ -51,14 +51,16 @@ function factsOf(
   const lasting = scenarios.flatMap(({ lastingChanges = [] }) => lastingChanges);
   const hosts = faults.flatMap(({ choices, preview: { targets } }) => choices ?? targets);
   const longestMs = Math.max(0, ...faults.map(({ preview: { limitMs } }) => limitMs));
-
+  const undoer = faults.every(({ preview: { onHosts } }) => onHosts)
+    ? 'the hosts'
+    : 'the hosts or this machine';
   const own = unique([...limits, ...scenarios.flatMap((one) => one.limits ?? [])]);
   return [
     ['scenarios', namesOf(preview)],
     ['duration', durationText(preview.duration)],
     ['hosts', unique(hosts).join(', ')],
     ['at worst', worstText(preview)],
-    ['undone', longestMs === 0 ? '' : `by the scenario, or by the hosts after ${formatDuration(longestMs)}`],
+    ['undone', longestMs === 0 ? '' : `by the scenario, or by ${undoer} after ${formatDuration(longestMs)}`],
     ['other changes', changing.length > 0 ? `in ${namesIn(changing.map(({ scenario }) => scenario))}` : ''],
     ['not undone', [...new Set(lasting)].join('; ')],
     ['load', load === undefined ? '' : `${load}, in a namespace that is removed afterwards`],

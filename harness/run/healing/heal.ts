@@ -4,7 +4,8 @@ import { withDefaults, type Caller } from '../caller.ts';
 import { requireOptions } from '../options/request.ts';
 import { CLUSTER_OPTIONS, type ClusterChoice } from '../testbeds/destroy.ts';
 import { findTestbeds, type FoundTestbed, pickCluster, withTestbed } from '../testbeds/find.ts';
-import { isTestbedBusy, requireUnused } from '../testbeds/leases.ts';
+import { requireUnused } from '../testbeds/leases.ts';
+import { requireUnlocked, whileLocked } from '../testbeds/locks.ts';
 import { healLeftovers, type TestbedHealing } from './leftovers.ts';
 import { removeLoadRemains } from './load-remains.ts';
 
@@ -23,11 +24,11 @@ export async function heal(choice: ClusterChoice = {}, hooks: Caller = {}): Prom
   const caller = withDefaults(hooks);
   const found = await findTestbeds(caller.note);
   const selected = cluster === undefined ? found : [pickCluster(found, cluster)];
-  if (!force) await requireUnused(selected);
+  if (!force) await requireUnlocked(selected).then(() => requireUnused(selected));
   const healed: HealedLab[] = [];
   for (const testbed of selected) {
     caller.signal.throwIfAborted();
-    healed.push(await healTestbed(testbed, caller));
+    healed.push(await healTestbed(testbed, force, caller));
   }
   caller.signal.throwIfAborted();
   return healed;
@@ -35,18 +36,20 @@ export async function heal(choice: ClusterChoice = {}, hooks: Caller = {}): Prom
 
 async function healTestbed(
   testbed: FoundTestbed,
+  force: boolean | undefined,
   { phase, signal, note }: Required<Caller>,
 ): Promise<HealedLab> {
   const { runId: run } = testbed.descriptor;
   try {
-    const healing = await withTestbed(testbed, async (attached) => {
-      const keepNotes = await isTestbedBusy(run);
-      const healed = await phase(`healing the lab of run ${run}`, (progress) =>
-        healLeftovers({ testbed: attached, progress, keepNotes, signal }),
-      );
-      if (!keepNotes) await removeLoadRemains(attached, note);
-      return healed;
-    });
+    const healing = await withTestbed(testbed, (attached) =>
+      whileLocked(attached, { what: 'heal', force, note }, async (isInUse) => {
+        const healed = await phase(`healing the lab of run ${run}`, (progress) =>
+          healLeftovers({ testbed: attached, progress, keepNotes: isInUse, signal }),
+        );
+        if (!isInUse) await removeLoadRemains(attached, note);
+        return healed;
+      }),
+    );
     return { run, ...healing };
   } catch (thrown) {
     return { run, hosts: [], faults: [], unfinished: [], problems: [explainError(thrown)] };

@@ -1,4 +1,5 @@
 // The cluster that `up` left for a run.
+import { whoUses } from '../../cluster/lock/cluster-lock.ts';
 import type { Testbed, Provider } from '../../hosts/provider.ts';
 import { readMarker } from '../../lab/build/marker.ts';
 import type { TestbedDescriptor } from '../../model/description.ts';
@@ -17,7 +18,7 @@ export async function findIdleCluster(
     // A lab that does not respond counts as incomplete.
     const testbed = await provider.attach(descriptor).catch(() => undefined);
     const made = testbed && (await readMarker(testbed).catch(() => undefined));
-    if (made === build) return testbed;
+    if (testbed && made === build && !(await whoUses(testbed))) return testbed;
     testbed?.close?.();
   }
   return undefined;

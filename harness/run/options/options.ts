@@ -264,10 +264,14 @@ export const INJECT_OPTIONS = {
   limitMs: option(
     '--limit <duration>',
     durationUpTo('2h'),
-    'time after which the hosts heal themselves (default: --for plus 30s)',
+    'time after which the fault ends without holdfast (default: --for plus 30s)',
   ),
   cluster: option('--cluster <name>', TEXT, 'name or run ID of the cluster, if there are several'),
-  force: option('--force', SWITCH, 'inject even if another holdfast process is using the lab'),
+  force: option(
+    '--force',
+    SWITCH,
+    'inject into a lab that another holdfast process is using; not for attached clusters',
+  ),
   ...CONSENT_OPTIONS,
   ...OUTPUT_OPTIONS,
 };

@@ -51,7 +51,7 @@ export async function runInPod(known: PodsRecord, command: PodCommand): Promise<
     const exitCode = await follow(shell, job, command).catch((cause: unknown) => {
       throw new HoldfastError(`lost the command that runs in the pod on ${known.cluster}`, {
         cause,
-        hint: `it heals its faults by itself; this brings its report back: holdfast status --cluster ${known.cluster}`,
+        hint: `if its pod still runs, it goes on and heals its faults; this brings its report back: holdfast status --cluster ${known.cluster}`,
       });
     });
     for (const folder of reports) await bringBack(shell, folder);

@@ -12,7 +12,8 @@ import { requireOptions } from '../options/request.ts';
 import { SWITCH, TEXT } from '../options/values.ts';
 import { podsRecords } from '../pods/records.ts';
 import { clustersNamed, findTestbeds, openProviders, withCluster, withTestbed } from './find.ts';
-import { isTestbedBusy, requireUnused } from './leases.ts';
+import { requireUnused } from './leases.ts';
+import { requireUnlocked, whileLocked } from './locks.ts';
 
 /** Which existing clusters are meant. */
 export interface ClusterChoice {
@@ -36,9 +37,14 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
   const testbeds = clustersNamed(await findTestbeds(caller.note, providers), cluster).filter(
     ({ descriptor }) => !isWithPods || !descriptor.topology.cluster.isLab,
   );
-  if (!force) await requireUnused(testbeds);
-  for (const found of testbeds) {
-    if (needsConsent(found.descriptor)) await withTestbed(found, (testbed) => healKeptHosts(testbed, caller));
+  const kept = testbeds.filter(({ descriptor }) => needsConsent(descriptor));
+  if (!force) await requireUnlocked(kept).then(() => requireUnused(testbeds));
+  for (const found of kept) {
+    await withTestbed(found, (testbed) =>
+      whileLocked(testbed, { what: 'down', force, note: caller.note }, (isInUse) =>
+        healKeptHosts(testbed, isInUse, caller),
+      ),
+    );
   }
   const removed: string[] = [];
   // Without a matching lab, there may still be containers of a run that was killed while it created them.
@@ -66,12 +72,15 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
 
 /**
  * Hosts that holdfast did not create outlive the lab, so leftovers of crashed runs are healed before the lab is forgotten.
- * Problems are only reported: these faults heal themselves at their limit.
+ * Problems are only reported, so that a cluster that no longer exists can be forgotten.
  */
-async function healKeptHosts(testbed: Testbed, { note, phase }: Required<Caller>): Promise<void> {
+async function healKeptHosts(
+  testbed: Testbed,
+  keepNotes: boolean,
+  { note, phase }: Required<Caller>,
+): Promise<void> {
   const { descriptor } = testbed;
   const { name } = descriptor.topology;
-  const keepNotes = await isTestbedBusy(descriptor.runId);
   const healing = await phase(`healing leftovers on ${name}`, (progress) =>
     healLeftovers({ testbed, progress, keepNotes }),
   );

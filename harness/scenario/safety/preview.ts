@@ -39,7 +39,7 @@ export function faultHeadline(fault: string, targets: readonly string[], params:
 export function renderFaultPreview(preview: FaultPreview): string {
   const { fault, targets, params, forMs, limitMs, hosts, onHosts, refused } = preview;
   const healed = forMs === undefined ? 'by the scenario' : `after ${formatDuration(forMs)}`;
-  const last = onHosts ? 'by the hosts themselves' : 'automatically';
+  const last = onHosts ? 'by the hosts themselves' : 'by a process on this machine';
   const head = `would inject ${faultHeadline(fault, targets, params)}; healed ${healed}, or ${last} after ${formatDuration(limitMs)}\n`;
   const text = (script: string): string => script.trim().replaceAll(/^/gm, '    ');
   const actions = hosts.map(({ host, inject, undo }) => {

@@ -1,11 +1,19 @@
-// Rules for faults that must not be injected. They need only the plan, so they also apply to --dry-run.
+// Rules for faults that must not be injected. They are pure, so --dry-run gives the same answers as a run.
 import type { Fault, FaultCall, FaultPlan, HostAction } from '../../faults/fault.ts';
 import { restarts } from '../../judge/defects/came-true.ts';
-import { damageOf } from '../../judge/expectations/damage.ts';
-import { etcdQuorum, quorumInWords } from '../../judge/expectations/quorum.ts';
-import { hostsWithRole } from '../../model/description.ts';
+import { quorumInWords } from '../../judge/expectations/quorum.ts';
+import type { Snapshot } from '../../model/snapshot.ts';
+import type { Operation } from '../../maintenance/operation.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { hostLimit, needsConsent, type ClusterRecord, type SafetyPolicy } from './policy.ts';
+import {
+  apiserverRisk,
+  designedQuorum,
+  type Intent,
+  membershipRisk,
+  quorumRisk,
+  takeoverRisk,
+} from './redundancy.ts';
 
 /** A fault to be injected, or in force. */
 export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
@@ -23,6 +31,10 @@ export function plannedFault(fault: Fault, plan: FaultPlan & Partial<Pick<FaultC
   return { kind: fault.name, targets: plan.targets, effect: fault.effect(plan), actions };
 }
 
+export function plannedStep({ kind, host, effect }: Operation): PlannedFault {
+  return { kind, targets: [host].flat(), effect, actions: undefined, isLasting: true };
+}
+
 export interface Circumstances {
   readonly clusterRecord: ClusterRecord;
   readonly policy: SafetyPolicy;
@@ -32,6 +44,10 @@ export interface Circumstances {
   readonly losesQuorum: boolean;
   /** Whether the scenario declares `lastingChanges`. Default: no. */
   readonly hasLastingChanges?: boolean;
+  /** The cluster as it is now. Without it, the rules answer for the topology, before the cluster is asked. */
+  readonly snapshot?: Snapshot | undefined;
+  /** Set for `holdfast inject`, which gives no verdict. */
+  readonly isUnjudged?: boolean | undefined;
 }
 
 export interface Refusal {
@@ -41,6 +57,8 @@ export interface Refusal {
   readonly flag?: string;
   /** The one that would not come back. */
   readonly host?: string;
+  /** The present state of the cluster is the reason, and not its design. */
+  readonly isOfState?: true;
 }
 
 export function refusalText({ reason, flag }: Refusal): string {
@@ -57,6 +75,8 @@ const RULES: readonly Rule[] = [
   isLasting,
   wouldNotComeBack,
   losesQuorum,
+  changesBrokenEtcd,
+  losesApi,
 ];
 
 /** All reasons against injecting the fault. Pure. */
@@ -162,27 +182,46 @@ export function lastingRefusal(
   return { reason: 'it cannot be undone', flag: '--allow-lasting-changes' };
 }
 
-/** Assumes the worst: restarted processes and impaired hosts count as lost members. */
-function losesQuorum(
-  { effect }: PlannedFault,
-  { clusterRecord, policy, standing, losesQuorum: isMeant }: Circumstances,
-): Refusal | undefined {
+function losesQuorum(intended: PlannedFault, circumstances: Circumstances): Refusal | undefined {
+  const { clusterRecord, policy, snapshot, losesQuorum: isMeant, isUnjudged } = circumstances;
   if (!needsConsent(clusterRecord) || (isMeant && policy.allowQuorumLoss)) return undefined;
-  const refused = (reason: string): Refusal =>
-    isMeant
-      ? { reason, flag: '--allow-quorum-loss' }
-      : { reason: `${reason}; the scenario does not declare losesQuorum` };
+  const flag = isMeant && { flag: '--allow-quorum-loss' };
+  const byDesign = (reason: string): Refusal =>
+    flag ? { reason, ...flag } : { reason: `${reason}; the scenario does not declare losesQuorum` };
   // For clients this is worse: no majority can write either.
-  if (effect.etcdRefusesWrites) return refused('etcd would refuse every write');
-  const quorum = etcdQuorum(
-    hostsWithRole(clusterRecord.topology, 'etcd').map(({ name }) => name),
-    damageOf([...standing.map((one) => one.effect), effect].map(atWorst)),
-  );
-  if (quorum.members.length === 0 || quorum.state === 'kept') return undefined;
-  return refused(`etcd would lose its quorum: ${quorumInWords(quorum)}`);
+  if (intended.effect.etcdRefusesWrites) return byDesign('etcd would refuse every write');
+  const intent = intentOf(intended, circumstances);
+  const designed = designedQuorum(intent);
+  const risk = snapshot && quorumRisk(intent, snapshot);
+  if (designed.state === 'kept')
+    return risk === undefined ? undefined : { reason: risk, ...flag, isOfState: true };
+  if (!snapshot || risk !== undefined)
+    return byDesign(risk ?? `etcd would lose its quorum: ${quorumInWords(designed)}`);
+  // The promises of a scenario follow from the topology, so a healthy cluster would fail for keeping its quorum.
+  const listed = designed.members.join(' and ');
+  return isUnjudged
+    ? undefined
+    : { reason: `etcd has more members than ${listed}: add their hosts to the topology` };
 }
 
-function atWorst(effect: FaultEffect): FaultEffect {
-  const unreliable = (effect.impaired ?? []).map(({ host }) => ({ host, process: 'etcd' as const }));
-  return { ...effect, processesDown: [...(effect.processesDown ?? []), ...unreliable] };
+function changesBrokenEtcd(intended: PlannedFault, circumstances: Circumstances): Refusal | undefined {
+  const { clusterRecord, snapshot } = circumstances;
+  if (!intended.isLasting || !snapshot || !needsConsent(clusterRecord)) return undefined;
+  const reason = membershipRisk(intentOf(intended, circumstances), snapshot, intended.targets);
+  return reason === undefined ? undefined : { reason, isOfState: true };
+}
+
+/** What the design itself does not survive is a matter of --allow-hosts. */
+function losesApi(intended: PlannedFault, circumstances: Circumstances): Refusal | undefined {
+  const { clusterRecord, snapshot } = circumstances;
+  if (!snapshot || !needsConsent(clusterRecord)) return undefined;
+  const intent = intentOf(intended, circumstances);
+  // While etcd refuses writes, which was allowed, no apiserver is ready.
+  if (intent.standing.some(({ etcdRefusesWrites }) => etcdRefusesWrites)) return undefined;
+  const reason = apiserverRisk(intent, snapshot) ?? takeoverRisk(intent, snapshot);
+  return reason === undefined ? undefined : { reason, isOfState: true };
+}
+
+function intentOf({ effect }: PlannedFault, { clusterRecord, standing }: Circumstances): Intent {
+  return { topology: clusterRecord.topology, effect, standing: standing.map((one) => one.effect) };
 }

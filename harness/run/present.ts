@@ -1,0 +1,19 @@
+// What a preview finds out about a running cluster, so that it refuses what a run would refuse now.
+import type { Cluster } from '../cluster/cluster.ts';
+import { whoUses } from '../cluster/lock/cluster-lock.ts';
+import { takeSnapshot } from '../cluster/snapshot/snapshot.ts';
+import { whyUnhealthy } from '../scenario/safeguard.ts';
+import { needsConsent } from '../scenario/safety/policy.ts';
+import type { Present } from './scenario-preview.ts';
+
+/** Changes nothing. A run does not wait for a lab that is in use: it builds another one. */
+export async function presentOf(cluster: Cluster): Promise<Present> {
+  const { testbed } = cluster;
+  const [snapshot, inUse, unhealthy] = await Promise.all([
+    takeSnapshot(cluster),
+    needsConsent(testbed.descriptor) ? whoUses(testbed) : undefined,
+    whyUnhealthy(cluster),
+  ]);
+  const reason = inUse?.message ?? unhealthy;
+  return { cluster, snapshot, refusals: reason === undefined ? [] : [{ reason, isOfState: true }] };
+}
