@@ -110,7 +110,8 @@ test('a learner has no vote', async () => {
 test('a member that has become a cluster of its own is of no use to the others', async () => {
   await startThree();
   await stop('c');
-  start('c', ['c'], '--force-new-cluster');
+  rmSync(join(folder, 'data/c'), { recursive: true });
+  start('c', ['c']);
   await expect
     .poll(() => membersSeenFrom('a', 'b', 'c'), SOON)
     .toEqual([...THREE.slice(0, 2), 'c on host-c does not know all other members']);

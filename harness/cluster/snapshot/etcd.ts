@@ -122,12 +122,16 @@ function isSilent({ health }: Answer): boolean {
 /** Asks a member that the topology does not know, at the address that etcd lists for it. */
 async function askListed(hosts: Hosts, from: string, { ID, clientURLs = [] }: Listed): Promise<Answer> {
   const { topology } = hosts;
-  const listed = clientURLs.find((one) => URL.canParse(one) && !isLoopbackUrl(one));
+  const listed = clientURLs.find((one) => !isLoopbackUrl(one)) ?? clientURLs[0];
   const isGrpcOnly = topology.cluster.etcd.httpUrl !== undefined;
   const url = listed && isGrpcOnly ? etcdHttpUrl(topology, hostnameOf(listed)) : listed;
-  if (url === undefined) return { from, health: { unread: 'it answers only on its own host' } };
+  const unread = { from, health: { unread: 'it answers only on its own host' } };
+  if (url === undefined) return unread;
   const answer = await ask(hosts, from, url);
-  return answer.id === undefined || answer.id === ID
+  if (answer.id === ID) return answer;
+  // All members of k0s list the same URL on loopback.
+  if (isLoopbackUrl(url) && !isSilent(answer)) return unread;
+  return answer.id === undefined
     ? answer
     : { from, health: { broken: `is gone: another member answers at ${url}` } };
 }
