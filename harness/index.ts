@@ -24,8 +24,7 @@ export { clearEtcdSnapshot, restoreEtcd, saveEtcd } from './maintenance/restore-
 export { upgradeKubelet, upgradePods } from './maintenance/upgrade.ts';
 export { clearUpgrade, outdatedMasters, prepareUpgrade } from './maintenance/upgrade-programs.ts';
 export { demandNewService } from './scenario/new-service.ts';
-export { nodeGraceMs } from './model/facts.ts';
-export { leaderTakeoverMs } from './judge/expectations/timers.ts';
+export { leaderTakeoverMs, nodeGraceMs } from './timers.ts';
 export type { DeclaredFaults } from './scenario/declared-faults.ts';
 export { performSchedule, soakSchedule } from './scenario/soak.ts';
 export { WORKLOAD_FIRST } from './measure/probes/probe.ts';

@@ -1,4 +1,15 @@
 // The library under the command. Its functions take and return plain data (docs/library.md).
+import type { ChangeOutcome as OwnChangeOutcome } from './advise/try-change.ts';
+import { type PublicTopology, publicTopology } from './model/topology/public-topology.ts';
+import type { RunOutcome as OwnRunOutcome } from './run/experiment.ts';
+import type { Created as OwnCreated } from './run/labs/create.ts';
+import type { WatchOutcome as OwnWatchOutcome } from './run/watch.ts';
+
+type Public<Outcome> = Outcome & { readonly report: { readonly topology: PublicTopology } };
+export type RunOutcome = Public<OwnRunOutcome>;
+export type WatchOutcome = Public<OwnWatchOutcome>;
+export type ChangeOutcome = Public<OwnChangeOutcome> & { readonly before?: RunOutcome };
+export type Created = OwnCreated & { readonly lab: { readonly topology: PublicTopology } };
 
 /** Loads a function when it is first called: scenarios import this file too, and should start quickly. */
 function onDemand<Args extends readonly unknown[], Result>(
@@ -7,14 +18,41 @@ function onDemand<Args extends readonly unknown[], Result>(
   return async (...args) => (await load())(...args);
 }
 
+/** Like onDemand, for a function whose result contains a topology. */
+function converted<Args extends readonly unknown[], Own, Result>(
+  load: () => Promise<(...args: Args) => Promise<Own>>,
+  convert: (result: Own) => Result,
+): (...args: Args) => Promise<Result> {
+  return async (...args) => convert(await onDemand(load)(...args));
+}
+
+function publicOutcome<Outcome extends OwnRunOutcome>(outcome: Outcome): Public<Outcome> {
+  return { ...outcome, report: { ...outcome.report, topology: publicTopology(outcome.report.topology) } };
+}
+
 /** Creates a cluster that stays up. */
-export const create = onDemand(async () => (await import('./run/labs/create.ts')).create);
+export const create = converted(
+  async () => (await import('./run/labs/create.ts')).create,
+  (created): Created => ({
+    ...created,
+    lab: { ...created.lab, topology: publicTopology(created.lab.topology) },
+  }),
+);
 /** Runs scenarios on a cluster, by default on a new one that is removed afterwards. */
-export const run = onDemand(async () => (await import('./run/run.ts')).run);
+export const run = converted(async () => (await import('./run/run.ts')).run, publicOutcome<OwnRunOutcome>);
 /** Runs scenarios on a lab as it is, then on one with a change of its design, and compares the outages. */
-export const tryChange = onDemand(async () => (await import('./advise/try-change.ts')).tryChange);
+export const tryChange = converted(
+  async () => (await import('./advise/try-change.ts')).tryChange,
+  ({ before, ...after }): ChangeOutcome => ({
+    ...publicOutcome(after),
+    ...(before && { before: publicOutcome(before) }),
+  }),
+);
 /** Measures what clients of any cluster see while others change it. Needs only a kubeconfig. */
-export const watch = onDemand(async () => (await import('./run/watch.ts')).watch);
+export const watch = converted(
+  async () => (await import('./run/watch.ts')).watch,
+  publicOutcome<OwnWatchOutcome>,
+);
 /** Shows what a run would do on each host, without changing anything. */
 export const preview = onDemand(async () => (await import('./advise/preview.ts')).preview);
 /** Injects one fault into a running cluster, and heals it after its time. */
@@ -22,17 +60,17 @@ export const inject = onDemand(async () => (await import('./run/inject.ts')).inj
 /** Heals faults that crashed runs left behind. */
 export const heal = onDemand(async () => (await import('./run/healing/heal.ts')).heal);
 /** Makes one run of several shards. */
-export const merge = onDemand(async () => (await import('./run/shards/merge.ts')).merge);
+export const merge = converted(
+  async () => (await import('./run/shards/merge.ts')).merge,
+  publicOutcome<OwnRunOutcome>,
+);
 /** Removes clusters that holdfast created, and unregisters attached ones. */
 export const destroy = onDemand(async () => (await import('./run/testbeds/destroy.ts')).destroy);
 
 export type { ClusterChoice } from './run/testbeds/destroy.ts';
-export type { ChangeOutcome } from './advise/try-change.ts';
-export type { Created } from './run/labs/create.ts';
 export type { HealedLab } from './run/healing/heal.ts';
 export type { Injected } from './run/inject.ts';
 export type { MergeRequest } from './run/shards/merge.ts';
-export type { RunOutcome } from './run/experiment.ts';
 export type { RunPreview } from './advise/preview.ts';
 export type {
   ChangeRequest,
@@ -41,5 +79,4 @@ export type {
   RunRequest,
   WatchRequest,
 } from './run/options/options.ts';
-export type { WatchOutcome } from './run/watch.ts';
 export type { Caller as Watching } from './run/caller.ts';

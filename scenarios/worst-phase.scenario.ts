@@ -16,7 +16,7 @@ export default scenario({
   checks: ['vip-moved-within-budget'],
   bodyTimeoutMs: 300_000,
   async body({ cluster, hosts, inject, observe, sinceAdvertMs, steadyAgain, vipLeaves }) {
-    const intervalMs = 1000 * (cluster.topology.keepalived?.advertIntervalS ?? 1);
+    const intervalMs = 1000 * cluster.topology.keepalived.advertIntervalS;
     let leadMs = LEAD_MS;
     for (let phase = 0; phase < PHASES; phase += 1) {
       const [holder = ''] = await hosts('vip-holder');

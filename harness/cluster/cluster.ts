@@ -21,6 +21,7 @@ import {
 import { electionIn, lastHeartbeatMs, type RenewedObject } from '../model/heartbeats.ts';
 import { LOGAPI_NODE_PORT } from '../model/ports.ts';
 import type { ReleaseFacts } from '../model/release-facts.ts';
+import type { PublicTopology } from '../model/topology/public-topology.ts';
 import { type VrrpInstance, withoutPasswords } from '../model/vrrp.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
@@ -321,6 +322,20 @@ export class Cluster {
     }
     throw new AggregateError(errors, 'no apiserver answered');
   }
+}
+
+interface WithTopology {
+  readonly topology: PublicTopology;
+}
+
+/** The cluster as scenarios get it. */
+export type PublicCluster = Cluster &
+  WithTopology &
+  Readonly<Record<'lab' | 'testbed', { readonly descriptor: WithTopology }>>;
+
+/** Changes only the type: a cluster with hosts is a lab or is attached, so its record has the whole topology. */
+export function publicCluster(cluster: Cluster): PublicCluster {
+  return cluster as PublicCluster;
 }
 
 /** Leaves out hosts that do not answer. */

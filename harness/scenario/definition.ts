@@ -1,5 +1,5 @@
 // The definition of a scenario, and the operations available to its body.
-import type { Cluster } from '../cluster/cluster.ts';
+import type { PublicCluster } from '../cluster/cluster.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import type { CheckName } from '../judge/checks/index.ts';
 import type { Operation } from '../maintenance/operation.ts';
@@ -53,8 +53,8 @@ export interface ScenarioDefinition<FaultName extends string = string> {
   readonly steps?: (stage: Pick<Stage, 'cluster' | 'hosts'>) => Promise<readonly Operation[]>;
   /** Preparations beyond the topology. Both are idempotent and run without probes. */
   readonly setting?: {
-    prepare(cluster: Cluster): Promise<void>;
-    clear(cluster: Cluster): Promise<void>;
+    prepare(cluster: PublicCluster): Promise<void>;
+    clear(cluster: PublicCluster): Promise<void>;
   };
   /**
    * Time limit of the body, to which the duration from `--for` is added. Default 180000. The waits for steady state have their
@@ -83,7 +83,7 @@ export function scenario(definition: ScenarioDefinition | UndeclaredScenario): S
 
 /** The operations available to the body of a scenario. All are recorded in the journal. */
 export interface Stage<FaultName extends string = string> {
-  readonly cluster: Cluster;
+  readonly cluster: PublicCluster;
   readonly signal: AbortSignal;
   /**
    * Injects a declared fault. Faults still in force are healed at the end of the body.

@@ -1,6 +1,6 @@
 // Runs one scenario: wait for steady state, measure, inject and heal, wait for steady state again. The verdict is computed later
 // from the journal.
-import { Cluster } from '../cluster/cluster.ts';
+import { Cluster, publicCluster } from '../cluster/cluster.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import type { Description } from '../model/description.ts';
@@ -142,10 +142,10 @@ async function inSetting(
 ): Promise<Outcome> {
   if (!setting) return work();
   try {
-    await withTimeout('preparing the setting', SETTING_TIMEOUT_MS, setting.prepare(cluster));
+    await withTimeout('preparing the setting', SETTING_TIMEOUT_MS, setting.prepare(publicCluster(cluster)));
     return await work();
   } finally {
-    await withTimeout('clearing the setting', SETTING_TIMEOUT_MS, setting.clear(cluster));
+    await withTimeout('clearing the setting', SETTING_TIMEOUT_MS, setting.clear(publicCluster(cluster)));
   }
 }
 
@@ -295,7 +295,7 @@ function stageOf(
   const limitMs = faultLimitMs(options);
   const observed = { live, signal, topology: cluster.topology };
   return {
-    cluster,
+    cluster: publicCluster(cluster),
     signal,
     random,
     hosts,
