@@ -1,11 +1,10 @@
 // Starts the clients of --load on the observer, where clients of the cluster would be.
-import { posix } from 'node:path';
 import type { Testbed } from '../../hosts/provider.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
+import { uploadProgram } from '../upload-program.ts';
 import type { LoadConfig, LoadReport } from './levels.ts';
 
 const CLIENTS = new URL('./clients/main.ts', import.meta.url);
-const PROGRAMS = '/usr/local/lib/holdfast';
 
 export interface Clients {
   /** Resolves with the reason when the clients end by themselves. */
@@ -19,8 +18,7 @@ export async function startClients(
   config: LoadConfig,
   onReport: (report: LoadReport) => void,
 ): Promise<Clients> {
-  const path = posix.join(places?.programs ?? PROGRAMS, 'load.mjs');
-  await observer.upload(path, await bundleProgram(CLIENTS));
+  const path = await uploadProgram(observer, 'load.mjs', await bundleProgram(CLIENTS), places?.programs);
   const stream = await observer.stream(['node', path]);
   stream.write(`${JSON.stringify(config)}\n`);
   const read = async (): Promise<string> => {

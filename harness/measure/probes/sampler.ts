@@ -1,6 +1,5 @@
 // Runs a prober on a host, either on the observer or in a pod, and records its output.
 import { EventEmitter, once } from 'node:events';
-import { posix } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host, HostStream } from '../../hosts/host.ts';
 import type { ClientIdentity } from '../../kube/client.ts';
@@ -10,12 +9,11 @@ import { HoldfastError } from '../../util/errors.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
 import { withTimeout } from '../../util/wait.ts';
 import type { HostClock, HostClocks } from '../clock/host-clocks.ts';
+import { uploadProgram } from '../upload-program.ts';
 import { withoutSecrets, withSecrets } from './own-probes.ts';
 import type { Mark, ProberConfig, ProberLine } from './protocol.ts';
 
 const PROBER = new URL('../prober/main.ts', import.meta.url);
-/** Also mounted into the probe pods (fixtures/manifests/probe-pods.yaml). */
-const PROGRAMS = '/usr/local/lib/holdfast';
 /**
  * A large young generation in MiB saves garbage collections, because most objects live for only one sample. It has a fixed
  * size, as growth would look like a memory leak.
@@ -117,13 +115,12 @@ class Prober {
   #isAnnounced = false;
 
   static async launch(options: ProbesOptions, bundle: string): Promise<Prober> {
-    const { host, clocks, command, programs = PROGRAMS } = options;
-    const path = posix.join(programs, 'prober.mjs');
+    const { host, clocks, command, programs } = options;
     // A pod shares the clocks of its host.
-    const [hostClock, probes] = await Promise.all([
+    const [hostClock, probes, path] = await Promise.all([
       clocks.of(host),
       Promise.all(options.definitions.map(withSecrets)),
-      host.upload(path, bundle),
+      uploadProgram(host, 'prober.mjs', bundle, programs),
     ]);
     const argv = ['node', ...NEW_SPACE, path];
     const stream = await host.stream([...PROMPTLY, ...(command ? command(argv) : argv)]);
