@@ -1,20 +1,12 @@
 // Compiles the TypeScript sources into plain JavaScript: in a checkout after every change, for the npm package once. Loading them
 // one by one through a TypeScript loader would cost every command seconds of CPU time.
-import { createHash } from 'node:crypto';
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-} from 'node:fs';
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync, readdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { tmpdir, userInfo } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { cacheFolder } from './cache.mjs';
+import { licensesOf } from './licenses.mjs';
 import { isCheckout } from './npm.mjs';
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -46,6 +38,8 @@ async function compiledSources() {
   if (!existsSync(folder)) {
     const unfinished = `${folder}.${process.pid}`;
     await compile(unfinished, JSON.stringify(pathToFileURL(`${ROOT}/`).href));
+    // Otherwise a package.json above the cache would decide how Node reads the modules.
+    writeFileSync(join(unfinished, 'package.json'), '{ "type": "module" }');
     try {
       renameSync(unfinished, folder);
     } catch (thrown) {
@@ -59,15 +53,14 @@ async function compiledSources() {
 }
 
 /**
- * Compiles a scenario of the user, with everything that it imports from its own folder.
+ * Compiles and loads a scenario of the user, with everything that it imports from its own folder.
  * @param {string} path absolute
- * @returns {Promise<string>} path of the compiled module
+ * @returns {Promise<unknown>} the module
  */
-export async function compiledScenario(path) {
+export async function importScenario(path) {
   const library = await compiled('index');
   const { build } = await import('esbuild');
-  const name = createHash('sha256').update(path).digest('hex').slice(0, 16);
-  const outfile = join(dirname(fileURLToPath(library)), 'scenarios-of-users', `${name}.${process.pid}.js`);
+  const outfile = join(cacheFolder(), `scenario-${randomUUID()}.mjs`);
   await build({
     entryPoints: [path],
     outfile,
@@ -79,7 +72,11 @@ export async function compiledScenario(path) {
     logLevel: 'silent',
     plugins: [{ name: 'holdfast', setup: (build) => useLibrary(build, library) }],
   });
-  return outfile;
+  try {
+    return await import(pathToFileURL(outfile).href);
+  } finally {
+    rmSync(outfile, { force: true });
+  }
 }
 
 /** Whichever way a scenario imports holdfast, it gets the copy that is running. */
@@ -91,22 +88,6 @@ function useLibrary({ onResolve }, library) {
     const file = resolve(resolveDir, path);
     return existsSync(file) && realpathSync(file) === source ? found : undefined;
   });
-}
-
-/** Beside the packages, so that Node finds these from there; a link to them does the same elsewhere. */
-function cacheFolder() {
-  const packages = join(ROOT, 'node_modules');
-  try {
-    const folder = join(packages, '.cache', 'holdfast');
-    mkdirSync(folder, { recursive: true });
-    return folder;
-  } catch {
-    const name = createHash('sha256').update(ROOT).digest('hex').slice(0, 12);
-    const folder = join(tmpdir(), `holdfast-${userInfo().uid}-${name}`);
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    if (!existsSync(join(folder, 'node_modules'))) symlinkSync(packages, join(folder, 'node_modules'));
-    return folder;
-  }
 }
 
 function versionOfSources() {
@@ -131,7 +112,7 @@ function versionOfSources() {
  */
 async function compile(outdir, root, broken = {}) {
   try {
-    await compileWithout(broken, outdir, root);
+    return await compileWithout(broken, outdir, root);
   } catch (thrown) {
     const found = (thrown.errors ?? []).map(({ text, location }) => [
       location?.file ?? '',
@@ -139,20 +120,20 @@ async function compile(outdir, root, broken = {}) {
     ]);
     const isNew = ([file]) => file.startsWith('scenarios/') && !(file in broken);
     if (outdir === PACKAGED || !found.some(isNew)) throw thrown;
-    await compile(outdir, root, { ...broken, ...Object.fromEntries(found.filter(isNew)) });
+    return compile(outdir, root, { ...broken, ...Object.fromEntries(found.filter(isNew)) });
   }
 }
 
 async function compileWithout(broken, outdir, root) {
   const { build } = await import('esbuild');
-  await build({
+  return build({
     absWorkingDir: ROOT,
     entryPoints: MODULES,
     outdir,
     bundle: true,
     splitting: true,
-    // Packages with native code, or that are too large to compile each time.
-    external: ['dockerode', 'esbuild', 'ssh2', 'testcontainers'],
+    // Packages with native code, or that are too large to compile each time. supports-color is no dependency: `debug` only tries to load it.
+    external: ['dockerode', 'esbuild', 'ssh2', 'testcontainers', 'supports-color'],
     banner: {
       js: `import { createRequire as requireFor } from 'node:module';
 const require = requireFor(import.meta.url);
@@ -162,10 +143,12 @@ const holdfastRoot = ${root};`,
     format: 'esm',
     target: 'node20',
     sourcemap: outdir !== PACKAGED,
+    metafile: outdir === PACKAGED,
     logLevel: 'silent',
     plugins: [
       { name: 'broken scenarios', setup: (build) => replaceBroken(build, broken) },
       { name: 'paths of sources', setup: keepPaths },
+      { name: 'Kubernetes client', setup: dropApiReference },
     ],
   });
 }
@@ -196,6 +179,13 @@ function keepPaths({ onLoad }) {
   });
 }
 
+/** Half of the generated Kubernetes client is the API reference, in comments on methods, which esbuild would keep. */
+function dropApiReference({ onLoad }) {
+  onLoad({ filter: /@kubernetes\/client-node\/dist\/gen\/(apis|types)\// }, async ({ path }) => ({
+    contents: (await readFile(path, 'utf8')).replaceAll(/^ {4}\/\*\*$.*?\*\//gms, ''),
+  }));
+}
+
 /** Not at once: another process may still be loading modules from there. */
 function removeOld(cache) {
   for (const name of readdirSync(cache)) {
@@ -209,6 +199,9 @@ function removeOld(cache) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  // Chunks of an earlier build have other names, and would be packed too.
+  rmSync(PACKAGED, { recursive: true, force: true });
   // The package can be installed anywhere. A module may have a URL of its own.
-  await compile(PACKAGED, "new globalThis.URL('..', import.meta.url).href");
+  const { metafile } = await compile(PACKAGED, "new globalThis.URL('..', import.meta.url).href");
+  writeFileSync(join(PACKAGED, 'THIRD-PARTY-LICENSES.txt'), licensesOf(metafile, ROOT));
 }

@@ -108,7 +108,8 @@ async function installPackages() {
   say('installing npm packages (npm ci) …');
   const heartbeat = setInterval(() => say(`installing npm packages: ${elapsed()}`), 10000);
   // Includes the development packages even if NODE_ENV is "production". Output goes to stderr, because stdout is for results.
-  const args = ['ci', '--include=dev', '--prefer-offline', '--no-audit', '--no-fund'];
+  // `npm pack --dry-run` passes its flag on to scripts, but needs the packages too.
+  const args = ['ci', '--include=dev', '--no-dry-run', '--prefer-offline', '--no-audit', '--no-fund'];
   // While npm downloads, it answers a signal with exit code 1.
   let bySignal;
   const remember = (signal) => (bySignal = 128 + constants.signals[signal]);
@@ -180,7 +181,7 @@ function say(text) {
   process.stderr.write(`holdfast: ${text}\n`);
 }
 
-function quit(text, exitCode = EXIT_ENVIRONMENT) {
+export function quit(text, exitCode = EXIT_ENVIRONMENT) {
   process.stderr.write(`${text}\n`);
   process.exit(exitCode);
 }

@@ -53,7 +53,7 @@ async function send(api: Api, method: string, path: string, body?: object): Prom
 /** @throws StatusError */
 export async function call<T>(api: Api, ask: (groups: Groups) => Promise<T>): Promise<T> {
   // Imported on demand: it takes a third of a second, and many commands never ask an API.
-  const library = await import('@kubernetes/client-node');
+  const library = await import('./api-groups.ts');
   const httpApi = library.wrapHttpLibrary({
     send: async (request) => {
       const { pathname, search } = new URL(request.getUrl());

@@ -1,12 +1,21 @@
 // Renders a run's Mermaid diagrams with mermaid-cli and Chromium. Neither ships with holdfast: together they take half a gigabyte.
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { basename, delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runLocal } from '../hosts/local.ts';
 import { EnvironmentError } from '../util/errors.ts';
+import { ABOUT } from '../util/version.ts';
 
-const LOCAL_BIN = fileURLToPath(new URL('../../node_modules/.bin', import.meta.url));
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+/** In a checkout, and in the project that has installed holdfast. */
+const LOCAL_BINS = [
+  join(ROOT, 'node_modules/.bin'),
+  ...(basename(dirname(ROOT)) === 'node_modules' ? [join(ROOT, '../.bin')] : []),
+];
+const MERMAID = '@mermaid-js/mermaid-cli';
+/** The argument of `npm install`, with the tested version. Newer ones need a newer Node than holdfast does. */
+export const MERMAID_CLI = `${MERMAID}@${ABOUT.peerDependencies[MERMAID].replace('>=', '')}`;
 export const CHROMIUMS = ['chromium', 'chromium-browser', 'google-chrome'];
 const PICTURE_TIMEOUT_MS = 60_000;
 
@@ -20,7 +29,7 @@ export async function drawDiagrams(runFolder: string, format: 'svg' | 'png'): Pr
   const mmdc = findProgram(
     ['mmdc'],
     'mermaid-cli',
-    'install it with: PUPPETEER_SKIP_DOWNLOAD=1 npm install --no-save @mermaid-js/mermaid-cli',
+    `install it with: PUPPETEER_SKIP_DOWNLOAD=1 npm install --global ${MERMAID_CLI}`,
   );
   const executablePath = findProgram(CHROMIUMS, 'chromium', 'install it as root: apt-get install chromium');
   const folder = join(runFolder, 'diagrams');
@@ -54,7 +63,7 @@ export async function drawDiagrams(runFolder: string, format: 'svg' | 'png'): Pr
 }
 
 function findProgram(names: readonly string[], what: string, hint: string): string {
-  const found = findOnPath(names, [LOCAL_BIN]);
+  const found = findOnPath(names, LOCAL_BINS);
   if (found !== undefined) return found;
   throw new EnvironmentError(`cannot draw diagrams: ${what} not found`, { hint });
 }

@@ -1,11 +1,10 @@
 // Finds and loads scenarios: those of holdfast by name, and those of the user by the path of their file.
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { SUITES } from '../../scenarios/suites.ts';
 import { pasteableCommand } from '../hosts/host.ts';
 import { currentName } from '../model/former-names.ts';
-import { asError, UsageError } from '../util/errors.ts';
+import { asError, EnvironmentError, UsageError } from '../util/errors.ts';
 import type { ScenarioDefinition } from './definition.ts';
 
 const SCENARIOS = new URL('../../scenarios/', import.meta.url);
@@ -57,6 +56,9 @@ export async function loadScenario(nameOrPath: string): Promise<ScenarioDefiniti
     if (definition?.body) return definition;
   } catch (thrown) {
     if (thrown instanceof UsageError) throw thrown;
+    const { name, message, hint } = asError(thrown) as Error & { readonly hint: string };
+    // From bin/cache.mjs: this machine is at fault, not the scenario.
+    if (name === 'NoCacheError') throw new EnvironmentError(message, { hint });
     throw new UsageError(`cannot load ${nameOrPath}`, { cause: asError(thrown) });
   }
   throw new UsageError(`${nameOrPath} has no scenario`, { hint: 'write: export default scenario({ … })' });
@@ -64,8 +66,8 @@ export async function loadScenario(nameOrPath: string): Promise<ScenarioDefiniti
 
 async function importFile(path: string): Promise<unknown> {
   await (await import('./typescript-scenario.ts')).checkTypeScriptScenario(path);
-  const { compiledScenario } = (await import(COMPILER)) as {
-    readonly compiledScenario: (path: string) => Promise<string>;
+  const { importScenario } = (await import(COMPILER)) as {
+    readonly importScenario: (path: string) => Promise<unknown>;
   };
-  return import(pathToFileURL(await compiledScenario(path)).href);
+  return importScenario(path);
 }

@@ -12,6 +12,8 @@ export interface ImageRegistry {
 export const ABOUT = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
   readonly version: string;
   readonly description: string;
+  /** Optional packages, with their oldest tested versions: ">=1.2.3". */
+  readonly peerDependencies: { readonly '@mermaid-js/mermaid-cli': string };
   /** Only in releases (.github/workflows/release.yml). */
   readonly hostImages?: ImageRegistry;
 };

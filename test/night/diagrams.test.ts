@@ -1,19 +1,18 @@
 // The real mermaid-cli draws the diagrams of reports and of the manual.
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { basename, delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test, vi } from 'vitest';
-import { drawDiagrams } from '../../harness/run/diagrams.ts';
+import { drawDiagrams, MERMAID_CLI } from '../../harness/run/diagrams.ts';
 import { ensureChromium } from '../browser/chromium.ts';
 import { startHoldfast } from '../clusters/holdfast-command.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { manualPages, ROOT, textOfPage } from '../support/manual.ts';
 
-/** The newest for Node 20. With half a gigabyte, it is no dependency of holdfast. */
-const VERSION = '11.17.0';
-const INSTALLED = join(ROOT, 'node_modules/.cache', `mermaid-cli-${VERSION}`);
+/** With half a gigabyte, it is only an optional dependency of holdfast. */
+const INSTALLED = join(ROOT, 'node_modules/.cache', basename(MERMAID_CLI));
 const PROGRAMS = join(INSTALLED, 'node_modules/.bin');
 
 beforeAll(async () => {
@@ -21,14 +20,7 @@ beforeAll(async () => {
   vi.stubEnv('PATH', `${PROGRAMS}${delimiter}${process.env['PATH'] ?? ''}`);
   if (existsSync(join(INSTALLED, 'node_modules/.package-lock.json'))) return;
   mkdirSync(INSTALLED, { recursive: true });
-  const words = [
-    'install',
-    '--prefix',
-    INSTALLED,
-    '--no-audit',
-    '--no-fund',
-    `@mermaid-js/mermaid-cli@${VERSION}`,
-  ];
+  const words = ['install', '--prefix', INSTALLED, '--no-audit', '--no-fund', MERMAID_CLI];
   await promisify(execFile)('npm', words, { env: { ...process.env, PUPPETEER_SKIP_DOWNLOAD: '1' } });
 });
 

@@ -81,6 +81,16 @@ describe('a fresh clone', () => {
     expect(second.err).not.toContain(INSTALLING);
   });
 
+  it('installs its packages for npm pack, also in a dry run', LIMIT, async () => {
+    const root = freshClone();
+    const { scripts } = JSON.parse(readFileSync(join(BIN, '../package.json'), 'utf8')) as {
+      scripts: { prepack: string };
+    };
+    expect(scripts.prepack).toMatch(/^node bin\/npm\.mjs /);
+    expect((await start(root, exit(0), { npm_config_dry_run: 'true' }).ended).code).toBe(0);
+    expect(existsSync(join(root, 'node_modules', 'local'))).toBe(true);
+  });
+
   it('installs once for two that start together, and leaves no lock', LIMIT, async () => {
     const root = freshClone();
     const both = await Promise.all([start(root, exit(1)).ended, start(root, exit(2)).ended]);

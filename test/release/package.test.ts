@@ -1,13 +1,14 @@
 // The npm package, installed into an empty folder, and a link to this checkout. Tests on clusters use the package too.
 import { execFile, spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, readdirSync } from 'node:fs';
+import { chmod, chown, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import * as index from '../../harness/index.ts';
+import { bundledPackages } from '../support/bundled.ts';
 import { documentedProgram } from '../support/documented-program.ts';
 import { installPackage } from '../support/npm-package.ts';
 
@@ -57,6 +58,57 @@ test('scenarios of the user can be written with types, and run', async () => {
   await writeFile(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['chaos'] }));
   await run(TSC_6, '--project', '.');
 }, 180_000);
+
+test.runIf(process.getuid?.() === 0)(
+  'installed by root, it runs the scenarios of another user, with or without a home',
+  async () => {
+    const nobody = { uid: 65534, gid: 65534 };
+    const home = await mkdtemp(join(tmpdir(), 'holdfast-user-'));
+    onTestFinished(() => rm(home, { recursive: true }));
+    await Promise.all([chmod(folder, 0o755), chown(home, nobody.uid, nobody.gid)]);
+    const asUser = async (HOME: string, ...words: readonly string[]): Promise<string> => {
+      const { PATH, HOLDFAST_KUBERNETES, DOCKER_HOST } = process.env;
+      const env = {
+        PATH,
+        HOLDFAST_KUBERNETES,
+        DOCKER_HOST,
+        HOME,
+        TMPDIR: home,
+        HOLDFAST_STATE_DIR: join(home, 'state'),
+      };
+      const command = join(folder, 'node_modules/.bin/holdfast');
+      return (await promisify(execFile)(command, words, { cwd: home, env, ...nobody })).stdout;
+    };
+    await asUser(home, 'init');
+    for (const HOME of [home, '/nonexistent']) {
+      expect(await asUser(HOME, 'run', 'chaos/isolated-master.scenario.ts', '--dry-run')).toContain(
+        'dry run on reference',
+      );
+    }
+    for (const cache of ['.cache/holdfast', `holdfast-cache-${nobody.uid}`]) {
+      const [installation = ''] = readdirSync(join(home, cache));
+      expect(readdirSync(join(home, cache, installation))).toEqual(['node_modules']);
+    }
+  },
+  120_000,
+);
+
+test('it has the licence of every package that is bundled, and npm lists them', async () => {
+  const dist = join(folder, 'node_modules/holdfast/dist');
+  const bundled = await Promise.all(
+    bundledPackages(dist).map(async (path) => {
+      const manifest = await readFile(join(CHECKOUT, path, 'package.json'), 'utf8');
+      return JSON.parse(manifest) as { name: string; version: string };
+    }),
+  );
+  expect(bundled.length).toBeGreaterThan(10);
+  const licenses = await readFile(join(dist, 'THIRD-PARTY-LICENSES.txt'), 'utf8');
+  const listed = await run('npm', 'ls', '--all', '--omit=dev', '--parseable');
+  for (const { name, version } of bundled) {
+    expect(licenses).toContain(`===== ${name}@${version} (`);
+    expect(listed).toContain(`/node_modules/${name}\n`);
+  }
+}, 60_000);
 
 const IMPORTS = `
 import * as library from 'holdfast';
