@@ -22,6 +22,8 @@ const MODULES = {
 };
 const SOURCES = ['harness', 'scenarios'];
 const DAY_MS = 24 * 60 * 60 * 1000;
+/** By path. Like any module, a scenario is evaluated once in a process. */
+const scenarios = new Map();
 
 /**
  * @param {string} name one of MODULES
@@ -57,7 +59,16 @@ async function compiledSources() {
  * @param {string} path absolute
  * @returns {Promise<unknown>} the module
  */
-export async function importScenario(path) {
+export function importScenario(path) {
+  if (!scenarios.has(path)) {
+    const loading = loadScenario(path);
+    scenarios.set(path, loading);
+    loading.catch(() => scenarios.delete(path));
+  }
+  return scenarios.get(path);
+}
+
+async function loadScenario(path) {
   const library = await compiled('index');
   const { build } = await import('esbuild');
   const outfile = join(cacheFolder(), `scenario-${randomUUID()}.mjs`);
