@@ -146,7 +146,7 @@ async function failoverMsOf(cluster: Cluster): Promise<number | undefined> {
 async function lintMembers(testbed: Testbed): Promise<Part> {
   const state = await readEtcdState(testbed);
   if (state.members.length === 0) throw new EnvironmentError('no member answers');
-  return { checked: describeEtcd(state.members), findings: lintEtcd(state) };
+  return { checked: describeEtcd(state.members), findings: lintEtcd(state), missed: state.unread ?? [] };
 }
 
 export async function lintApiWebhooks(api: Api): Promise<Part> {

@@ -35,7 +35,9 @@ export function answerIn(text: string): EtcdAnswer {
   if (text.trim() === 'Not Found') return { message: 'etcd before version 3.5 does not offer it' };
   try {
     const answer = JSON.parse(text) as EtcdAnswer & { readonly error?: string };
-    return answer.error === undefined ? answer : { message: answer.error, ...answer };
+    // Only a header proves success. Errors have "message", and before etcd 3.6 also "error" (etcd-io/etcd#16595).
+    if (answer.header) return answer;
+    return { ...answer, message: answer.message || answer.error || text.trim().slice(0, 200) };
   } catch {
     return { message: text.trim().slice(0, 200) || 'no answer' };
   }

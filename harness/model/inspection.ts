@@ -30,6 +30,8 @@ export interface EtcdState {
   readonly learners: readonly string[];
   /** Peer URLs of members that were added, but never started. */
   readonly unstarted: readonly string[];
+  /** What could not be read, and why. The lists above then lack it. */
+  readonly unread?: readonly string[];
 }
 
 /** A webhook that must answer before the API accepts certain writes. */

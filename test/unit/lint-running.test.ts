@@ -144,8 +144,9 @@ describe('on the hosts of a cluster', () => {
         'sh -s',
         isDown ? { exitCode: 255 } : { stdout: `@@ /etc/kubernetes/pki/apiserver.crt\n${cert}` },
       );
-      const alarms = '{"alarms": [{"memberID": "4", "alarm": "NOSPACE"}]}';
-      const members = '{"members": [{"name": "etcd01"}, {"peerURLs": ["http://10.0.0.9:2380"]}]}';
+      const alarms = '{"header": {}, "alarms": [{"memberID": "4", "alarm": "NOSPACE"}]}';
+      const members =
+        '{"header": {}, "members": [{"name": "etcd01"}, {"peerURLs": ["http://10.0.0.9:2380"]}]}';
       const answers = {
         '/status': status(index),
         '/alarm': alarms,

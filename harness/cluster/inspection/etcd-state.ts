@@ -24,13 +24,17 @@ export async function readEtcdState(testbed: Testbed): Promise<EtcdState> {
   const answers = await Promise.all(hosts.map((host) => askMember(testbed, host)));
   const found = answers.filter((answer) => answer !== undefined);
   const asked = found[0]?.state.host;
-  const [{ members: listed = [] }, { alarms = [] }] =
+  const [list, raised] =
     asked === undefined
-      ? [{}, {}]
+      ? []
       : await Promise.all([
           askEtcd<Members>(testbed, asked, 'cluster/member/list'),
           alarmsOn(testbed, asked),
         ]);
+  const [listed, alarms] = [list?.members ?? [], raised?.alarms ?? []];
+  const unread = Object.entries({ members: list, alarms: raised }).flatMap(([what, answer]) =>
+    answer?.header ? [] : `the ${what} of etcd: ${answer?.message ?? 'no member answers'}`,
+  );
   return {
     members: found.map(({ state }) => state),
     alarms: alarms.map(({ alarm = '', memberID }) => ({
@@ -40,6 +44,7 @@ export async function readEtcdState(testbed: Testbed): Promise<EtcdState> {
     silent: hosts.filter((_, index) => answers[index] === undefined),
     learners: listed.flatMap(({ name = '', isLearner }) => (isLearner ? [name] : [])),
     unstarted: listed.flatMap(({ name, peerURLs = [] }) => (name ? [] : [peerURLs.join(', ')])),
+    ...(unread.length > 0 && { unread }),
   };
 }
 

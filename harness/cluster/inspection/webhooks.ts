@@ -1,6 +1,6 @@
 // Admission webhooks without which the API rejects writes that a cluster needs to recover.
 import type * as k8s from '@kubernetes/client-node';
-import { call, listAll } from '../../kube/calls.ts';
+import { call, listAll, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import type { RequiredWebhook } from '../../model/inspection.ts';
 import { matches } from './selectors.ts';
@@ -97,7 +97,9 @@ export function hasRule(
 }
 
 async function selects(api: Api, { namespaceSelector }: Webhook, namespace: string): Promise<boolean> {
-  const found = await call(api, ({ core }) => core.readNamespace({ name: namespace })).catch(() => undefined);
+  const found = await call(api, ({ core }) => core.readNamespace({ name: namespace })).catch(
+    unless(403, 404),
+  );
   // Every namespace has this label, which the user may not be allowed to read.
   return matches(namespaceSelector, found?.metadata?.labels ?? { 'kubernetes.io/metadata.name': namespace });
 }

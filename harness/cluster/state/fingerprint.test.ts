@@ -53,6 +53,18 @@ test('an API that fails twice gives the same fingerprint', async () => {
   expect(await takeFingerprint(attachedCluster(2))).toEqual(await takeFingerprint(attachedCluster()));
 });
 
+test('a list of objects that fails does not count as empty', async () => {
+  const objectsWith = async (status: number): Promise<string | undefined> => {
+    const request = (_: string, path: string): Promise<object> =>
+      Promise.resolve({ status: path.includes('clusterrolebindings') ? status : 200, body: '{"items": []}' });
+    const { parts } = await takeFingerprint(Object.assign(attachedCluster(), { request }));
+    return parts['cluster objects of faults'];
+  };
+  await expect(objectsWith(500)).rejects.toThrow('HTTP 500');
+  expect(await objectsWith(403)).toContain('clusterrolebindings: not checked');
+  expect(await objectsWith(404)).toBe('');
+});
+
 test('an API that keeps failing is an error', async () => {
   await expect(takeFingerprint(attachedCluster(3))).rejects.toThrow('no apiserver answered');
 });

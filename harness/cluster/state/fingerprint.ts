@@ -1,7 +1,7 @@
 // The state of a cluster before and after a scenario: what it must leave unchanged, as normalized text, and what has restarted.
 import type { V1ClusterRoleBinding, V1Node } from '@kubernetes/client-node';
 import pRetry from 'p-retry';
-import { listAt, listNodes } from '../../kube/calls.ts';
+import { listAt, listNodes, StatusError, unless } from '../../kube/calls.ts';
 import { CONTROL_PLANE_PODS } from '../../model/control-plane-pods.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../../model/fault-objects.ts';
 import type { FingerprintTaken, VitalsTaken } from '../../record/events.ts';
@@ -47,14 +47,19 @@ async function fingerprintCluster(cluster: Cluster): Promise<Record<string, stri
   };
 }
 
-/** Only those that the user may list. */
+/** A user who may not list a kind cannot inject its faults either. Old releases lack some kinds. */
 async function objectsOfFaults(cluster: Cluster): Promise<readonly string[]> {
   const selector = `labelSelector=${FAULT_LABEL.name}%3D${FAULT_LABEL.value}`;
   const found = await Promise.all(
     Object.values(FAULT_OBJECTS).map(async ({ apiVersion, resource }) => {
       const path = `/apis/${apiVersion}/${resource}?${selector}`;
-      const objects = await listAt<V1ClusterRoleBinding>(cluster, path).catch(() => []);
-      return objects.map(({ metadata }) => `${resource}/${metadata?.name ?? ''}`);
+      try {
+        const objects = await listAt<V1ClusterRoleBinding>(cluster, path).catch(unless(404));
+        return (objects ?? []).map(({ metadata }) => `${resource}/${metadata?.name ?? ''}`);
+      } catch (thrown) {
+        if (!(thrown instanceof StatusError) || thrown.answer.status !== 403) throw thrown;
+        return [`${resource}: not checked, because listing them is forbidden`];
+      }
     }),
   );
   return found.flat().sort();

@@ -83,7 +83,7 @@ export async function whyNoObjects(
 done
 ${kubectl(topology)} get ${type} -o name > /dev/null 2>&1 || { echo "its kubeconfig cannot read ${type}"; exit; }
 for verb in create delete; do
-  [ "$(${kubectl(topology)} auth can-i $verb ${type} 2> /dev/null)" != no ] || { echo "its kubeconfig may not $verb ${type}"; exit; }
+  [ "$(${kubectl(topology)} auth can-i $verb ${type} 2> /dev/null)" = yes ] || { echo "its kubeconfig may not $verb ${type}"; exit; }
 done`;
   const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 3_500 * TIMEOUT_S });
   return stdout.trim() === '' ? undefined : `${target}: ${stdout.trim()}`;

@@ -6,6 +6,7 @@
 import { restartStaticPods } from '../../config/static-pods.ts';
 import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
 import type { Evidence } from '../../record/events.ts';
+import { asError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
@@ -102,10 +103,10 @@ async function checkServed({ testbed, topology }: FaultCall, target: string): Pr
   const found = await waitFor(`the expired certificate of ${target}`, limit, async () => {
     const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout.includes(HAS_EXPIRED) ? { done: stdout.trim() } : { missing: stdout.trim() };
-  }).catch(() => undefined);
+  }).catch(asError);
   return {
     witness: `TLS handshake with ${address}`,
-    holds: found !== undefined,
-    detail: found ?? 'its certificate is valid',
+    holds: typeof found === 'string',
+    detail: typeof found === 'string' ? found : found.message,
   };
 }

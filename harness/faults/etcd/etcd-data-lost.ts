@@ -97,7 +97,8 @@ function replaceMember(topology: Description, { name, address, etcdName }: HostP
   const etcdctl = `env ETCDCTL_API=3 etcdctl --endpoints=${endpoints} --dial-timeout=2s --command-timeout=3s`;
   const peer = `http://${address}:${PEER_PORT}`;
   return `for second in $(seq ${QUORUM_WITHIN_S}); do ${etcdctl} get holdfast > /dev/null 2>&1 && break || sleep 1; done
-old=$(${etcdctl} member list | awk -F', ' '$2 == "started" && $4 == "${peer}" { print $1 }')
+members=$(${etcdctl} member list) || exit 1
+old=$(echo "$members" | awk -F', ' '$2 == "started" && $4 == "${peer}" { print $1 }')
 [ -z "$old" ] || ${etcdctl} member remove $old
 ${etcdctl} member list | grep -q ' ${peer},' || ${etcdctl} member add ${etcdName ?? name} --peer-urls=${peer}`;
 }

@@ -23,13 +23,13 @@ export const etcdFull = onHosts({
       inject: `${etcdShell(topology, host)}
 etcd maintenance/status '{}' | sed -n 's/.*"member_id": *"\\([0-9]*\\)".*/\\1/p' | ${writeDurably(memberOf(id))}
 [ -s ${memberOf(id)} ] || { echo "etcd does not answer" >&2; exit 1; }
-${change('ACTIVATE', id)} | grep -q NOSPACE`,
-      // It fails until etcd has a quorum, and is then retried.
+${change('ACTIVATE', id)} | grep -q '"alarm": *"NOSPACE"'`,
+      // It fails until etcd has a quorum, and is then retried. Only an answer with a header is a list of alarms; errors have none.
       undo: `if [ -s ${memberOf(id)} ]; then
   ${etcdShell(topology, host)}
   ${change('DEACTIVATE', id)} > /dev/null
-  alarms=$(${ALARMS})
-  case $alarms in *'"memberID":"'$(cat ${memberOf(id)})'"'* | *'"error"'*) exit 1 ;; '{'*) ;; *) exit 1 ;; esac
+  alarms=$(${ALARMS} | tr -d ' \\n')
+  case $alarms in *'"memberID":"'$(cat ${memberOf(id)})'"'*) exit 1 ;; *'"header":{'*'}') ;; *) exit 1 ;; esac
 fi
 rm -f ${memberOf(id)}`,
     })),
@@ -55,12 +55,12 @@ async function whyNot({ testbed, topology }: FaultCall, target: string): Promise
 }
 
 async function checkAlarm({ testbed }: FaultCall, target: string): Promise<Evidence> {
-  const { alarms = [] } = await alarmsOn(testbed, target);
+  const { alarms = [], message } = await alarmsOn(testbed, target);
   const holds = alarms.some(({ alarm }) => alarm === 'NOSPACE');
   return {
     witness: `etcd on ${target}`,
     holds,
-    detail: `${holds ? 'has' : 'does not have'} the alarm NOSPACE`,
+    detail: message ?? `${holds ? 'has' : 'does not have'} the alarm NOSPACE`,
   };
 }
 

@@ -117,7 +117,7 @@ test('an etcd that is full has its alarm disarmed, until that succeeds', () => {
   expect(shell(undo).status).not.toBe(0);
   program('curl', `echo '{"error":"context deadline exceeded","code":2}'`);
   expect(shell(undo).status).not.toBe(0);
-  program('curl', `echo '{}'`);
+  program('curl', `echo '{"header":{"member_id":"42"}}'`);
   const undone = shell(undo);
   expect(undone.status).toBe(0);
   expect(undone.asked.join()).toMatch(/DEACTIVATE.*"memberID": "42"/);
