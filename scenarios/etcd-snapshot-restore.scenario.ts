@@ -15,6 +15,7 @@ export default scenario({
   lastingChanges: [
     'etcd is restored from a snapshot, so everything written after it is lost; each member keeps its former data in member.before-restore',
   ],
+  steps: ({ cluster }) => Promise.resolve([restoreEtcd(cluster)]),
   async body({ cluster, inject, observe, perform }) {
     const snapshot = await saveEtcd(cluster);
     await observe(5_000);

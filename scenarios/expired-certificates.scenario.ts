@@ -9,6 +9,8 @@ export default scenario({
   needs: ['kubeadm'],
   losesQuorum: true,
   lastingChanges: ['kubeadm renews the certificates of each control-plane node'],
+  steps: async ({ cluster, hosts }) =>
+    (await hosts('masters')).map((master) => renewCertificates(cluster, master)),
   bodyTimeoutMs: 600_000,
   async body({ cluster, inject, observe, perform, steadyAgain }) {
     const expiry = await inject('expiry');

@@ -9,6 +9,8 @@ export default scenario({
   faultless: false,
   needs: ['kubeadm'],
   lastingChanges: ['kubeadm renews the certificates of each control-plane node'],
+  steps: async ({ cluster, hosts }) =>
+    (await hosts('masters')).map((master) => renewCertificates(cluster, master)),
   bodyTimeoutMs: 600_000,
   async body({ cluster, hosts, perform, steadyAgain }) {
     for (const master of await hosts('masters')) {

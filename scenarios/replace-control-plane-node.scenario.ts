@@ -11,6 +11,7 @@ export default scenario({
     'the first control-plane node leaves etcd and the API, and joins again with new certificates; it keeps its former ' +
       '/etc/kubernetes in /var/lib/holdfast/replaced-node',
   ],
+  steps: async ({ cluster, hosts }) => (await hosts('master1')).map((node) => replaceNode(cluster, node)),
   bodyTimeoutMs: 600_000,
   async body({ cluster, inject, perform }) {
     const drain = await inject('drain');

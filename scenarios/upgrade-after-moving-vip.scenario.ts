@@ -16,6 +16,10 @@ export default scenario({
   needs: ['upgrade', 'vrrp'],
   setting: { prepare: prepareUpgrade, clear: clearUpgrade },
   lastingChanges: ['kubeadm upgrades the VIP holder to the next minor release'],
+  async steps({ cluster, hosts }) {
+    const holders = await hosts('vip-holder');
+    return holders.flatMap((holder) => [upgradePods(cluster, holder), upgradeKubelet(cluster, holder)]);
+  },
   bodyTimeoutMs: 900_000,
   async body({ cluster, inject, perform, steadyAgain, vipLeaves }) {
     const drain = await inject('drain');

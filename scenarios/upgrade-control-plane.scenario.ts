@@ -17,6 +17,10 @@ export default scenario({
   needs: ['upgrade'],
   setting: { prepare: prepareUpgrade, clear: clearUpgrade },
   lastingChanges: ['kubeadm upgrades each control-plane node to the next minor release'],
+  async steps({ cluster }) {
+    const { names } = await outdatedMasters(cluster);
+    return names.flatMap((master) => [upgradePods(cluster, master), upgradeKubelet(cluster, master)]);
+  },
   bodyTimeoutMs: 1_200_000,
   async body({ cluster, inject, perform, steadyAgain }) {
     const { names } = await outdatedMasters(cluster);

@@ -24,6 +24,11 @@ export default scenario({
   needs: ['upgrade'],
   setting: { prepare: prepareUpgrade, clear: clearUpgrade },
   lastingChanges: ['kubeadm upgrades one control-plane node to the next minor release'],
+  async steps({ cluster }) {
+    const { names } = await outdatedMasters(cluster);
+    const [master = ''] = names;
+    return [upgradePods(cluster, master), upgradeKubelet(cluster, master)];
+  },
   bodyTimeoutMs: 900_000,
   async body({ cluster, inject, observe, perform, steadyAgain }) {
     const { names } = await outdatedMasters(cluster);

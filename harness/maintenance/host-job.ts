@@ -19,6 +19,8 @@ export interface HostJob {
   readonly lastStage: string;
   /** Whether the script can be started again after a power cut. */
   readonly canResume: boolean;
+  /** For the hint after a failure: what the user has to do. */
+  readonly afterFailure: string;
   /** Shell: prints further stages, one on each line. */
   readonly look?: string;
 }
@@ -70,6 +72,6 @@ export async function untilStage(
   if (!hasFailed) return { fromNs, toNs };
   const { stdout } = await host.run(['tail', '-n', '5', `${folder}/${LOG}`]);
   throw new HoldfastError(`the ${name} of ${host.name} failed: ${stdout.trim()}`, {
-    hint: `the script and its log are on that host, in ${folder}`,
+    hint: `the script and its log are on that host, in ${folder}. ${job.afterFailure}`,
   });
 }

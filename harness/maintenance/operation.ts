@@ -1,7 +1,10 @@
 // A step of maintenance. It changes the cluster for good, so it is completed and not undone.
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Api } from '../kube/client.ts';
 import { type Description, hostsWithRole, type ProcessName } from '../model/description.ts';
 import { supervisorOf } from '../model/facts.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
+import { HoldfastError } from '../util/errors.ts';
 
 export interface Operation {
   /** Names it in reports: "upgrade". */
@@ -32,6 +35,13 @@ export function restarting(host: string, programs: readonly ProcessName[]): Faul
 export function stackedEtcd(topology: Description, host: string): readonly 'etcd'[] {
   const isMember = hostsWithRole(topology, 'etcd').some(({ name }) => name === host);
   return isMember && supervisorOf('etcd', topology, host) === 'static-pod' ? ['etcd'] : [];
+}
+
+/** A client with holdfast's credentials that asks only the apiserver of this host. */
+export function apiserverOn({ clients }: Cluster, name: string): Api {
+  const found = clients.find(({ host }) => host === name);
+  if (!found) throw new HoldfastError(`${name} is not a control-plane node`);
+  return found.client;
 }
 
 /** The program that moves the VIP between control-plane nodes, if there is one. */

@@ -36,10 +36,22 @@ test.each([
       serials.served = '02';
       return { stdout };
     });
-  const renewal = renewCertificates({ testbed: lab, topology } as unknown as Cluster, NODE);
+  const request = (): Promise<object> => {
+    const status = steps.includes('answered 500') ? 200 : 500;
+    steps.push(`answered ${status}`);
+    return Promise.resolve({ status, body: '' });
+  };
+  const clients = [{ host: NODE, client: { request } }];
+  const renewal = renewCertificates({ testbed: lab, topology, clients } as unknown as Cluster, NODE);
   await renewal.begin();
   const [evidence, restart] = await renewal.finish();
-  expect(steps).toEqual(['renewed', 'restarted', 'served 01', 'served 02']);
+  expect(steps).toEqual(['renewed', 'restarted', 'served 01', 'served 02', 'answered 500', 'answered 200']);
   expect(evidence).toMatchObject({ holds: true, detail: 'serial=01 was replaced by serial=02' });
+  expect(
+    lab
+      .host(NODE)
+      .commands.flatMap(({ argv }) => argv)
+      .join(),
+  ).not.toContain('curl');
   expect(restart?.holds).toBe(holds);
 });

@@ -8,8 +8,11 @@ import type { Host } from '../hosts/host.ts';
 import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
 import type { ProcessName } from '../model/description.ts';
 import type { Evidence } from '../record/events.ts';
+import { reasonOf } from '../kube/calls.ts';
+import { releaseOf } from '../model/facts.ts';
 import { waitFor } from '../util/wait.ts';
-import { type Operation, restarting, stackedEtcd } from './operation.ts';
+import { needsAuthorityKeys, needsPrograms, obstaclesOn } from './obstacles.ts';
+import { apiserverOn, type Operation, restarting, stackedEtcd } from './operation.ts';
 
 /** Without the API, kubeadm first waits for its configuration. */
 const RENEW_TIMEOUT_MS = 150_000;
@@ -19,10 +22,10 @@ const BACK_TIMEOUT_MS = 120_000;
 const STORED = 'openssl x509 -noout -serial -in /etc/kubernetes/pki/apiserver.crt';
 /** Prints the serial number of the apiserver's certificate: of the one on the disk, and of the one that clients get. $1: its address. */
 const SERIALS = `${STORED}
-openssl s_client -connect "$1" < /dev/null 2> /dev/null | openssl x509 -noout -serial
-curl -fsSk -m 2 "https://$1/readyz" > /dev/null`;
+openssl s_client -connect "$1" < /dev/null 2> /dev/null | openssl x509 -noout -serial`;
 
-export function renewCertificates({ testbed, topology }: Cluster, name: string): Operation {
+export function renewCertificates(cluster: Cluster, name: string): Operation {
+  const { testbed, topology } = cluster;
   const host = testbed.host(name);
   const address = `${host.address}:${topology.cluster.apiPort}`;
   // They read their certificates only when they start.
@@ -34,6 +37,14 @@ export function renewCertificates({ testbed, topology }: Cluster, name: string):
     host: name,
     effect: restarting(name, programs),
     changes: [],
+    // Without the API, which is away if the certificates have expired.
+    obstacles: () =>
+      obstaclesOn(
+        host,
+        `${needsPrograms('kubeadm', 'openssl', 'pgrep')}
+${needsAuthorityKeys(topology, name)}
+! command -v kubeadm > /dev/null || kubeadm certs renew all --help > /dev/null || echo "has a kubeadm without the command certs renew"`,
+      ),
     begin: async () => {
       former = (await host.run(STORED.split(' '), { timeoutMs: 10_000 })).stdout.trim();
       await host.run(['kubeadm', 'certs', 'renew', 'all'], { timeoutMs: RENEW_TIMEOUT_MS });
@@ -44,12 +55,22 @@ export function renewCertificates({ testbed, topology }: Cluster, name: string):
     },
     finish: async () => {
       const served = await servedCertificate(host, address, former);
+      await untilReady(cluster, name);
       // The apiserver serves a new certificate without a restart too.
       const left = (await pidsOn(host, programs)).filter((pid) => pids.includes(pid)).length;
       const detail = `${pids.length - left} of ${pids.length} processes of ${programs.join(', ')} have ended`;
       return [served, { witness: `kernel of ${name}`, holds: pids.length > 0 && left === 0, detail }];
     },
   };
+}
+
+/** With holdfast's credentials, because the apiserver may refuse anonymous requests. */
+async function untilReady(cluster: Cluster, name: string): Promise<void> {
+  const limit = { timeoutMs: BACK_TIMEOUT_MS, intervalMs: 500 };
+  await waitFor(`the apiserver on ${name} to be ready`, limit, async () => {
+    const answer = await apiserverOn(cluster, name).request('GET', releaseOf(cluster.topology).readyPath);
+    return answer.status === 200 ? { done: undefined } : { missing: reasonOf(answer) };
+  });
 }
 
 async function pidsOn(host: Host, programs: readonly ProcessName[]): Promise<readonly string[]> {

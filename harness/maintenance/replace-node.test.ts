@@ -18,7 +18,9 @@ test.each([
 ] as const)('in the topology %s, a %s is left alone', async (name, role, reason) => {
   const { cluster, lab } = clusterOf(name);
   const host = cluster.topology.hosts.find(({ roles }) => roles.includes(role))?.name ?? '';
-  await expect(replaceNode(cluster, host).begin()).rejects.toThrow(`${host} ${reason}`);
+  expect(await replaceNode(cluster, host).obstacles?.()).toEqual([
+    expect.stringContaining(`${host} ${reason}`),
+  ]);
   expect(lab.host(host).commands).toEqual([]);
 });
 
@@ -28,15 +30,16 @@ test.each(['failed', 'dead'])('a replacement whose unit is %s is not started aga
   host.when('sh -c', { stdout: `${state}\nleaving\n` }).when('tail', { stdout: 'cannot join\n' });
   await expect(replaceNode(cluster, host.name).finish()).rejects.toMatchObject({
     message: `the replacement of ${host.name} failed: cannot join`,
-    hint: 'the script and its log are on that host, in /var/lib/holdfast/replaced-node',
+    hint: expect.stringMatching(/in \/var\/lib\/holdfast\/replaced-node.* stays out of service/) as string,
   });
 });
 
-test('a node without the key of its authority is left alone', async () => {
+test.each([
+  [{ stdout: 'has no /etc/kubernetes/pki/ca.key\n' }, 'has no /etc/kubernetes/pki/ca.key'],
+  [{ exitCode: 1, stderr: 'sudo: not allowed\n' }, 'could not be checked: sudo: not allowed'],
+])('a node is left alone if its check answers %j', async (answer, clause) => {
   const { cluster, lab } = clusterOf();
-  const host = lab.host('10-10-102-91.master').when('sh -c', { stdout: '/etc/kubernetes/pki/ca.key\n' });
-  await expect(replaceNode(cluster, host.name).begin()).rejects.toThrow(
-    'it has no /etc/kubernetes/pki/ca.key',
-  );
+  const host = lab.host('10-10-102-91.master').when('sh -euc', answer);
+  expect(await replaceNode(cluster, host.name).obstacles?.()).toEqual([`${host.name} ${clause}`]);
   expect([host.commands.length, host.files.size]).toEqual([1, 0]);
 });

@@ -4,27 +4,30 @@
 // What kubeadm would not bring back stays: programs, images, the configuration of the VIP and of the pod network, the authorities that all
 // control-plane nodes share, super-admin.conf, and the manifests of the control plane with their changes. The Node returns with its labels,
 // annotations and pod addresses, because the network of the host's pods depends on them.
+import { posix } from 'node:path';
 import type { V1Node } from '@kubernetes/client-node';
-import { stringify } from 'yaml';
 import type { Cluster } from '../cluster/cluster.ts';
 import { restartStaticPods } from '../config/static-pods.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { call, unless } from '../kube/calls.ts';
 import { randomToken } from '../lab/build/kubeadm.ts';
 import { notReady } from '../lab/build/rejoin.ts';
-import { hashOfCa } from '../lab/build/steps/control-plane.ts';
-import { releaseProfile } from '../lab/images/profiles/index.ts';
 import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
-import { type Description, type HostPlan, hostsWithRole } from '../model/description.ts';
+import { type Description, hostsWithRole } from '../model/description.ts';
 import { etcdCurl, remoteEtcdCurl } from '../model/etcd-shell.ts';
-import { endpointUrl, supervisorOf, unitOf } from '../model/facts.ts';
+import { supervisorOf, unitOf } from '../model/facts.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
-import { type HostJob, JOB_SCRIPT, jobScript, startJob, untilStage } from './host-job.ts';
+import { type HostJob, JOB_SCRIPT, jobScript, jobUnit, startJob, untilStage } from './host-job.ts';
+import { discoveryFile, joinConfiguration, type JoiningNode, joinObstacles } from './join.ts';
+import { needsAuthorityKeys, needsNoRunningJob, needsPrograms, obstaclesOn } from './obstacles.ts';
 import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
+import { readKubeadmInput } from './rewritten-files.ts';
 
 /** On the host. It keeps a copy of the former /etc/kubernetes. */
 const REPLACEMENT_FOLDER = '/var/lib/holdfast/replaced-node';
+const DISCOVERY = `${REPLACEMENT_FOLDER}/discovery.conf`;
+const JOB = 'replacement';
 const [LEAVING, RELEASED, JOINED] = ['leaving', 'released', 'joined'];
 const READY_TIMEOUT_MS = 120_000;
 /** Of requests that fail while the VIP moves or etcd elects a leader. */
@@ -32,8 +35,6 @@ const ATTEMPTS = 30;
 
 const OWN_CERTIFICATES = ['apiserver', 'apiserver-kubelet-client', 'front-proxy-client'];
 const ETCD_CERTIFICATES = ['apiserver-etcd-client', 'etcd/server', 'etcd/peer', 'etcd/healthcheck-client'];
-/** kubeadm signs the certificates of a joining node with them. */
-const KEYS = ['ca', 'front-proxy-ca'];
 const KUBECONFIGS = ['admin', 'kubelet', 'controller-manager', 'scheduler'];
 
 /** The host does it by itself, so it also finishes without holdfast. */
@@ -42,10 +43,11 @@ export function replaceNode(cluster: Cluster, name: string): Operation {
   const host = testbed.host(name);
   const job: HostJob = {
     host,
-    name: 'replacement',
+    name: JOB,
     folder: REPLACEMENT_FOLDER,
     lastStage: JOINED,
     canResume: false,
+    afterFailure: `If the file "${LEAVING}" is there, the node stays out of service, also after holdfast heal: run the rest of the script by hand`,
   };
   return {
     kind: 'replace-node',
@@ -57,6 +59,7 @@ export function replaceNode(cluster: Cluster, name: string): Operation {
       ...stackedEtcd(topology, name),
     ]),
     changes: ['manifests'],
+    obstacles: () => obstaclesOf(cluster, host),
     begin: async () => {
       await prepare(cluster, host);
       await startJob(job);
@@ -76,21 +79,40 @@ export function replaceNode(cluster: Cluster, name: string): Operation {
   };
 }
 
-/** Changes nothing of the cluster. @throws EnvironmentError if the node cannot be replaced */
-async function prepare(cluster: Cluster, host: Host): Promise<void> {
+async function obstaclesOf(cluster: Cluster, host: Host): Promise<readonly string[]> {
   const { topology } = cluster;
-  const masters = hostsWithRole(topology, 'master');
-  const plan = masters.find(({ name }) => name === host.name);
+  const { name } = host;
+  const masters = hostsWithRole(topology, 'master').map((plan) => plan.name);
+  if (!masters.includes(name)) return [`${name} is not a control-plane node`];
+  if (masters.length < 2) return [`${name} is the only control-plane node, so it could not join again`];
+  const isMember = stackedEtcd(topology, name).length > 0;
+  const checks = [
+    needsPrograms('kubeadm', 'kubectl', 'systemd-run', 'pgrep', 'getent', ...(isMember ? ['curl'] : [])),
+    needsAuthorityKeys(topology, name),
+    needsNoRunningJob(jobUnit(JOB)),
+  ];
+  const missing = await obstaclesOn(host, checks.join('\n'));
+  if (missing.length > 0) return missing;
+  const leaving = isMember ? await obstaclesOn(host, leavingTrial(topology, name)) : [];
+  return [...leaving, ...(await joinObstacles(await joiningNode(cluster, host)))];
+}
+
+async function joiningNode(cluster: Cluster, host: Host): Promise<JoiningNode> {
+  const { topology } = cluster;
   const node = await call(cluster, ({ core }) => core.readNode({ name: host.name })).catch(unless(404));
-  if (!plan || !node) throw new EnvironmentError(`${host.name} is not a control-plane node`);
-  if (masters.length < 2)
-    throw new EnvironmentError(`${host.name} is the only control-plane node, so it could not join again`);
-  await requireKeys(topology, host);
+  if (!node) throw new EnvironmentError(`the cluster has no node ${host.name}`);
+  return { topology, host, node, input: await readKubeadmInput(host, topology) };
+}
+
+/** Changes nothing of the cluster. */
+async function prepare(cluster: Cluster, host: Host): Promise<void> {
+  const joining = await joiningNode(cluster, host);
   const token = randomToken();
   const files = {
-    [JOB_SCRIPT]: jobScript(REPLACEMENT_FOLDER, replacement(topology, plan, token)),
-    'node.json': JSON.stringify(keptOf(node)),
-    'join.yaml': await joinConfiguration(topology, host, node, token),
+    [JOB_SCRIPT]: jobScript(REPLACEMENT_FOLDER, replacement(cluster.topology, host.name, token)),
+    'node.json': JSON.stringify(keptOf(joining.node)),
+    'join.yaml': await joinConfiguration(joining, DISCOVERY),
+    [posix.basename(DISCOVERY)]: discoveryFile(joining, token),
   };
   await host.run(['sh', '-euc', `rm -rf ${REPLACEMENT_FOLDER}; mkdir -p -m 700 ${REPLACEMENT_FOLDER}`]);
   for (const [file, text] of Object.entries(files)) await host.upload(`${REPLACEMENT_FOLDER}/${file}`, text);
@@ -106,66 +128,8 @@ function keptOf({ metadata, spec }: V1Node): object {
   };
 }
 
-async function requireKeys(topology: Description, host: Host): Promise<void> {
-  const keys = [...KEYS, ...stackedEtcd(topology, host.name).map(() => 'etcd/ca')];
-  const script = 'for key; do [ -s "$key" ] || echo "$key"; done';
-  const { stdout } = await host.run([
-    'sh',
-    '-c',
-    script,
-    'sh',
-    ...keys.map((key) => `/etc/kubernetes/pki/${key}.key`),
-  ]);
-  if (stdout === '') return;
-  throw new EnvironmentError(
-    `${host.name} could not join again: it has no ${stdout.trim().replaceAll('\n', ', ')}, as with an external authority`,
-    { hint: 'replace the node as you usually do, and measure that with holdfast watch' },
-  );
-}
-
-/** With the taints and the flags of kubelet that the node has now. */
-async function joinConfiguration(
-  topology: Description,
-  host: Host,
-  node: V1Node,
-  token: string,
-): Promise<string> {
-  const { stdout: version } = await host.run(['kubeadm', 'version', '-o', 'short']);
-  const profile = releaseProfile(version.trim());
-  const flags = [
-    ...(await host.download('/var/lib/kubelet/kubeadm-flags.env'))
-      .toString()
-      .matchAll(/--([\w-]+)=([^\s"]*)/g),
-  ].map(([, name = '', value = '']) => ({ name, value }));
-  const caCertHashes = [hashOfCa(await host.download('/etc/kubernetes/pki/ca.crt'))];
-  return stringify({
-    apiVersion: profile.kubeadm.apiVersion,
-    kind: 'JoinConfiguration',
-    discovery: {
-      bootstrapToken: {
-        apiServerEndpoint: endpointUrl(topology).replace('https://', ''),
-        token,
-        caCertHashes,
-      },
-    },
-    nodeRegistration: {
-      name: host.name,
-      criSocket: node.metadata?.annotations?.['kubeadm.alpha.kubernetes.io/cri-socket'],
-      // The others are set by Kubernetes itself, for example while a node is drained.
-      taints: (node.spec?.taints ?? []).filter(({ key }) => !key.startsWith('node.kubernetes.io/')),
-      kubeletExtraArgs:
-        profile.kubeadm.extraArgs === 'mapping'
-          ? Object.fromEntries(flags.map(({ name, value }) => [name, value]))
-          : flags,
-    },
-    controlPlane: {
-      localAPIEndpoint: { advertiseAddress: host.address, bindPort: topology.cluster.apiPort },
-    },
-  });
-}
-
-function replacement(topology: Description, plan: HostPlan, token: string): string {
-  const { name } = plan;
+/** Shell. Nothing but the token changes before `LEAVING`. admin.conf may name the node's own apiserver, so kubectl uses the endpoint. */
+function replacement(topology: Description, name: string, token: string): string {
   const [keeper] = keeperOf(topology);
   const isUnit = keeper && supervisorOf(keeper, topology, name) === 'systemd';
   const unit = isUnit ? unitOf(keeper, topology, name) : undefined;
@@ -177,15 +141,18 @@ function replacement(topology: Description, plan: HostPlan, token: string): stri
     ...etcd.map((one) => `manifests/${one}.yaml`),
   ];
   return `retry() { for attempt in $(seq ${ATTEMPTS}); do "$@" && return; sleep 1; done; return 1; }
+${etcd.length > 0 ? `${etcdFunctions(topology, name)}\nid=$(retry own_id)` : ''}
 cp -a /etc/kubernetes former
-export KUBECONFIG=$PWD/former/admin.conf
-kubeadm token create ${token} --ttl 15m --kubeconfig "$KUBECONFIG"
+export KUBECONFIG=$PWD/admin.conf
+sed "s|server: .*|$(grep -o 'server: .*' ${DISCOVERY})|" former/admin.conf > "$KUBECONFIG"
+kubeadm token create ${token} --ttl 15m --kubeconfig "$KUBECONFIG" > /dev/null
+retry kubectl --kubeconfig ${DISCOVERY} --request-timeout 5s -n kube-system get configmap kubeadm-config
 touch ${LEAVING}
 systemctl stop kubelet ${unit ?? ''}
 ${keeper && !unit ? restartStaticPods([keeper]) : ''}
 touch ${RELEASED}
 ${restartStaticPods(CONTROL_PLANE)}
-${etcd.length > 0 ? leaveEtcd(topology, plan) : ''}
+${etcd.length > 0 ? leaveEtcd(topology, name) : ''}
 retry kubectl --request-timeout 5s delete node ${name} --ignore-not-found
 register() { kubectl --request-timeout 5s create --filename node.json || kubectl --request-timeout 5s get node ${name}; }
 retry register
@@ -197,21 +164,33 @@ retry kubeadm token delete ${token} --kubeconfig "$KUBECONFIG"
 touch ${JOINED}`;
 }
 
-/** Shell. Another member removes this one, because a member that removes itself ends before it answers. */
-function leaveEtcd(topology: Description, { name, etcdDataDir = '/var/lib/etcd' }: HostPlan): string {
+/** Shell: defines `own_id` and `members`, which fail without a real answer, and `remove <id>`. */
+function etcdFunctions(topology: Description, name: string): string {
+  // Another member removes this one, because a member that removes itself ends before it answers.
   const other = hostsWithRole(topology, 'etcd').find((member) => member.name !== name);
   const ofOther = (path: string): string => {
-    const curl = remoteEtcdCurl(topology, other?.name ?? name, `v3/cluster/member/${path}`);
+    const curl = other && remoteEtcdCurl(topology, other.name, `v3/cluster/member/${path}`);
     if (curl !== undefined) return `${curl} -f`;
-    throw new EnvironmentError(
-      `${name} could not leave etcd: the other members accept HTTP only from their own hosts`,
-    );
+    throw new EnvironmentError(`${name} could not leave etcd: no other member accepts HTTP from other hosts`);
   };
-  return `id=$(${etcdCurl(topology, name, 'v3/maintenance/status')} -f -d '{}' | sed -n 's/.*"member_id":"\\([0-9]*\\)".*/\\1/p')
-[ -n "$id" ]
-leave() {
-  members=$(${ofOther('list')} -d '{}') || return 1
-  case $members in *\\"ID\\":\\"$id\\"*) ${ofOther('remove')} -d "{\\"ID\\": \\"$id\\"}" ;; esac
+  return `own_id() { ${etcdCurl(topology, name, 'v3/maintenance/status')} -f -d '{}' | sed -n 's/.*"member_id": *"\\([0-9]*\\)".*/\\1/p' | grep .; }
+members() { ${ofOther('list')} -d '{}' | tr -d ' \\n' | grep '"members":'; }
+remove() { ${ofOther('remove')} -d "{\\"ID\\": \\"$1\\"}"; }`;
+}
+
+/** Shell, for `obstaclesOn`. */
+function leavingTrial(topology: Description, name: string): string {
+  return `${etcdFunctions(topology, name)}
+own_id > /dev/null || echo "could not leave etcd, because its member does not answer"
+members > /dev/null || echo "could not leave etcd, because the member that has to remove it does not answer"`;
+}
+
+/** Shell. */
+function leaveEtcd(topology: Description, name: string): string {
+  const { etcdDataDir = '/var/lib/etcd' } = topology.hosts.find((plan) => plan.name === name) ?? {};
+  return `leave() {
+  listed=$(members) || return 1
+  case $listed in *\\"ID\\":\\"$id\\"*) remove "$id" ;; esac
 }
 retry leave
 ${restartStaticPods(['etcd'])}

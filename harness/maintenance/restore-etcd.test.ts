@@ -23,7 +23,7 @@ function clusterOf(answers: Answers): { readonly cluster: Cluster; readonly log:
   for (const name of MEMBERS) {
     lab.host(name).when('sh', ({ argv }) => {
       const script = argv.at(-1) ?? '';
-      if (script.includes('member/list')) return { stdout: JSON.stringify({ members }) };
+      if (script.includes('member/list')) return { stdout: JSON.stringify({ header: {}, members }) };
       const step = STEPS.find((part) => script.includes(part));
       if (step === undefined) return { stdout: missing };
       log.push(`${step} on ${name}`);
@@ -62,6 +62,7 @@ test.each<[Answers, string]>([
   [{ listed: ['etcd01', 'etcd02', 'etcd03'] }, 'etcd has the members etcd01, etcd02, etcd03'],
 ])('no snapshot is taken that could not be restored: %j', async (answers, reason) => {
   const { cluster, log } = clusterOf(answers);
+  expect(await restoreEtcd(cluster).obstacles?.()).toContainEqual(expect.stringContaining(reason));
   await expect(saveEtcd(cluster)).rejects.toThrow(reason);
   expect(log).toEqual([]);
 });

@@ -6,10 +6,12 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { staticPodPids } from '../config/static-pods.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
+import { askEtcd } from '../kube/etcd.ts';
 import { type HostPlan, hostsWithRole } from '../model/description.ts';
-import { etcdctlFlags, etcdShell } from '../model/etcd-shell.ts';
+import { etcdctlFlags } from '../model/etcd-shell.ts';
 import type { Evidence } from '../record/events.ts';
-import { EnvironmentError } from '../util/errors.ts';
+import { EnvironmentError, HoldfastError } from '../util/errors.ts';
+import { obstaclesOn } from './obstacles.ts';
 import type { Operation } from './operation.ts';
 
 /** On every member, for the snapshot and the programs of etcd. */
@@ -21,17 +23,30 @@ const TIMEOUT_MS = 120_000;
 /** More than a cluster writes between two snapshots. The documentation of etcd has the same number. */
 const REVISION_BUMP = 1_000_000_000;
 
-/** Takes the programs from the container of etcd, which have its version, else from the host. Prints what is missing. */
-const COPY_PROGRAMS = `rm -rf ${FOLDER}
+/** Shell: `path_of <name>` prints a program from the container of etcd, which has its version, else from the host. */
+const PATH_OF = `etcd=$({ ${staticPodPids('etcd')}; } | head -n 1)
+path_of() { ls "/proc/$etcd/root/usr/local/bin/$1" 2> /dev/null || command -v "$1"; }`;
+
+const COPY_PROGRAMS = `${PATH_OF}
+rm -rf ${FOLDER}
 mkdir -p -m 700 ${FOLDER}
-etcd=$({ ${staticPodPids('etcd')}; } | head -n 1)
-for name in etcdctl etcdutl; do
-  for path in /proc/$etcd/root/usr/local/bin/$name $(command -v $name || true); do
-    [ ! -e $path ] || [ -e ${FOLDER}/$name ] || cp -L $path ${FOLDER}/$name
-  done
-  [ -e ${FOLDER}/$name ] || { echo "$name is missing"; exit; }
-done
-${FOLDER}/etcdutl snapshot restore --help | grep -q -e --bump-revision || echo "etcdutl has no --bump-revision"`;
+for name in etcdctl etcdutl; do cp -L "$(path_of $name)" ${FOLDER}/$name; done`;
+
+/** Shell, for `obstaclesOn`. The snapshot and the restored data may be on one disk, and etcd reserves 128 MiB for a new log. */
+function savingTrial({ etcdDataDir = '' }: HostPlan): string {
+  return `${PATH_OF}
+advice='(install etcdctl and etcdutl of version 3.5.10 or newer there)'
+path_of etcdctl > /dev/null || echo "has no etcdctl $advice"
+if etcdutl=$(path_of etcdutl); then
+  "$etcdutl" snapshot restore --help | grep -q -e --bump-revision || echo "has an etcdutl without --bump-revision $advice"
+else echo "has no etcdutl $advice"; fi
+data=${shellQuote([etcdDataDir])}
+[ -f "$data/member/snap/db" ] || { echo "has no data of etcd in $data/member"; exit; }
+needed=$((2 * $(stat -c %s "$data/member/snap/db") / 1048576 + 128))
+for folder in "$data" /var/lib; do
+  [ "$(df -Pm "$folder" | awk 'NR == 2 { print $4 }')" -ge $needed ] || echo "has less than $needed MiB free in $folder"
+done`;
+}
 
 interface Member {
   readonly name: string;
@@ -49,25 +64,14 @@ export interface EtcdSnapshot {
  * Saves the data of the first member on the hosts of all members. `clearEtcdSnapshot` removes it.
  * @throws EnvironmentError if it could not be restored; then the cluster is unchanged
  */
-export async function saveEtcd({ testbed, topology }: Cluster): Promise<EtcdSnapshot> {
-  const plans = hostsWithRole(topology, 'etcd');
-  const hosts = plans.map(({ name }) => testbed.host(name));
+export async function saveEtcd(cluster: Cluster): Promise<EtcdSnapshot> {
+  const { testbed, topology } = cluster;
+  const { members, obstacles } = await trySaving(cluster);
+  const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => testbed.host(name));
   const [first, ...others] = hosts;
-  if (!first) throw new EnvironmentError('no host of this cluster runs etcd');
-  await Promise.all(hosts.map(copyPrograms));
-  const listing = `${etcdShell(topology, first.name)}\netcd cluster/member/list '{}'`;
-  const { members = [] } = await lastLineOf<Partial<EtcdSnapshot>>(first, listing);
-  const [listed, known] = [members.map(({ name }) => name), plans.map(memberName)].map((names) =>
-    names.toSorted().join(', '),
-  );
-  if (listed !== known) {
-    throw new EnvironmentError(
-      `etcd has the members ${listed}, but the hosts of the inventory run ${known}`,
-      {
-        hint: 'add the hosts of all members to the inventory, and attach the cluster again',
-      },
-    );
-  }
+  if (!first || obstacles.length > 0)
+    throw new EnvironmentError(`cannot restore etcd: ${obstacles.join('; ')}`);
+  await Promise.all(hosts.map((host) => host.run(['sh', '-euc', COPY_PROGRAMS], { timeoutMs: TIMEOUT_MS })));
   const { revision } = await lastLineOf<Status>(
     first,
     `ETCDCTL_API=3 ${FOLDER}/etcdctl ${etcdctlFlags(topology, first.name)} snapshot save ${SNAPSHOT} > /dev/null
@@ -78,12 +82,40 @@ ${FOLDER}/etcdutl snapshot status ${SNAPSHOT} --write-out json`,
   return { revision, members };
 }
 
-async function copyPrograms(host: Host): Promise<void> {
-  const { stdout } = await host.run(['sh', '-euc', COPY_PROGRAMS], { timeoutMs: TIMEOUT_MS });
-  if (stdout.trim() === '') return;
-  throw new EnvironmentError(`cannot restore etcd on ${host.name}: ${stdout.trim()}`, {
-    hint: 'install etcdctl and etcdutl of version 3.5.10 or newer there',
-  });
+/** Changes nothing, and needs a running etcd. */
+async function trySaving({
+  testbed,
+  topology,
+}: Cluster): Promise<Pick<EtcdSnapshot, 'members'> & { readonly obstacles: readonly string[] }> {
+  const plans = hostsWithRole(topology, 'etcd');
+  const [first] = plans;
+  if (!first) return { members: [], obstacles: ['no host of this cluster runs etcd'] };
+  const onHosts = await Promise.all(
+    plans.map((plan) => obstaclesOn(testbed.host(plan.name), savingTrial(plan))),
+  );
+  const obstacles = onHosts.flat();
+  const { members, message } = await askEtcd<EtcdSnapshot>(testbed, first.name, 'cluster/member/list');
+  if (!members)
+    return {
+      members: [],
+      obstacles: [...obstacles, `etcd on ${first.name} lists no members: ${message ?? 'no reason'}`],
+    };
+  const [listed, known] = [members.map(({ name }) => name || '(not started)'), plans.map(memberName)].map(
+    (names) => names.toSorted().join(', '),
+  );
+  if (listed !== known)
+    obstacles.push(
+      `etcd has the members ${listed}, but the hosts of the inventory run ${known} ` +
+        '(add the hosts of all members to the inventory, and attach the cluster again)',
+    );
+  return { members, obstacles };
+}
+
+/** The snapshot has to be on every host, whose etcd is stopped by now. */
+async function missingCopies({ testbed, topology }: Cluster): Promise<readonly string[]> {
+  const script = `for file in ${SNAPSHOT} ${FOLDER}/etcdutl; do [ -s $file ] || echo "has no $file"; done`;
+  const found = hostsWithRole(topology, 'etcd').map(({ name }) => obstaclesOn(testbed.host(name), script));
+  return (await Promise.all(found)).flat();
 }
 
 /** Idempotent. The snapshot contains all Secrets of the cluster. */
@@ -95,13 +127,12 @@ export async function clearEtcdSnapshot({ testbed, topology }: Cluster): Promise
 
 /**
  * Replaces the data of all members, whose etcd must be stopped, with the snapshot.
+ * @param snapshot left out in the `steps` of a scenario, which are only checked
  * @param bump 0 shows what the advice of etcd prevents
  */
-export function restoreEtcd(
-  { testbed, topology }: Cluster,
-  { revision, members }: EtcdSnapshot,
-  bump = REVISION_BUMP,
-): Operation {
+export function restoreEtcd(cluster: Cluster, snapshot?: EtcdSnapshot, bump = REVISION_BUMP): Operation {
+  const { testbed, topology } = cluster;
+  const { revision = 1, members = [] } = snapshot ?? {};
   const plans = hostsWithRole(topology, 'etcd');
   let evidence: readonly Evidence[] = [];
   return {
@@ -109,7 +140,9 @@ export function restoreEtcd(
     host: plans.map(({ name }) => name),
     effect: { etcdRestoredTo: revision },
     changes: [],
+    obstacles: async () => (snapshot ? missingCopies(cluster) : (await trySaving(cluster)).obstacles),
     begin: async () => {
+      if (!snapshot) throw new HoldfastError('restoreEtcd needs the snapshot that saveEtcd returns');
       // Members with data of different origin cannot form a cluster, so all have it ready before the first one uses it.
       await Promise.all(
         plans.map((plan) =>

@@ -121,7 +121,7 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
 }
 
 /** kubeadm neither downgrades nor skips a minor release. */
-function requireNext(version: string, to: string): void {
+export function requireNext(version: string, to: string): void {
   const from = minorOf(version);
   if (compareVersions(version, to) < 0 && minorOf(to) - from <= 1) return;
   throw new EnvironmentError(`cannot upgrade the control plane from ${version} to ${to}`, {

@@ -29,13 +29,15 @@ function upgrading(...looks: readonly string[]): Upgrading {
   lab.observer.when('rm -f', {});
   host.when('systemd-run', {}).when('systemctl reset-failed', {});
   host.when('sh -c', () => ({ stdout: `${left.length > 1 ? left.shift() : left[0]}\n` }));
-  host.when('curl', { stdout: '{ "gitVersion": "v1.34.3" }' });
+  const request = (): Promise<object> =>
+    Promise.resolve({ status: 200, body: '{ "gitVersion": "v1.34.3" }' });
+  const clients = [{ host: NODE, client: { request } }];
   host.when('tail', { stdout: 'static pod did not change\n' });
   void host.upload('/opt/holdfast/next/version', 'v1.34.3\n');
   const starts = (): number => host.commands.filter(({ argv }) => argv[0] === 'systemd-run').length;
   return {
     lab,
-    cluster: { testbed: lab, topology, masters: lab.hosts.slice(0, 3) } as unknown as Cluster,
+    cluster: { testbed: lab, topology, clients, masters: lab.hosts.slice(0, 3) } as unknown as Cluster,
     starts,
   };
 }
@@ -68,7 +70,9 @@ describe('the upgrade of the control-plane pods', () => {
 
   it('does not begin on a node that is ahead of the others', async () => {
     const { cluster, starts } = upgrading(RUNNING);
-    await expect(upgradePods(cluster, NEWER).begin()).rejects.toThrow(`${NEWER} is newer than v1.33.4`);
+    expect(await upgradePods(cluster, NEWER).obstacles?.()).toEqual([
+      expect.stringContaining(`${NEWER} is newer than v1.33.4`),
+    ]);
     expect(starts()).toBe(0);
   });
 
@@ -119,6 +123,21 @@ describe('the upgrade of an attached cluster', () => {
 
   it('stops before kubeadm runs if the command installed another release', async () => {
     expect(await commandsOf('v1.35.0', 'v1.33.4')).toEqual(['install-kubeadm now']);
+  });
+
+  it.each([
+    ['install-kubelet now', []],
+    ['if true; then install-kubelet; fi', []],
+    ['A=b instal-kubelet now', ['has no instal-kubelet, which upgrade.kubelet runs']],
+    ["install-kubelet 'now", ['cannot run upgrade.kubelet, which has a syntax error']],
+  ])('checks the command %s without running it', async (kubelet, clauses) => {
+    const { cluster, lab } = attached('v1.34.3');
+    const bench = workbench();
+    bench.program('install-kubelet', 'echo ran');
+    lab.host(NODE).when('sh -euc', ({ argv }) => bench.shell(argv[2] ?? ''));
+    const upgrade = { to: 'v1.34.3', kubeadm: 'true', kubelet };
+    const changed = { testbed: cluster.testbed, topology: { ...topology, upgrade } } as unknown as Cluster;
+    expect(await upgradeKubelet(changed, NODE).obstacles?.()).toEqual(clauses.map((one) => `${NODE} ${one}`));
   });
 
   it.each(['v1.33.4', 'v1.32.9', 'v1.35.0'])('is refused from v1.33.4 to %s', async (to) => {

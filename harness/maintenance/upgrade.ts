@@ -1,26 +1,21 @@
 // The two steps in which a control-plane node gets the next minor release: kubeadm replaces the control-plane pods, then kubelet is
 // replaced. The new kubelet restarts all static pods, because it calculates their UIDs differently (kubernetes/kubernetes,
 // pkg/kubelet/config/common.go: a hash of all fields of the pod).
+import type { VersionInfo } from '@kubernetes/client-node';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Host } from '../hosts/host.ts';
-import { call } from '../kube/calls.ts';
+import { call, sendTo } from '../kube/calls.ts';
 import { removeMarker } from '../lab/build/marker.ts';
 import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
 import { etcdCurl } from '../model/etcd-shell.ts';
 import { supervisorOf } from '../model/facts.ts';
 import type { Evidence } from '../record/events.ts';
-import { HoldfastError } from '../util/errors.ts';
+import { asError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
-import { type HostJob, startJob, untilStage } from './host-job.ts';
-import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
-import {
-  KUBELET_UPGRADED,
-  outdatedMasters,
-  PODS_UPGRADED,
-  PROCEED,
-  UPGRADE_FOLDER,
-  UPGRADE_JOB,
-} from './upgrade-programs.ts';
+import { type HostJob, JOB_SCRIPT, startJob, untilStage } from './host-job.ts';
+import { apiserverOn, keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
+import { installerObstacles, upgradeObstacles } from './upgrade-obstacles.ts';
+import { KUBELET_UPGRADED, PODS_UPGRADED, PROCEED, UPGRADE_FOLDER, UPGRADE_JOB } from './upgrade-programs.ts';
 
 const BACK_TIMEOUT_MS = 120_000;
 /** A new kubelet restarts the pods within 5 s, if at all. */
@@ -37,7 +32,8 @@ function upgradeJob({ testbed, topology }: Cluster, name: string): HostJob {
     ...requests.map((request) => `${request} > /dev/null || [ $? != 7 ] || echo refused`),
   ].join('\n');
   const place = { host: testbed.host(name), name: UPGRADE_JOB, folder: UPGRADE_FOLDER };
-  return { ...place, lastStage: KUBELET_UPGRADED, canResume: true, look };
+  const afterFailure = `Neither the host nor holdfast heal continues it: remove the cause, then run there: sh ${UPGRADE_FOLDER}/${JOB_SCRIPT}`;
+  return { ...place, lastStage: KUBELET_UPGRADED, canResume: true, look, afterFailure };
 }
 
 /**
@@ -53,10 +49,8 @@ export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Pr
     host: name,
     effect: restarting(name, [...CONTROL_PLANE, ...stackedEtcd(topology, name)]),
     changes: ['manifests'],
+    obstacles: () => upgradeObstacles(cluster, job.host),
     begin: async () => {
-      const { version, names } = await outdatedMasters(cluster);
-      if (!names.includes(name))
-        throw new HoldfastError(`${name} is newer than ${version}: upgrade ${names.join(', ')} first`);
       // No later run may take the lab for one of its former release.
       if (topology.cluster.isLab) await removeMarker(testbed);
       await startJob(job);
@@ -80,6 +74,7 @@ export function upgradeKubelet(cluster: Cluster, name: string): Operation {
     host: name,
     effect: restarting(name, [...CONTROL_PLANE, ...stackedEtcd(topology, name), ...keeper, 'kubelet']),
     changes: ['manifests'],
+    obstacles: () => installerObstacles(cluster, job.host),
     begin: async () => {
       await job.host.run(['touch', `${UPGRADE_FOLDER}/${PROCEED}`]);
       return untilStage(job, ['refused', 'settled']);
@@ -91,39 +86,33 @@ export function upgradeKubelet(cluster: Cluster, name: string): Operation {
   };
 }
 
-async function apiserverVersion({ topology }: Cluster, host: Host): Promise<Evidence> {
-  const wanted = await wantedVersion(host);
-  const argv = ['curl', '-fsk', '-m', '2', `https://127.0.0.1:${topology.cluster.apiPort}/version`];
-  const holds = await reaches(`the apiserver on ${host.name}`, async () =>
-    (await host.run(argv)).stdout.includes(`"${wanted}"`),
-  );
-  return evidenceOf('the apiserver', host.name, { holds, wanted });
-}
-
-async function kubeletVersion(cluster: Cluster, name: string): Promise<Evidence> {
-  const wanted = await wantedVersion(cluster.testbed.host(name));
-  const holds = await reaches(`the version of ${name}`, async () => {
-    const node = await call(cluster, ({ core }) => core.readNode({ name }));
-    return node.status?.nodeInfo?.kubeletVersion === wanted;
+/** With holdfast's credentials, because the apiserver may refuse anonymous requests. */
+function apiserverVersion(cluster: Cluster, host: Host): Promise<Evidence> {
+  return awaitVersion('the apiserver', host, async () => {
+    const { gitVersion } = await sendTo<VersionInfo>(apiserverOn(cluster, host.name), 'GET', '/version');
+    return gitVersion;
   });
-  return evidenceOf('the API', name, { holds, wanted });
 }
 
-async function wantedVersion(host: Host): Promise<string> {
-  return (await host.download(`${UPGRADE_FOLDER}/version`)).toString().trim();
+function kubeletVersion(cluster: Cluster, name: string): Promise<Evidence> {
+  return awaitVersion('the API', cluster.testbed.host(name), async () => {
+    const node = await call(cluster, ({ core }) => core.readNode({ name }));
+    return node.status?.nodeInfo?.kubeletVersion;
+  });
 }
 
-async function reaches(what: string, isReached: () => Promise<boolean>): Promise<boolean> {
-  const limit = { timeoutMs: BACK_TIMEOUT_MS, intervalMs: 500 };
-  return waitFor(what, limit, async () =>
-    (await isReached()) ? { done: true } : { missing: 'another version' },
-  ).catch(() => false);
-}
-
-function evidenceOf(
+async function awaitVersion(
   witness: string,
-  host: string,
-  { holds, wanted }: { readonly holds: boolean; readonly wanted: string },
-): Evidence {
-  return { witness, holds, detail: `${host} ${holds ? 'runs' : 'does not run'} ${wanted}` };
+  host: Host,
+  readVersion: () => Promise<string | undefined>,
+): Promise<Evidence> {
+  const wanted = (await host.download(`${UPGRADE_FOLDER}/version`)).toString().trim();
+  const limit = { timeoutMs: BACK_TIMEOUT_MS, intervalMs: 500 };
+  return waitFor<Evidence>(`${host.name} to run ${wanted}`, limit, async () => {
+    const version = await readVersion();
+    const evidence = { witness, holds: true, detail: `${host.name} runs ${wanted}` };
+    return version === wanted
+      ? { done: evidence }
+      : { missing: `it runs ${version ?? 'an unknown version'}` };
+  }).catch((thrown: unknown) => ({ witness, holds: false, detail: asError(thrown).message }));
 }

@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { type ApiserverAccess, askApiservers } from '../cluster/inspection/apiservers.ts';
 import { Coverage, sampleInWords, sampleOf } from '../cluster/inspection/coverage.ts';
 import { inspectHost } from '../cluster/inspection/hosts.ts';
+import { isPatched, readKubeadmConfig, readPatches } from '../cluster/inspection/kubeadm-config.ts';
 import { apiUsers, dnsNodes, mirroredPrograms, readWorkloads } from '../cluster/inspection/objects.ts';
 import { etcdPeers, tryPaths } from '../cluster/inspection/paths.ts';
 import { tiedWorkloads } from '../cluster/inspection/selectors.ts';
@@ -19,7 +20,10 @@ import { type Api, clientOn } from '../kube/client.ts';
 import { type Description, hostsWithRole } from '../model/description.ts';
 import { endpointUrl, hasVipHolder, rowOf } from '../model/facts.ts';
 import type { Defect } from '../model/finding.ts';
+import type { ProgramFacts } from '../model/inspection.ts';
+import { type LostFlag, lostFlags } from '../model/kubeadm-flags.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
+import { groupedBy } from '../util/grouped.ts';
 import { count } from '../util/text.ts';
 import { withCluster } from './testbeds/find.ts';
 
@@ -30,7 +34,10 @@ export interface Inspection extends Inspected {
   readonly defects: readonly Defect[];
 }
 
-type ThroughApi = Pick<Inspected, 'apiservers' | 'programs' | 'users' | 'tied' | 'dnsNodes' | 'nodes'>;
+type ThroughApi = Pick<
+  Inspected,
+  'apiservers' | 'programs' | 'users' | 'tied' | 'dnsNodes' | 'nodes' | 'lostFlags'
+>;
 
 export async function readNodes(api: Api, coverage: Coverage): Promise<readonly k8s.V1Node[]> {
   return (await coverage.part('kubelets and zones', () => listNodes(api), 'list nodes')) ?? [];
@@ -62,7 +69,39 @@ export async function inspectThroughApi(
     zone: metadata?.labels?.[ZONE],
     addresses: status?.addresses?.map(({ address }) => address) ?? [],
   }));
-  return { apiservers, programs, users, tied, dnsNodes: dns, nodes: described };
+  const lost = await flagsUnknownToKubeadm(api, programs, coverage);
+  return { apiservers, programs, users, tied, dnsNodes: dns, nodes: described, lostFlags: lost };
+}
+
+/** @param programs as their static pods show them */
+async function flagsUnknownToKubeadm(
+  api: Api,
+  programs: readonly ProgramFacts[],
+  coverage: Coverage,
+): Promise<readonly LostFlag[] | undefined> {
+  if (programs.length === 0) return undefined;
+  const name = 'the flags that kubeadm would drop';
+  const config = await coverage.part(name, () => readKubeadmConfig(api), 'get the configmap kubeadm-config');
+  if (!config) return undefined;
+  coverage.checked.push(name);
+  return programs.flatMap((program) => lostFlags(program, config));
+}
+
+/** Leaves out the flags that the patches of upgrade.flags set. Other distributions, such as kubespray, configure kubeadm anew each time. */
+async function withoutPatched(
+  { testbed, topology }: Cluster,
+  lost: readonly LostFlag[],
+  coverage: Coverage,
+): Promise<readonly LostFlag[]> {
+  if ((topology.cluster.distribution ?? 'kubeadm') !== 'kubeadm') return [];
+  const perHost = [...groupedBy(lost, ({ host }) => host)].map(async ([name, flags]) => {
+    if (!topology.hosts.some((plan) => plan.name === name)) return flags;
+    const patches = await coverage.part(`the patches on ${name}`, () =>
+      readPatches(testbed.host(name), topology),
+    );
+    return flags.filter((flag) => !patches || !isPatched(flag, patches));
+  });
+  return (await Promise.all(perHost)).flat();
 }
 
 /** Of a lab or an attached cluster. @param mostWorkers whose hosts are read */
@@ -94,6 +133,7 @@ export async function findDefects(
       ...onHosts.hosts.flatMap(({ programs }) => programs),
       ...throughApi.programs.filter((one) => !isRead(one)),
     ],
+    lostFlags: await withoutPatched(cluster, throughApi.lostFlags ?? [], coverage),
     endpoint: endpointUrl(topology).replace(
       topology.vip.address,
       endpointName === SERVICE_NAME ? topology.vip.address : endpointName,

@@ -106,6 +106,17 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
     put: { 'cp-c': 'flag kube-scheduler leader-elect false' },
     finding: ['settings-differ', /kube-scheduler on cp-c .*leader-elect/],
   },
+  'flag-by-hand': {
+    what: 'all apiservers encrypt Secrets, but kubeadm-config lacks the flag',
+    put: Object.fromEntries(
+      ['cp-c', 'cp-b', 'cp-a'].map((host) => [
+        host,
+        `add pki/secrets.yaml "${ENCRYPTION}"; flag kube-apiserver encryption-provider-config $PWD/pki/secrets.yaml`,
+      ]),
+    ),
+    finding: ['flags-not-in-kubeadm-config', /cp-a, cp-b and cp-c would lose --encryption-provider-config/],
+    seenIn: 'kubernetes/kubeadm#2867',
+  },
   'standby-login': {
     what: 'the schedulers on cp-b and cp-c cannot reach the API',
     put: Object.fromEntries(['cp-b', 'cp-c'].map((host) => [host, 'edit scheduler.conf s/:6443/:6444/'])),

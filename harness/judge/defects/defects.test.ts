@@ -152,3 +152,11 @@ test.each([
   const hosts = [{ host: 'b', programs: [], facts: [['proxy', 'haproxy', 'haproxy.cfg', servers] as const] }];
   expect(found({ hosts, programs: programs(`--etcd-servers=https://127.0.0.1:${port}`) })).toEqual(expected);
 });
+
+test.each([
+  ['encryption-provider-config', 'weakness'],
+  ['profiling', 'note'],
+])('--%s, which kubeadm would drop on all nodes, is one %s', (flag, severity) => {
+  const lostFlags = HOSTS.map((host) => ({ host, program: 'kube-apiserver', flag, isReplaced: false }));
+  expect(found({ lostFlags })).toEqual([`${severity} flags-not-in-kubeadm-config a, b, c`]);
+});

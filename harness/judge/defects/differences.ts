@@ -46,6 +46,10 @@ const EFFECTS: readonly (readonly [flag: RegExp, consequence: string])[] = [
   [/^(vip_)?address$/, 'the address of the API is lost'],
 ];
 
+export function effectOf(flag: string): string | undefined {
+  return EFFECTS.find(([pattern]) => pattern.test(flag))?.[1];
+}
+
 export interface Difference {
   readonly program: string;
   readonly flag: string;
@@ -156,7 +160,7 @@ function defectOf(inspected: Inspected, difference: Difference): Defect {
   const odd = rest.flat();
   const versions = versionsOf(inspected, program);
   const isUpgrade = odd.every((host) => usual.every((other) => versions.get(host) !== versions.get(other)));
-  const [, effect] = EFFECTS.find(([pattern]) => pattern.test(flag)) ?? [];
+  const effect = effectOf(flag);
   // Clients are used to the holder, whether it is the odd one or not.
   const hosts =
     program === 'kube-apiserver' && odd.includes(holder)

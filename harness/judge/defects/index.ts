@@ -4,6 +4,7 @@ import { answerDefects } from './answers.ts';
 import { bootDefects } from './boot.ts';
 import { differenceDefects, differencesIn } from './differences.ts';
 import type { Inspected } from './inspected.ts';
+import { kubeadmDefects } from './kubeadm.ts';
 import { pathDefects } from './paths.ts';
 import { pinnedDefects } from './pinned.ts';
 import { standbyDefects } from './standbys.ts';
@@ -21,5 +22,6 @@ export function defectsIn(inspected: Inspected): readonly Defect[] {
     ...pinnedDefects(inspected),
     ...pathDefects(inspected),
     ...bootDefects(inspected),
+    ...kubeadmDefects(inspected),
   ];
 }

@@ -8,6 +8,7 @@ import type {
   TiedWorkload,
 } from '../../model/inspection.ts';
 import type { Description } from '../../model/description.ts';
+import type { LostFlag } from '../../model/kubeadm-flags.ts';
 import type { VrrpInstance } from '../../model/vrrp.ts';
 
 export interface Inspected {
@@ -18,6 +19,8 @@ export interface Inspected {
   readonly apiservers: readonly AskedApiserver[];
   readonly etcdHosts: readonly string[];
   readonly programs: readonly ProgramFacts[];
+  /** Absent unless kubeadm writes the manifests. */
+  readonly lostFlags?: readonly LostFlag[] | undefined;
   readonly users: readonly ApiUser[];
   readonly tied: readonly TiedWorkload[];
   readonly dnsNodes: readonly string[];

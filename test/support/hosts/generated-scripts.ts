@@ -88,6 +88,7 @@ function ofCluster(lab: FakeLab): readonly (() => unknown)[] {
     () => saveEtcd(cluster),
     () => restoreEtcd(cluster, { revision: 2, members: [] }).begin(),
     ...steps.map((step) => () => step(cluster, host.name).begin()),
+    ...steps.map((step) => () => step(cluster, host.name).obstacles?.()),
   ];
 }
 

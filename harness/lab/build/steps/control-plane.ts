@@ -145,7 +145,7 @@ function skipPhases({ profile }: ClusterContext, more: readonly string[] = []): 
 }
 
 /** SHA-256 of the CA's public key in kubeadm's format; joining hosts use it to verify the cluster. */
-export function hashOfCa(certificate: Buffer): string {
+function hashOfCa(certificate: Buffer): string {
   const publicKey = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
   return `sha256:${createHash('sha256').update(publicKey).digest('hex')}`;
 }

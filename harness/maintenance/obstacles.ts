@@ -1,0 +1,44 @@
+// Checks that several steps of maintenance share. Each returns clauses for `Operation.obstacles`, and changes nothing.
+import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
+import type { Description } from '../model/description.ts';
+import { stackedEtcd } from './operation.ts';
+
+export const PKI = '/etc/kubernetes/pki';
+export const CHECK_TIMEOUT_MS = 60_000;
+
+/**
+ * Runs a script that prints one obstacle on each line, and puts the name of the host in front of each. A script that fails is an
+ * obstacle too.
+ */
+export async function obstaclesOn(host: Host, script: string, stdin?: string): Promise<readonly string[]> {
+  const { stdout, stderr, exitCode } = await host.run(['sh', '-euc', script], {
+    acceptExitCodes: ANY_EXIT_CODE,
+    timeoutMs: CHECK_TIMEOUT_MS,
+    ...(stdin !== undefined && { stdin }),
+  });
+  const failure =
+    exitCode === 0 ? [] : [`could not be checked: ${lastLine(stderr) || `exit code ${exitCode}`}`];
+  return [...stdout.split('\n').filter(Boolean), ...failure].map((clause) => `${host.name} ${clause}`);
+}
+
+export function lastLine(text: string): string {
+  return text.trim().split('\n').at(-1) ?? '';
+}
+
+/** Shell, for `obstaclesOn`. */
+export function needsPrograms(...programs: readonly string[]): string {
+  return `for program in ${programs.join(' ')}; do command -v "$program" > /dev/null || echo "has no $program"; done`;
+}
+
+/** Shell, for `obstaclesOn`: kubeadm signs new certificates with these keys. */
+export function needsAuthorityKeys(topology: Description, host: string): string {
+  const keys = ['ca', 'front-proxy-ca', ...stackedEtcd(topology, host).map(() => 'etcd/ca')];
+  return `for key in ${keys.map((name) => `${PKI}/${name}.key`).join(' ')}; do
+  [ -s $key ] || echo "has no $key, as with an external authority"
+done`;
+}
+
+/** Shell, for `obstaclesOn`. */
+export function needsNoRunningJob(unit: string): string {
+  return `! systemctl is-active --quiet ${unit} || echo "is still running the unit ${unit} of an earlier run"`;
+}

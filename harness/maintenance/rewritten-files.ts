@@ -1,0 +1,147 @@
+// What a node would lose when kubeadm writes its manifests and kubelet's configuration anew, from the cluster's ConfigMaps.
+import type { V1ConfigMap } from '@kubernetes/client-node';
+import {
+  isPatched,
+  type KubeadmConfig,
+  parseKubeadmConfig,
+  type Patches,
+  readPatches,
+} from '../cluster/inspection/kubeadm-config.ts';
+import { flagsOf, podsIn, type StaticPod } from '../cluster/survey/manifests.ts';
+import { parseYaml } from '../config/yaml-documents.ts';
+import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
+import type { Description } from '../model/description.ts';
+import { ADMIN_CONF } from '../model/distributions.ts';
+import { lostFlagInWords, lostFlags } from '../model/kubeadm-flags.ts';
+import { minorOf } from '../model/versions.ts';
+import { EnvironmentError } from '../util/errors.ts';
+import { CHECK_TIMEOUT_MS, lastLine } from './obstacles.ts';
+
+export const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
+/** kubeadm mounts these by itself, besides its folder of certificates. */
+const STANDARD_MOUNTS = /^\/etc\/(ssl\/certs|pki|kubernetes\/[\w-]+\.conf)|ca-certificates|kubelet-plugins/;
+/** kubeadm sets these for each node. */
+const KUBELET_OWN = ['resolvConf', 'containerRuntimeEndpoint'];
+/** With another value, kubelet or the static pods do not start. */
+const KUBELET_VITAL = ['cgroupDriver', 'failSwapOn', 'failCgroupV1', 'staticPodPath'];
+
+/** Prints a ConfigMap. The API may be a moment late after the VIP has moved. */
+const READ_MAP = `for attempt in 1 2 3; do
+  kubectl --kubeconfig ${ADMIN_CONF} --request-timeout 10s -n kube-system get configmap "$1" --ignore-not-found -o json && exit
+  sleep 1
+done
+exit 1`;
+
+/** What kubeadm would read on a node. */
+export interface KubeadmInput {
+  readonly config: KubeadmConfig;
+  /** The same as YAML. */
+  readonly text: string;
+  readonly kubeletMap: { readonly name: string; readonly text: string };
+  readonly patches: Patches;
+}
+
+/** With the credentials that kubeadm uses. @throws HoldfastError if something cannot be read */
+export async function readKubeadmInput(host: Host, topology: Description): Promise<KubeadmInput> {
+  const text = await readMap(host, 'kubeadm-config', 'ClusterConfiguration');
+  const [, version = topology.cluster.kubernetesVersion] = /^kubernetesVersion: *(\S+)/m.exec(text) ?? [];
+  const name = minorOf(version) < 24 ? `kubelet-config-1.${minorOf(version)}` : 'kubelet-config';
+  return {
+    config: parseKubeadmConfig(text),
+    text,
+    kubeletMap: { name, text: await readMap(host, name, 'kubelet') },
+    patches: await readPatches(host, topology),
+  };
+}
+
+async function readMap(host: Host, name: string, key: string): Promise<string> {
+  const { stdout, stderr, exitCode } = await host.run(['sh', '-c', READ_MAP, 'sh', name], {
+    acceptExitCodes: ANY_EXIT_CODE,
+    timeoutMs: CHECK_TIMEOUT_MS,
+  });
+  if (exitCode !== 0)
+    throw new EnvironmentError(`${host.name} cannot read ${name} with ${ADMIN_CONF}: ${lastLine(stderr)}`);
+  const text = (JSON.parse(stdout || '{}') as V1ConfigMap).data?.[key];
+  if (text !== undefined) return text;
+  throw new EnvironmentError(`kubeadm needs ${key} in the ConfigMap kube-system/${name}, which is missing`);
+}
+
+export async function readManifest(host: Host, program: string): Promise<StaticPod> {
+  const path = `/etc/kubernetes/manifests/${program}.yaml`;
+  const [pod] = podsIn((await host.download(path)).toString());
+  if (!pod) throw new EnvironmentError(`${host.name}: ${path} is not a valid manifest`);
+  return pod;
+}
+
+/** @param programs whose manifests kubeadm writes. @returns clauses for `Operation.obstacles` */
+export async function lostSettings(
+  host: Host,
+  programs: readonly string[],
+  input: KubeadmInput,
+): Promise<readonly string[]> {
+  const lost = await Promise.all(
+    programs.map(async (program) =>
+      lostByProgram(host.name, program, await readManifest(host, program), input),
+    ),
+  );
+  return [...lost.flat(), ...(await lostByKubelet(host, input))];
+}
+
+function lostByProgram(host: string, name: string, pod: StaticPod, input: KubeadmInput): readonly string[] {
+  const { config, patches } = input;
+  const flags = flagsOf(pod.words);
+  const lost = lostFlags({ host, name, flags, isRunning: true }, config)
+    .filter((one) => !isPatched(one, patches))
+    .map(lostFlagInWords);
+  const mounts = lostMounts(name, pod, input).map((path) => `the volume ${path}`);
+  const clauses = [];
+  if (lost.length + mounts.length > 0)
+    clauses.push(
+      `${name} on ${host} would lose ${[...lost, ...mounts].join(', ')}, which kubeadm-config lacks ` +
+        '(add what is missing to extraArgs and extraVolumes there, or name your --patches in upgrade.flags)',
+    );
+  if (
+    name === 'kube-apiserver' &&
+    flags['anonymous-auth'] === 'false' &&
+    !/Probe/.test(patches.textFor(name))
+  )
+    clauses.push(
+      `${name} on ${host} refuses anonymous requests, so it would fail the probes that kubeadm writes ` +
+        '(replace the probes with a patch, and name your --patches in upgrade.flags)',
+    );
+  return clauses;
+}
+
+/** Only those with a file that a flag names. */
+function lostMounts(program: string, pod: StaticPod, { config, patches }: KubeadmInput): readonly string[] {
+  const isIn = (path: string, folder: string): boolean => `${path}/`.startsWith(folder.replace(/\/?$/, '/'));
+  const kept = [config.certificatesDir, config.etcdDataDir, ...(config.extraMounts[program] ?? [])];
+  const ofEtcd = Object.values(config.externalEtcd ?? {});
+  const paths = Object.values(flagsOf(pod.words)).filter(
+    (path) => !ofEtcd.includes(path) && !kept.some((folder) => isIn(path, folder)),
+  );
+  return Object.keys(pod.mounts ?? {})
+    .filter((mount) => !STANDARD_MOUNTS.test(mount) && !patches.textFor(program).includes(mount))
+    .filter((mount) => paths.some((path) => isIn(path, mount)));
+}
+
+/** Other values may differ on purpose: an upgrade is how a changed ConfigMap reaches the nodes. */
+async function lostByKubelet(host: Host, { kubeletMap, patches }: KubeadmInput): Promise<readonly string[]> {
+  const own = settingsIn((await host.download(KUBELET_CONFIG)).toString());
+  const shared = settingsIn(kubeletMap.text);
+  // Each release of kubeadm spells out other empty values.
+  const isEmpty = (value: unknown): boolean => /^(0|"(0s)?"|null|\{\}|\[\])$/.test(JSON.stringify(value));
+  const lost = Object.keys(own)
+    .filter((key) => (KUBELET_VITAL.includes(key) ? own[key] !== shared[key] : !(key in shared)))
+    .filter((key) => !isEmpty(own[key]) && !KUBELET_OWN.includes(key))
+    .filter((key) => !patches.textFor('kubeletconfiguration').includes(key));
+  if (lost.length === 0) return [];
+  return [
+    `kubelet on ${host.name} would lose ${lost.join(', ')} of ${KUBELET_CONFIG}, which the ConfigMap ${kubeletMap.name} lacks ` +
+      '(add what is missing there, or name your --patches in upgrade.flags)',
+  ];
+}
+
+function settingsIn(text: string): Readonly<Record<string, unknown>> {
+  return (parseYaml(text, true).documents[0]?.value ?? {}) as Readonly<Record<string, unknown>>;
+}
