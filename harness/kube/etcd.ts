@@ -1,7 +1,7 @@
 // Asks etcd through its JSON gateway. Each host asks its own member, so that certificate and key do not leave the host.
 import type { Testbed } from '../hosts/provider.ts';
 import { etcdShell, NEEDS_CURL } from '../model/etcd-shell.ts';
-import { asError, CommandError } from '../util/errors.ts';
+import { briefReason } from '../util/errors.ts';
 
 const TIMEOUT_MS = 10_000;
 
@@ -25,7 +25,7 @@ export async function askEtcd<Answer = unknown>(
     .run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })
     .then(
       ({ stdout }) => answerIn(stdout),
-      (thrown: unknown) => ({ message: reasonIn(thrown) }),
+      (thrown: unknown) => ({ message: briefReason(thrown) }),
     );
   return answer as Partial<Answer> & EtcdAnswer;
 }
@@ -41,12 +41,6 @@ export function answerIn(text: string): EtcdAnswer {
   } catch {
     return { message: text.trim().slice(0, 200) || 'no answer' };
   }
-}
-
-function reasonIn(thrown: unknown): string {
-  if (!(thrown instanceof CommandError)) return asError(thrown).message;
-  const { stderr, reason = 'the command failed' } = thrown.failure;
-  return stderr.trim().split('\n').at(-1) || reason;
 }
 
 interface Alarms {

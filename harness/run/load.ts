@@ -4,7 +4,7 @@ import type { Testbed } from '../hosts/provider.ts';
 import { databaseSize, lintSize, mebibytes } from '../judge/lint/lint-etcd.ts';
 import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import { requireRights, type Right } from '../kube/rights.ts';
-import type { Load, LoadReport } from '../measure/load/levels.ts';
+import { type Load, LOAD_LEVELS, type LoadReport } from '../measure/load/levels.ts';
 import { type Clients, startClients } from '../measure/load/start-clients.ts';
 import { endpointUrl } from '../model/facts.ts';
 import { followJournal, type Journal, sizeOf } from '../record/journal.ts';
@@ -109,6 +109,15 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
 async function requireSpace(testbed: Testbed, objects: number): Promise<void> {
   const { members } = await readEtcdState(testbed);
   const addedBytes = objects * OBJECT_BYTES;
+  // The levels themselves take a few megabytes.
+  if (members.length === 0 && objects > LOAD_LEVELS.heavy.objects) {
+    throw new EnvironmentError(
+      `cannot tell whether ${objects} objects of --load fit into etcd: no member reports its size`,
+      {
+        hint: `choose at most ${LOAD_LEVELS.heavy.objects} with --objects, or add the hosts of etcd to the topology. Nothing was changed`,
+      },
+    );
+  }
   const full = members.find(
     (member) =>
       lintSize({ ...member, sizeBytes: (member.usedBytes ?? member.sizeBytes ?? 0) + addedBytes }).length > 0,

@@ -6,7 +6,7 @@ import { UNDO_REHEARSAL } from '../faults/undo/own-undo.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import type { Operation } from '../maintenance/operation.ts';
-import { asError, EnvironmentError, reasonOf, UsageError } from '../util/errors.ts';
+import { asError, EnvironmentError, briefReason, UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
 import {
@@ -99,7 +99,7 @@ export function powerError(what: string, mistakes: readonly string[]): UsageErro
 /** What would stop a step of maintenance halfway. */
 export async function obstaclesOf({ obstacles }: Operation): Promise<readonly Refusal[]> {
   const reasons = await obstacles?.().catch((thrown: unknown) => [
-    `cannot tell whether it could be completed: ${reasonOf(thrown)}`,
+    `cannot tell whether it could be completed: ${briefReason(thrown)}`,
   ]);
   return (reasons ?? []).map((reason) => ({ reason, isOfState: true }));
 }

@@ -114,7 +114,7 @@ export function explainError(thrown: unknown): string {
 }
 
 /** Why something failed, in one line: for a command, without its text. */
-export function reasonOf(thrown: unknown): string {
+export function briefReason(thrown: unknown): string {
   if (!(thrown instanceof CommandError)) return asError(thrown).message;
   const { stderr, reason = 'the command failed' } = thrown.failure;
   return stderr.trim().split('\n').at(-1) || reason;

@@ -5,7 +5,7 @@ import { hostname, userInfo } from 'node:os';
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { hostsWithRole } from '../../model/description.ts';
-import { EnvironmentError, HoldfastError, reasonOf, UsageError } from '../../util/errors.ts';
+import { EnvironmentError, HoldfastError, briefReason, UsageError } from '../../util/errors.ts';
 import { stretched } from '../../util/patience.ts';
 import { letTimePass } from '../../util/wait.ts';
 import { type LockHolder, type LockRecord, readLock, releaseLock, renewLock, takeLock } from './on-host.ts';
@@ -137,7 +137,7 @@ export class ClusterLock {
       this.#taken.add(host);
       this.#problems.delete(host);
     } catch (thrown) {
-      this.#problems.set(host, reasonOf(thrown));
+      this.#problems.set(host, briefReason(thrown));
     }
     return undefined;
   }
@@ -194,7 +194,7 @@ async function onEach(
     try {
       return [{ host, record: await operation(host) }];
     } catch (thrown) {
-      problems.set(host, reasonOf(thrown));
+      problems.set(host, briefReason(thrown));
       return [];
     }
   });

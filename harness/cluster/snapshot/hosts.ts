@@ -3,7 +3,7 @@ import { YIELD } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { Description } from '../../model/description.ts';
 import type { Unread } from '../../model/snapshot.ts';
-import { reasonOf } from '../../util/errors.ts';
+import { briefReason } from '../../util/errors.ts';
 import { sectionsOf } from '../sections.ts';
 
 const TIMEOUT_MS = 15_000;
@@ -25,7 +25,7 @@ export function hostsOf(testbed: Testbed, away: readonly string[]): Hosts {
         const argv = ['sh', '-c', `${YIELD}\n${script}\ntrue`];
         return sectionsOf((await testbed.host(host).run(argv, { timeoutMs: TIMEOUT_MS })).stdout);
       } catch (thrown) {
-        return { unread: reasonOf(thrown) };
+        return { unread: briefReason(thrown) };
       }
     },
   };

@@ -3,11 +3,11 @@
 import { existsSync } from 'node:fs';
 import { pendingUndosOn, undoAllOn } from '../../faults/undo/on-host.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { Testbed } from '../../hosts/provider.ts';
+import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 import { openJournal, readRun } from '../../record/journal.ts';
 import { runClock } from '../../util/clock.ts';
-import { asError, EnvironmentError, explainError, HoldfastError } from '../../util/errors.ts';
+import { asError, EnvironmentError, explainError, HoldfastError, briefReason } from '../../util/errors.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import { forgetRun, type NotedRun, notedRuns } from './noted-runs.ts';
 import { healEach, unfinishedSteps, unhealedFaults } from './recorded-faults.ts';
@@ -179,8 +179,13 @@ async function healRecorded(
   unreachable: readonly string[],
 ): Promise<RecordedHealing> {
   const healing: RecordedHealing = { faults: [], unfinished: [], problems: [] };
-  // An unreachable observer is reported as a host.
-  for (const run of await notedRuns(testbed).catch(() => [])) {
+  const runs = await notedRuns(testbed).catch((thrown: unknown) => {
+    // An unreachable observer is reported as a host.
+    if (!unreachable.includes(testbedNotes(testbed).host.name))
+      healing.problems.push(`the faults of earlier runs are unknown: ${briefReason(thrown)}`);
+    return [];
+  });
+  for (const run of runs) {
     try {
       const left = await healRun(testbed, run, unreachable, healing);
       if (left === 0 && !keepNotes) await forgetRun(testbed, run);

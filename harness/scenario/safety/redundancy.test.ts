@@ -180,9 +180,28 @@ describe('a step of maintenance', () => {
 
   it('that touches etcd needs every member, also if the quorum would hold', () => {
     const snapshot = snapshotOf({ etcd: [...THREE, member('w1'), NEVER_STARTED] });
-    expect(answer(step('etcd'), snapshot, allowed)).toMatch(/^maintenance of etcd needs all members healthy/);
+    expect(answer(step('etcd'), snapshot, allowed)).toMatch(/^maintenance of etcd needs all its members/);
     expect(answer(step('kubelet'), snapshot, allowed)).toBe('');
     expect(answer(step('etcd'), snapshotOf(), allowed)).toBe('');
+  });
+
+  const restore = { ...step('etcd'), targets: MASTERS, effect: { etcdRestoredTo: 0 } };
+  const forAll = {
+    ...allowed,
+    losesQuorum: true,
+    policy: { allowLastingChanges: true, allowQuorumLoss: true, allowHosts: 3 },
+  };
+
+  it('that restores etcd needs the host of every member', () => {
+    const snapshot = snapshotOf({ etcd: [...THREE, unlisted('d', 'healthy')] });
+    expect(answer(restore, snapshot, forAll)).toContain('the member d is on no etcd host');
+    expect(answer(restore, snapshotOf(), forAll)).toBe('');
+  });
+
+  it("may repair what the scenario's own fault has broken", () => {
+    const standing = MASTERS.map((host) => fault('kill-process', host, { process: 'etcd', stays: true }));
+    for (const repair of [restore, step('etcd')])
+      expect(answer(repair, unreadSnapshot('no answer'), { ...forAll, standing })).toBe('');
   });
 });
 

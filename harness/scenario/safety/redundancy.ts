@@ -56,20 +56,28 @@ export function quorumRisk({ topology, effect, standing }: Intent, { etcd }: Sna
   return `etcd would lose its quorum: ${quorumInWords(atBest)}${now === '' ? '' : ` (${now})`}`;
 }
 
-/** etcd refuses to add or remove a member while another one is down or still learns. Members on the step's own hosts do not count. */
+/**
+ * Why a step that restarts, replaces or restores members could not be completed: etcd refuses to add or remove a member while another one
+ * is down or still learns.
+ */
 export function membershipRisk(
-  { topology, effect }: Intent,
+  { topology, effect, standing }: Intent,
   { etcd }: Snapshot,
   targets: readonly string[],
 ): string | undefined {
   const hosts = isUnread(etcd) ? etcdHosts(topology) : etcd.map(labelOf);
-  if (!hitsEtcd(hosts, [effect])) return undefined;
-  const problems = isUnread(etcd)
-    ? [etcd.unread]
-    : etcd.flatMap((member) => (targets.includes(member.host ?? '') ? [] : (memberProblem(member) ?? [])));
+  const isRestore = effect.etcdRestoredTo !== undefined;
+  // A step can be the repair of the scenario's own fault. It was checked before that fault.
+  if (hitsEtcd(hosts, standing) || !(isRestore || hitsEtcd(hosts, [effect]))) return undefined;
+  const problemWith = (member: EtcdMember): string | undefined => {
+    if (isRestore && !etcdHosts(topology).includes(member.host ?? ''))
+      return `the member ${member.name} is on no etcd host of the topology, and would keep its data`;
+    return targets.includes(member.host ?? '') && !isRestore ? undefined : memberProblem(member);
+  };
+  const problems = isUnread(etcd) ? [etcd.unread] : etcd.flatMap((member) => problemWith(member) ?? []);
   return problems.length === 0
     ? undefined
-    : `maintenance of etcd needs all members healthy: ${problems.join(', ')}`;
+    : `maintenance of etcd needs all its members: ${problems.join(', ')}`;
 }
 
 /** Why no apiserver would be left, although the design has one more. */

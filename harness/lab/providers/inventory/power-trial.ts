@@ -1,7 +1,7 @@
 // Finds mistakes in power commands before a host depends on them.
 import { ANY_EXIT_CODE, type PowerTrial } from '../../../hosts/host.ts';
 import { hasProgram, runLocal } from '../../../hosts/local.ts';
-import { reasonOf } from '../../../util/errors.ts';
+import { briefReason } from '../../../util/errors.ts';
 
 /** Exit codes of a shell for a program that cannot be run, or does not exist. */
 const NOT_RUN = [126, 127];
@@ -54,7 +54,7 @@ export async function tryWhileOn(line: string, timeoutMs: number): Promise<Power
     if (exitCode === 0 || IS_ON.test(output)) return {};
     return IS_WRONG.test(output) ? { mistake: said } : { doubt: said };
   } catch (thrown) {
-    return { mistake: reasonOf(thrown) };
+    return { mistake: briefReason(thrown) };
   }
 }
 
