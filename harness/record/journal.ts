@@ -1,6 +1,7 @@
 // The journal file of a run: writing events, reading them back, and following the file while it grows. One event per line.
 import { closeSync, existsSync, fstatSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Description } from '../model/description.ts';
 import { asError, HoldfastError, UsageError } from '../util/errors.ts';
 import {
   JOURNAL_VERSION,
@@ -9,6 +10,7 @@ import {
   type RunRecord,
   type RunStarted,
 } from './events.ts';
+import { journalMask } from './journal-mask.ts';
 import { ScenarioSplitter } from './scenario-splitter.ts';
 import { upgradedEvent } from './upgrade.ts';
 
@@ -23,16 +25,20 @@ export interface Journal extends JournalWriter {
 /**
  * Opens a journal for appending, and creates it if it does not exist. Several processes may append to one journal, because each event
  * is a single write with O_APPEND, which the kernel does not interleave with others.
+ * @param cluster whose secrets are masked in addition to those of `secretMask`. Default: that of the events written so far
  * @throws HoldfastError when the file cannot be opened, or (from `append`) written
  */
-export function openJournal(path: string): Journal {
+export function openJournal(path: string, cluster?: Description): Journal {
   const file = attempt(`cannot open the journal ${path}`, () => openSync(path, 'a+'));
   let open = true;
+  let mask = journalMask(cluster);
   endCutLine(file);
   return {
     append(event) {
       if (!open) throw new HoldfastError(`the journal ${path} is closed: ${event.type} cannot be written`);
-      const line = Buffer.from(`${JSON.stringify(event, withoutSecrets)}\n`);
+      if (event.type === 'run.started') mask = journalMask(event.topology);
+      if (event.type === 'lab.ready') mask = journalMask(event.descriptor.topology);
+      const line = Buffer.from(`${JSON.stringify(event, mask)}\n`);
       const written = attempt(`cannot write to the journal ${path}`, () => writeSync(file, line));
       // Writing the rest would be a second write, between which another process may write its own.
       if (written < line.length) throw new HoldfastError(`the journal ${path} took only half an event`);
@@ -42,11 +48,6 @@ export function openJournal(path: string): Journal {
       open = false;
     },
   };
-}
-
-/** Journals are shared, so they must not contain passwords. */
-function withoutSecrets(key: string, value: unknown): unknown {
-  return key === 'authPass' ? '(not told)' : value;
 }
 
 /** Ends a line that a killed writer left incomplete, so that the next event starts on its own line. */

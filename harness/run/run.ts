@@ -115,7 +115,7 @@ async function act(context: RunContext, open: Open): Promise<void> {
     await requireComingBack(testbed, request);
     context.atEnd({
       name: "hosts' logs",
-      work: () => collectHostLogs(testbed.hosts, join(folder.path, 'hosts')),
+      work: () => collectHostLogs(testbed, join(folder.path, 'hosts')),
     });
     if (request.attached)
       context.atEnd({

@@ -9,7 +9,7 @@ import type { LogLine, LogsCollected } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, CommandError } from '../util/errors.ts';
 import { oneLine } from '../util/escape.ts';
-import { withoutSecrets } from '../util/secrets.ts';
+import { secretMask } from '../util/secrets.ts';
 import { formatDuration, shortened } from '../util/text.ts';
 import { withTimeout } from '../util/wait.ts';
 
@@ -45,6 +45,7 @@ export async function collectScenarioLogs(
   // Not awaited, because a host that does not answer would delay it.
   clocks.stop().catch(() => undefined);
   const all = found.flatMap((one) => one.lines).toSorted((one, other) => one.atMs - other.atMs);
+  const withoutSecrets = secretMask();
   const lines = foldRepeated(all).map((line) => {
     return { ...line, text: shortened(withoutSecrets(line.text), TEXT_MAX) };
   });

@@ -2,9 +2,10 @@
 // another one for the next scenario.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, fstatSync, openSync, rmSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import type { ScenarioContext } from '../scenario/context.ts';
 import { isRunning, startOwnProcess } from '../util/processes/own-process.ts';
+import { MaskedLog } from './masked-log.ts';
 
 /** Between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
@@ -12,15 +13,13 @@ const GRACE_MS = 5_000;
 const LONGEST_MS = 15 * 60_000;
 
 export class ScenarioProcess {
-  readonly #logFile: string;
-  readonly #log: number;
+  readonly #log: MaskedLog;
   readonly #signal: AbortSignal;
   #process: ChildProcess | undefined;
 
   /** Starts the process. @param logFile for what scenarios print */
   constructor(logFile: string, signal: AbortSignal) {
-    this.#logFile = logFile;
-    this.#log = openSync(logFile, 'a');
+    this.#log = new MaskedLog(logFile);
     this.#signal = signal;
     this.#running();
   }
@@ -44,14 +43,15 @@ export class ScenarioProcess {
 
   close(): void {
     if (this.#process?.connected) this.#process.disconnect();
-    const isEmpty = fstatSync(this.#log).size === 0;
-    closeSync(this.#log);
-    if (isEmpty) rmSync(this.#logFile, { force: true });
+    this.#log.flush();
   }
 
   #running(): ChildProcess {
     if (isRunning(this.#process)) return this.#process;
-    this.#process = startOwnProcess('scenarios', ['ignore', this.#log, this.#log, 'ipc']);
+    this.#process = startOwnProcess('scenarios', ['ignore', 'pipe', 'pipe', 'ipc']);
+    // A program that a scenario left behind may hold these pipes open, which must not keep holdfast running.
+    for (const output of [this.#process.stdout, this.#process.stderr])
+      this.#log.follow((output as Socket).unref());
     return this.#process;
   }
 }

@@ -17,6 +17,8 @@ process.on('message', (context: ScenarioContext) => {
   void current.work.then(() => process.connected && process.send?.('done'));
 });
 process.on('disconnect', () => void end(new Error('the run that started this scenario has ended')));
+// If the run was killed, its pipes are closed. Printing must not end this process before it has healed.
+for (const output of [process.stdout, process.stderr]) output.on('error', () => undefined);
 process.on('SIGTERM', () => void end(new InterruptedError('SIGTERM')));
 
 async function end(reason: Error): Promise<void> {
@@ -30,7 +32,7 @@ async function perform(context: ScenarioContext): Promise<void> {
   const definition = await loadScenario(scenario);
   // The next measurement begins when the cluster is as before.
   const next = nextName === undefined || definition.setting ? undefined : await loadScenario(nextName);
-  const journal = openJournal(context.journal);
+  const journal = openJournal(context.journal, descriptor.topology);
   const measuring = await connectRecorder(recorder, {
     journal: context.journal,
     next: next && (next.probes ?? {}),

@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest';
-import { withoutSecrets } from './secrets.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { secretMask } from './secrets.ts';
 
+const withoutSecrets = secretMask();
 const KEY = 'MHcCAQEEIIrYSSNQFaA2Hwf1duRSxKtLYX5CB04fSeQ6tF1aY3yPoAoGCCqGSM49';
 
 test.each([
@@ -25,6 +26,68 @@ test.each([
 });
 
 test.each([
+  'sudo[9]:  admin : PWD=/root ; USER=root ; ENV=K3S_TOKEN=§ ; COMMAND=/usr/bin/sh install.sh',
+  'COMMAND=/usr/bin/env ETCDCTL_PASSWORD=§ etcdctl member list',
+  'AWS_SECRET_ACCESS_KEY=§ aws ec2 start-instances',
+  'PGPASSWORD=§ MYSQL_PWD=§ SSHPASS=§ DB_PASS=§ SECRET=§ LICENSE_KEY=§ ./check',
+  'ETCDCTL_USER=root:§ etcdctl get a',
+  'kubeadm join --control-plane --certificate-key § --v 5',
+  'kubeadm join --certificate-key=§ --discovery-token §',
+  'certificateKey: §',
+  'k3s agent -t § --etcd-s3-secret-key §',
+  'etcdctl --user root:§ get a',
+  'etcdctl --user=root:§ get a',
+  'ipmitool -I lanplus -H bmc-1 -U admin -P § chassis power off',
+  "ipmitool -P '§ §' chassis power off",
+  String.raw`sh -c 'ipmitool -P '\''§ §'\'' chassis power off'`,
+  'sshpass -p § ssh -p 22 pdu',
+  'mysql -uroot -p§ -e status',
+  'snmpset -v 2c -c § pdu-1 outlet.3 i 2',
+  'curl -fsSku admin:§ https://bmc-1/redfish',
+  'curl -u "admin:§" https://bmc-1/redfish',
+  'curl -H "X-Auth-Token: §" -H "X-Api-Key: §" https://bmc-1',
+  'helm upgrade --set db.password=§ --client-secret § shop',
+  'https://shop.example.com/health?apikey=§&verbose=1&sig=§',
+  'mysql://kine:§@§@tcp(db:3306)/kine',
+  'password="§ §" user=a',
+  'password: "§ §"',
+  '{"password":"§","dbPassword": "§"}',
+  'container &Container{Env:[]EnvVar{EnvVar{Name:DSN,Value:§ §,ValueFrom:nil,},},} start failed',
+  '{"env":[{"name":"DB_PASSWORD","value":"§"}]}',
+  '-----BEGIN EC PRIVATE KEY-----***\n***\n¶\n-----END EC PRIVATE KEY-----',
+])('the secret is masked, and nothing else: %s', (line) => {
+  const masked = line.replaceAll(/§(?:[ @]§)?|¶/g, '***');
+  for (const secret of ['hunter2', 'Zq9+x;y!', '$ecret'])
+    expect(withoutSecrets(line.replaceAll('§', secret).replace('¶', 'AwEHoQ=='))).toBe(masked);
+});
+
+test('a token of k3s is masked with its password', () => {
+  expect(withoutSecrets(`joining with K10${'0a'.repeat(32)}::server:hunter2 now`)).toBe(
+    'joining with *** now',
+  );
+});
+
+test('the values of secret variables are masked wherever they are', () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const variables = {
+    SHOP_TOKEN: 'first-value',
+    LAB: 'second-value',
+    SSH_KEY: '/keys/lab',
+    SHOP: 'the-shop',
+  };
+  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+  expect(secretMask(['LAB'])(Object.values(variables).join(' '))).toBe('*** *** /keys/lab the-shop');
+});
+
+test.each([
+  'curl -H "Authorization: Bearer $(cat token)" -u admin:$PASSWORD "https://a/?token=${SHOP_TOKEN}"',
+  'kube-apiserver --token-auth-file=/etc/tokens.csv --kubelet-client-key=/pki/a.key --secure-port 6443',
+  'failed to fetch token: connection refused',
+  'key:"/registry/leases/kube-system/kube-scheduler" secret="kube-system/bootstrap"',
+  'ipmitool -H bmc-1 -p 623 -f bmc.password chassis power off',
+  'docker run -u 1000:1000 -p 80:80 shop',
+  'node master.examplecorporate.com is not ready',
+  '3 scenarios, pass: 2, fail: 1',
   'Get "https://10.10.102.100:6443/api/v1/nodes?resourceVersion=0": dial tcp: connection refused',
   'StartContainer for "3f2c0e6d1c5f4e0b9a7d8c6b5a4f3e2d1c0b9a8f7e6d5c4b3a2f1e0d9c8b7a6f" returns successfully',
   'cannot mount the token, because secret "kube-system/bootstrap" was not found',

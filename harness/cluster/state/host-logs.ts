@@ -1,26 +1,42 @@
 // Copies the hosts' logs to the run folder: hosts/<name>/<log>.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Host } from '../../hosts/host.ts';
+import type { Testbed } from '../../hosts/provider.ts';
+import type { Description } from '../../model/description.ts';
 import { asError } from '../../util/errors.ts';
-import { withoutSecrets } from '../../util/secrets.ts';
+import { secretMask } from '../../util/secrets.ts';
+import { sourcesOn } from './program-logs.ts';
 
-const LOGS: Readonly<Record<string, string>> = {
-  // From all boots, to include the time before a power cut.
-  'journal.log': 'journalctl --utc --no-pager --output=short-precise --lines=8000',
-  'keepalived.log': 'cat /var/log/keepalived.log 2>/dev/null || true',
-  'pods.log':
-    'cd /var/log/pods 2>/dev/null && for log in */*/*.log; do echo "==> $log"; tail -n 200 "$log"; done || true',
+/** From all boots, to include the time before a power cut. */
+const JOURNAL = ['journalctl', '--utc', '--no-pager', '--output=short-precise', '--lines=8000'];
+const KEEPALIVED = ['sh', '-c', 'cat /var/log/keepalived.log 2>/dev/null || true'];
+/** Arguments: patterns for the folders of pods, which are named <namespace>_<pod>_<uid>. */
+const PODS = `cd /var/log/pods 2>/dev/null || exit 0
+for pod in $*; do for log in "$pod"/*/*.log; do [ ! -e "$log" ] || { echo "==> $log"; tail -n 200 "$log"; }; done; done; true`;
+
+/** File → command. */
+type Logs = Readonly<Record<string, readonly string[]>>;
+
+const ALL_LOGS: Logs = {
+  'journal.log': JOURNAL,
+  'keepalived.log': KEEPALIVED,
+  'pods.log': ['sh', '-c', PODS, 'sh', '*'],
 };
 
 /** If a log cannot be collected, its file contains the error. */
-export async function collectHostLogs(hosts: readonly Host[], folder: string): Promise<void> {
+export async function collectHostLogs(
+  { hosts, descriptor: { provider, topology } }: Pick<Testbed, 'hosts' | 'descriptor'>,
+  folder: string,
+): Promise<void> {
+  const withoutSecrets = secretMask();
+  // A lab on the user's hosts shares their journal with sudo, cron and whatever else runs there.
+  const ownsHosts = topology.cluster.isLab && provider !== 'inventory';
   await Promise.all(
     hosts.map(async (host) => {
       const hostFolder = join(folder, host.name);
       await mkdir(hostFolder, { recursive: true });
-      for (const [file, command] of Object.entries(LOGS)) {
-        const text = await host.run(['sh', '-c', command], { timeoutMs: 20_000 }).then(
+      for (const [file, argv] of Object.entries(ownsHosts ? ALL_LOGS : clusterLogs(host.name, topology))) {
+        const text = await host.run(argv, { timeoutMs: 20_000 }).then(
           ({ stdout }) => stdout,
           (thrown: unknown) => `not collected: ${asError(thrown).message}\n`,
         );
@@ -28,4 +44,19 @@ export async function collectHostLogs(hosts: readonly Host[], folder: string): P
       }
     }),
   );
+}
+
+/** Only those of the cluster's programs: no mask recognises every secret that applications and administrators log. */
+function clusterLogs(host: string, topology: Description): Logs {
+  const places = [...new Set(sourcesOn(host, topology).map(({ place }) => place))];
+  const named = (kind: string): readonly string[] =>
+    places.flatMap((place) => (place.startsWith(`${kind}=`) ? place.slice(kind.length + 1) : []));
+  const [units, files] = [named('unit'), named('file')];
+  return {
+    // Without a unit, journalctl would print everything.
+    ...(units.length > 0 && { 'journal.log': [...JOURNAL, ...units.map((unit) => `--unit=${unit}`)] }),
+    'keepalived.log': KEEPALIVED,
+    ...(files.length > 0 && { 'kubelet.log': ['tail', '-n', '2000', ...files] }),
+    'pods.log': ['sh', '-c', PODS, 'sh', ...named('pod').map((pod) => `*_${pod}_*`)],
+  };
 }

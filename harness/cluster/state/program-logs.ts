@@ -7,7 +7,7 @@ import { printable } from '../../util/escape.ts';
 import { sectionsOf } from '../sections.ts';
 
 /** Where a program logs: a systemd unit, a file in the format of klog, or pods with the API's names, which may contain "*". */
-interface LogSource {
+export interface LogSource {
   readonly program: LoggingProgram;
   readonly place: `unit=${string}` | `file=${string}` | `pod=${string}`;
   /** The host may not run it. */
@@ -15,12 +15,6 @@ interface LogSource {
   /** The place is the log of its parent, which names the program in each of its lines. */
   readonly isChild?: boolean;
 }
-
-const OPTIONAL: readonly LogSource[] = [
-  { program: 'kube-proxy', place: 'pod=kube-proxy-*', isOptional: true },
-  { program: 'haproxy', place: 'pod=haproxy-*', isOptional: true },
-  { program: 'haproxy', place: 'unit=haproxy', isOptional: true },
-];
 
 export interface ProgramLine {
   readonly program: LoggingProgram;
@@ -118,7 +112,7 @@ export async function readProgramLogs(
   return { lines, begins, missing };
 }
 
-function sourcesOn(host: string, topology: Description): readonly LogSource[] {
+export function sourcesOn(host: string, topology: Description): readonly LogSource[] {
   const components = topology.cluster.components.filter((one) => one.host === host);
   const { kubeletLog, podsWithoutManifests = [] } = rowOf(topology);
   return [
@@ -130,7 +124,10 @@ function sourcesOn(host: string, topology: Description): readonly LogSource[] {
       // Part of another program's process, such as that of k3s.
       return unit === undefined ? [] : [{ program, place: `unit=${unit}`, isChild: supervisor === 'parent' }];
     }),
-    ...OPTIONAL,
+    { program: 'kube-proxy', place: 'pod=kube-proxy-*', isOptional: true },
+    // Only a static pod, whose name ends with its host: an ingress controller logs the requests of applications.
+    { program: 'haproxy', place: `pod=haproxy*-${host}`, isOptional: true },
+    { program: 'haproxy', place: 'unit=haproxy', isOptional: true },
   ];
 }
 

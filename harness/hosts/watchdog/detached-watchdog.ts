@@ -54,7 +54,8 @@ export class DetachedWatchdog implements Watchdog {
     await mkdir(this.#folder, { recursive: true });
     const [orderPath, programPath] = [this.#path(id, 'json'), this.#path(id, 'mjs')];
     await writeFile(programPath, await bundleProgram(WATCHDOG));
-    await writeFile(orderPath, JSON.stringify(order));
+    // Power commands may contain passwords.
+    await writeFile(orderPath, JSON.stringify(order), { mode: 0o600 });
     try {
       await withTimeout(
         `starting the watchdog of ${id}`,

@@ -124,7 +124,7 @@ async function onNewHosts(
   try {
     return { lab, steps: [{ name: 'hosts booted', ms: hostsMs }, ...(await create(lab))] };
   } catch (thrown) {
-    if (!signal.aborted) await collectHostLogs(lab.hosts, logFolder);
+    if (!signal.aborted) await collectHostLogs(lab, logFolder);
     await provider.destroy(runId);
     if (signal.aborted) throw thrown;
     throw new HoldfastError(`cluster creation failed; the hosts' logs are in ${logFolder}`, {

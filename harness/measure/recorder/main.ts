@@ -58,7 +58,7 @@ async function recorderFor({
   const provider = await providerKind(descriptor.provider).open();
   return new ClusterRecorder({
     testbed: await provider.attach(descriptor),
-    journal: openJournal(journal),
+    journal: openJournal(journal, descriptor.topology),
     clock: runClock(clock),
     ...settings,
   });

@@ -228,7 +228,7 @@ async function healRun(
     if (!isReachable(fault))
       problems.push(`run ${run}: ${fault.kind} on ${fault.target} may still be active`);
   }
-  const journal = openJournal(path);
+  const journal = openJournal(path, testbed.descriptor.topology);
   try {
     await healEach(testbed, before.filter(isReachable), journal, runClock(record.run.clock));
   } catch (thrown) {

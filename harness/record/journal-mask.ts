@@ -1,0 +1,56 @@
+// Keeps secrets out of journals, and so out of every report. Only the record of a cluster has its commands and passwords.
+import type { Description } from '../model/description.ts';
+import { secretMask } from '../util/secrets.ts';
+
+const NOT_TOLD = '(not told)';
+
+/** Parent key → keys of the description with a password, or with a command of the user, which may have one in any form. */
+const PRIVATE: ReadonlyMap<string, readonly string[]> = new Map([
+  ['keepalived', ['authPass']],
+  ['power', ['off', 'on']],
+  ['upgrade', ['kubeadm', 'kubelet', 'flags']],
+  ['ssh', ['proxyCommand']],
+]);
+
+/** Sentences, commands and URLs. Names and IDs stay as they are, because healing and judging depend on them. */
+const FREE_TEXT = /[\s=]|:\/\/|^exec:/;
+
+/** A replacer for JSON.stringify. */
+export function journalMask(cluster?: Description): (key: string, value: unknown) => unknown {
+  const reached = cluster ? [...cluster.hosts, cluster.observer] : [];
+  const withoutSecrets = secretMask(reached.flatMap(({ ssh }) => ssh?.passwordFrom ?? []));
+  const commands = cluster ? commandsOf(cluster).map(patternOf) : [];
+  return (key, value) => {
+    if (typeof value === 'string' && (key === 'text' || FREE_TEXT.test(value)))
+      return withoutSecrets(commands.reduce((text, command) => text.replace(command, NOT_TOLD), value));
+    const hidden = PRIVATE.get(key);
+    if (!hidden || typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+    return Object.fromEntries(
+      Object.entries(value).map(([name, one]) => [
+        name,
+        one !== undefined && hidden.includes(name) ? NOT_TOLD : one,
+      ]),
+    );
+  };
+}
+
+/** Errors quote them. A command without arguments has no secret, and may be an ordinary word. The longest comes first. */
+function commandsOf({ hosts, observer, upgrade }: Description): readonly string[] {
+  const commands = [
+    ...hosts.flatMap(({ power }) => [power?.off, power?.on]),
+    ...[...hosts, observer].map(({ ssh }) => ssh?.proxyCommand),
+    ...(upgrade && 'kubeadm' in upgrade ? [upgrade.kubeadm, upgrade.kubelet] : []),
+  ];
+  return [...new Set(commands.flatMap((command) => command?.trim() ?? []))]
+    .filter((command) => /\s/.test(command))
+    .sort((one, other) => other.length - one.length);
+}
+
+/** Also matches the command if it was quoted for a shell or indented, and if ssh has replaced its %h and %p. */
+function patternOf(command: string): RegExp {
+  const words = command
+    .split(/[\s'\\]+/)
+    .filter((word) => word !== '')
+    .map((word) => word.replaceAll(/[$()*+.?[\]^{|}]/g, '\\$&').replaceAll(/%[hnpr]/g, '\\S{1,253}'));
+  return new RegExp(words.join(String.raw`(?:\\[0-7]{3}|[\s'\\])+`), 'g');
+}

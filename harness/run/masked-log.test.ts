@@ -1,0 +1,21 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
+import { MaskedLog } from './masked-log.ts';
+
+test('a secret that arrives in parts is masked, and without output there is no file', async () => {
+  const path = join(workbench().folder, 'scenarios.log');
+  const [log, output] = [new MaskedLog(path), new PassThrough()];
+  log.follow(output);
+  log.flush();
+  expect(existsSync(path)).toBe(false);
+  for (const part of ['one\nK3S_TOKEN=hun', 'ter2 two\nthree --password hunter2']) {
+    output.write(part);
+    await turn();
+  }
+  log.flush();
+  expect(readFileSync(path, 'utf8')).toBe('one\nK3S_TOKEN=*** two\nthree --password ***\n');
+});
