@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
+import { keepFormerResult, numbered } from '../../report/former-result.ts';
 import { readResult } from '../../report/history.ts';
 import { pageAssets } from '../../report/page-assets.ts';
 import type { RunReport } from '../../report/report.ts';
@@ -9,8 +10,8 @@ import { cleanupFailureLines, verdictText } from '../../report/reporters/digest.
 import { reportOfJournal, writeReports } from '../../report/reports.ts';
 import { count } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { type OutputFormat, print } from '../terminal/outputs.ts';
-import { type Difference, differencesBetween, numbered } from '../views/judge-differences.ts';
+import { noteUnless, type OutputFormat, print } from '../terminal/outputs.ts';
+import { type Difference, differencesBetween } from '../views/judge-differences.ts';
 import { findRunFolder } from './report.ts';
 
 export interface Rejudged {
@@ -36,7 +37,8 @@ export function defineCommand(command: Command): void {
     .addHelpText(
       'after',
       `
-Shows how the new verdicts differ from the existing result.json. Without --write, no files are changed.
+Shows how the new verdicts differ from the existing result.json. Without --write, no files are changed. With it, a result whose verdict
+changes is kept as result.former-1.json.
 
 Exit code: that of the new verdict (0 pass, 1 fail, 2 inconclusive or invalid, or cleanup failed).
 
@@ -47,6 +49,7 @@ Examples:
     .action(async (run: string, { reports, output, write }: JudgeOptions) => {
       const folder = findRunFolder(run, reports);
       const rejudged = judgeAgain(folder);
+      if (write) keepFormerResult(folder, rejudged.report.result).forEach(noteUnless(false));
       const { paths, errors } = write
         ? writeReports(folder, rejudged.report, await pageAssets())
         : { paths: [], errors: [] };

@@ -1,13 +1,14 @@
 // holdfast merge-reports: makes one report of the shards of a run.
 import type { Command } from 'commander';
 import { exitCodeOf } from '../../judge/result.ts';
+import { changesSinceShard } from '../../report/former-result.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
-import { merge } from '../../run/shards/merge.ts';
+import { merge, runFoldersIn } from '../../run/shards/merge.ts';
 import { Progress } from '../../util/terminal-progress.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { sendNotifications } from '../notify.ts';
 import { showOutcome } from '../terminal/outcome.ts';
-import type { ProgressFlags } from '../terminal/outputs.ts';
+import { noteUnless, type ProgressFlags } from '../terminal/outputs.ts';
 
 const HELP = `
 Finds the runs of the shards in these folders, at any depth. If a shard is missing or was killed, the merged run is incomplete and
@@ -34,7 +35,10 @@ export function defineCommand(command: Command): void {
     .addHelpText('after', HELP)
     .action(async (folders: readonly string[], flags: MergeFlags) => {
       const { notify } = loadSettings(flags.settings);
+      // Before the merge, whose own run may be written into one of these folders.
+      const shards = new Set(folders.flatMap(runFoldersIn));
       const { folder, report, failure } = await merge({ folders, reports: flags.reports });
+      for (const shard of shards) changesSinceShard(shard, report.result).forEach(noteUnless(false));
       showOutcome(folder, report, flags);
       const progress = new Progress(flags);
       for (const text of await sendNotifications(notify, report)) progress.note(text);

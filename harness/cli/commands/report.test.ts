@@ -1,9 +1,23 @@
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { Command } from 'commander';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { goodRun } from '../../../fixtures/runs/good-run.ts';
+import type { RunResultFile } from '../../judge/result.ts';
+import { changesSinceShard } from '../../report/former-result.ts';
 import { explainError } from '../../util/errors.ts';
-import { findRunFolder } from './report.ts';
+import { defineCommand as defineJudge } from './judge.ts';
+import { defineCommand, findRunFolder } from './report.ts';
 
 function reportsWith(...ids: readonly string[]): string {
   const reports = realpathSync(mkdtempSync(join(tmpdir(), 'reports-')));
@@ -36,5 +50,52 @@ describe('a recorded run', () => {
       );
     }
     expect(() => findRunFolder('latest', reportsWith())).toThrow(/no recorded run/);
+  });
+});
+
+describe.each([
+  ['report', defineCommand, []],
+  ['judge --write', defineJudge, ['--write']],
+])('%s', (_, define, flags) => {
+  it('announces a changed verdict, and keeps each former result', async () => {
+    const folder = join(reportsWith('run'), 'run');
+    const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+    const former = (): string[] => readdirSync(folder).filter((name) => name.includes('former'));
+    const errors = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+    onTestFinished(() => {
+      vi.restoreAllMocks();
+      process.exitCode = undefined;
+    });
+    const perform = async (): Promise<string> => {
+      errors.mockClear();
+      const command = new Command();
+      define(command);
+      await command.parseAsync([folder, ...flags], { from: 'user' });
+      return errors.mock.calls.map(([text]) => String(text)).join('');
+    };
+    const lines = goodRun().map((event) => `${JSON.stringify(event)}\n`);
+    writeFileSync(join(folder, 'journal.jsonl'), lines.join(''));
+    expect([await perform(), await perform(), former()]).toEqual(['', '', []]);
+
+    const today = JSON.parse(read('result.json')) as RunResultFile;
+    const stored = JSON.stringify({
+      verdict: 'fail',
+      scenarios: [{ name: 'power-off-vip-holder', iteration: 1, verdict: 'fail' }],
+    });
+    writeFileSync(join(folder, 'result.json'), stored);
+    const ofScenario = 'the verdict of power-off-vip-holder #1 has changed: fail → pass';
+    expect(changesSinceShard(folder, today)[0]).toBe(ofScenario);
+    expect((await perform()).split('\n')).toEqual([
+      'the verdict of the run has changed: fail → pass',
+      ofScenario,
+      `the former result is kept as ${join(folder, 'result.former-1.json')}`,
+      '',
+    ]);
+
+    writeFileSync(join(folder, 'result.json'), '{ "verd');
+    expect(await perform()).toContain('cannot be read');
+    expect(former().map(read)).toEqual([stored, '{ "verd']);
+    expect(JSON.parse(read('result.json'))).toEqual(today);
   });
 });

@@ -2,13 +2,14 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
+import { keepFormerResult } from '../../report/former-result.ts';
 import { pageAssets } from '../../report/page-assets.ts';
 import { cleanupFailureLines } from '../../report/reporters/digest.ts';
 import { reportOfJournal, writeReports } from '../../report/reports.ts';
 import { drawDiagrams } from '../../run/diagrams.ts';
 import { UsageError } from '../../util/errors.ts';
 import { jsonFlag } from '../flags/options.ts';
-import { type OutputFormat, print } from '../terminal/outputs.ts';
+import { noteUnless, type OutputFormat, print } from '../terminal/outputs.ts';
 
 interface ReportFlags {
   readonly reports: string;
@@ -29,11 +30,13 @@ export function defineCommand(command: Command): void {
     .addOption(jsonFlag('print result.json to stdout'))
     .addHelpText(
       'after',
-      '\nExamples:\n  holdfast report latest\n  holdfast report latest --draw svg\n  holdfast report 20261123-064501-9f3a --reports /var/lib/holdfast',
+      "\nThe run is judged with today's checks. If a verdict changes, holdfast says so and keeps the former result as result.former-1.json.\n" +
+        '\nExamples:\n  holdfast report latest\n  holdfast report latest --draw svg\n  holdfast report 20261123-064501-9f3a --reports /var/lib/holdfast',
     )
     .action(async (run: string, { reports, draw, output }: ReportFlags) => {
       const folder = findRunFolder(run, reports);
       const report = reportOfJournal(join(folder, 'journal.jsonl'));
+      keepFormerResult(folder, report.result).forEach(noteUnless(false));
       const { paths, errors } = writeReports(folder, report, await pageAssets());
       const pictures = draw ? await drawDiagrams(folder, draw) : [];
       const { result } = report;

@@ -1,6 +1,7 @@
 // Compares two results of the same run. Durations are compared to the millisecond.
 import { CHECKS } from '../../judge/checks/index.ts';
 import type { RunResultFile, ScenarioResult } from '../../judge/result.ts';
+import { numbered } from '../../report/former-result.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { bounds, measure, ms, percent } from '../../util/text.ts';
 
@@ -49,11 +50,6 @@ function differences(before: readonly Value[], after: readonly Value[]): Differe
     if (was?.key === is?.key) return [];
     return [{ what, ...(was && { before: was.text }), ...(is && { after: is.text }) }];
   });
-}
-
-/** "drop-vrrp-only #1", or "drop-vrrp-only #1, attempt 2". */
-export function numbered({ name, iteration, attempt }: ScenarioResult): string {
-  return `${name} #${iteration}${attempt === undefined ? '' : `, attempt ${attempt}`}`;
 }
 
 function runValues({ verdict, cleanliness, run: { interrupted } }: RunResultFile): Value[] {

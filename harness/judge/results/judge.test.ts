@@ -161,11 +161,11 @@ describe('a retried scenario', () => {
     expect(result.scenarios[1]).not.toHaveProperty('superseded');
   });
 
-  test('does not supersede a failed attempt', () => {
+  test('supersedes an attempt of an old journal that today passes or fails', () => {
     const { events: failing = [] } = [...BAD_RUNS].find(({ verdict }) => verdict === 'fail') ?? {};
     const result = withFirstAttempt(typeof failing === 'function' ? failing() : failing);
-    expect(result.verdict).toBe('fail');
-    expect(result.scenarios[0]).not.toHaveProperty('superseded');
+    expect(result).toMatchObject({ verdict: 'pass', scenarios: [{ verdict: 'fail', superseded: true }, {}] });
+    expect(withFirstAttempt(goodRun()).scenarios[0]).toMatchObject({ verdict: 'pass', superseded: true });
   });
 
   test('does not make the run clean if the first attempt left it dirty', () => {

@@ -24,7 +24,7 @@ import {
 } from '../result.ts';
 import { runTimers } from '../run-timers.ts';
 import { eventsOfType, faultCourses, latestInstances } from '../scenario-view.ts';
-import { isUndecided, worstCleanliness, worstVerdict } from '../verdict.ts';
+import { worstCleanliness, worstVerdict } from '../verdict.ts';
 import { betterOrders } from './better-order.ts';
 import { compareFingerprints } from './cleanliness.ts';
 import { changesOf } from './cluster-changes.ts';
@@ -223,13 +223,16 @@ export function outcomeOf(
   };
 }
 
-/** A retry replaces earlier inconclusive or invalid attempts in the verdict. Cleanliness counts for every attempt. */
+/**
+ * A retry replaces earlier attempts in the verdict. A run retries only what is inconclusive or invalid, and later checks that judge such an
+ * attempt differently do not undo that. Cleanliness counts for every attempt.
+ */
 function markSuperseded(scenarios: readonly ScenarioResult[]): ScenarioResult[] {
   return scenarios.map((one, index) => {
     const isRetried = scenarios.slice(index + 1).some(({ name, iteration, attempt = 1 }) => {
       return name === one.name && iteration === one.iteration && attempt > (one.attempt ?? 1);
     });
-    return isRetried && isUndecided(one.verdict) ? { ...one, superseded: true } : one;
+    return isRetried ? { ...one, superseded: true } : one;
   });
 }
 

@@ -116,7 +116,8 @@ function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult)
   const explanation = withReadableTimes(check.explanation);
   // An attempt that was retried is no error.
   const undecided = counts(scenario) ? 'error' : 'skipped';
-  const outcome = verdict === 'fail' ? 'failure' : isUndecided(verdict) ? undecided : 'passed';
+  const failed = scenario.superseded ? 'skipped' : 'failure';
+  const outcome = verdict === 'fail' ? failed : isUndecided(verdict) ? undecided : 'passed';
   const text = [
     explanation,
     `measured: ${withReadableTimes(measure(measured))}`,

@@ -75,7 +75,7 @@ function shardsIn(folders: readonly string[]): readonly [ShardRun, ...ShardRun[]
 }
 
 /** Without the links `latest`. */
-function runFoldersIn(folder: string): string[] {
+export function runFoldersIn(folder: string): string[] {
   if (existsSync(join(folder, 'journal.jsonl'))) return [realpathSync(folder)];
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory()) {
     throw new UsageError(`${folder} is not a folder: expected the run folder of a shard`, {
