@@ -25,6 +25,7 @@ import type { PublicTopology } from '../model/topology/public-topology.ts';
 import { type VrrpInstance, withoutPasswords } from '../model/vrrp.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
+import { USER_AGENT } from '../util/user-agent.ts';
 import { readAnyCredentials } from './host-credentials.ts';
 import { etcdLeaderOf, healthyEtcdEndpoints } from './state/etcd-members.ts';
 import type { HostStates } from './state/host-state.ts';
@@ -152,10 +153,13 @@ export class Cluster {
     const url = `${endpointUrl(this.topology)}${this.#release.readyPath}`;
     // If the endpoint requires authentication, HTTP 401 or 403 also proves that the API answers.
     const how = isHealthSecret(this.topology) ? '-sSk' : '-fsSk';
-    const { exitCode, stderr } = await this.testbed.observer.run(['curl', how, '-m', '2', url], {
-      acceptExitCodes: [0, 7, 22, 28, 35, 52, 56],
-      timeoutMs: 10_000,
-    });
+    const { exitCode, stderr } = await this.testbed.observer.run(
+      ['curl', how, '-m', '2', '-A', USER_AGENT, url],
+      {
+        acceptExitCodes: [0, 7, 22, 28, 35, 52, 56],
+        timeoutMs: 10_000,
+      },
+    );
     return exitCode === 0 ? undefined : stderr.trim();
   }
 

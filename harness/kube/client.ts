@@ -15,6 +15,7 @@ import { backOffMs, retryAfterMs } from '../util/back-off.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 import { hostOf } from '../util/host-of-url.ts';
 import { stretched } from '../util/patience.ts';
+import { USER_AGENT } from '../util/user-agent.ts';
 import { letTimePass } from '../util/wait.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -153,6 +154,7 @@ export class KubeClient implements Api {
     const signal = AbortSignal.timeout(timeoutMs);
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const headers = {
+      'user-agent': USER_AGENT,
       ...this.identity.headers,
       accept,
       ...(body && { 'content-type': type }),

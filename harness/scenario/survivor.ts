@@ -7,7 +7,7 @@ import {
   ask,
   kubeletQuestions,
   type Question,
-  SECRETS,
+  secretQuestion,
   tokenQuestion,
 } from '../cluster/inspection/questions.ts';
 import { type Damage, damageBy } from '../judge/expectations/damage.ts';
@@ -45,8 +45,9 @@ export async function questionnaireOf(cluster: Cluster, forMs: number): Promise<
     ),
     listNodes(cluster).then((nodes) => kubeletQuestions(nodes, MOST_KUBELETS)),
     extensionQuestions(cluster, new Coverage()),
+    secretQuestion(cluster).then((question) => question ?? []),
   ]);
-  const all = [...found.flat(), SECRETS];
+  const all = found.flat();
   let open: readonly Question[] = all;
   for (const { client } of cluster.clients)
     open = await filterAsync(open, async (one) => (await ask(client, one)).outcome !== 'ok');

@@ -6,7 +6,7 @@ import type { Answer, Apiserver, AskedApiserver } from '../../model/inspection.t
 import { SERVICE_NAME } from '../survey/certified-name.ts';
 import { type Coverage, sampleInWords } from './coverage.ts';
 import { extensionQuestions } from './extensions.ts';
-import { ask, kubeletQuestions, LOGIN, type Question, SECRETS, tokenQuestion } from './questions.ts';
+import { ask, kubeletQuestions, LOGIN, type Question, secretQuestion, tokenQuestion } from './questions.ts';
 
 export interface ApiserverAccess {
   /** Any apiserver that works. */
@@ -41,9 +41,10 @@ export async function askApiservers(
   nodes: readonly k8s.V1Node[],
   coverage: Coverage,
 ): Promise<readonly AskedApiserver[]> {
-  const [greeted, extensions] = await Promise.all([
+  const [greeted, extensions, secrets] = await Promise.all([
     greetAll(access),
     extensionQuestions(access.api, coverage),
+    secretQuestions(access.api, coverage),
   ]);
   const clients = greeted.map(({ server, serverName }) =>
     serverName === undefined
@@ -65,7 +66,7 @@ export async function askApiservers(
       READY,
       LOGIN,
       ...(await Promise.all(issued)).flat(),
-      SECRETS,
+      ...secrets,
       ...extensions,
       ...kubelets,
     ];
@@ -82,6 +83,21 @@ export async function askApiservers(
   } finally {
     for (const client of clients) client?.close();
   }
+}
+
+async function secretQuestions(api: Api, coverage: Coverage): Promise<readonly Question[]> {
+  const part = 'Secrets through each apiserver';
+  const questions = await coverage.part(
+    part,
+    async () => {
+      const question = await secretQuestion(api);
+      if (!question)
+        coverage.needsAccess.push(`${part}: needs Kubernetes v1.15, which can leave out their values`);
+      return question ? [question] : [];
+    },
+    'get /version',
+  );
+  return questions ?? [];
 }
 
 async function greetAll({

@@ -1,8 +1,9 @@
-// What clients ask of an apiserver beyond its health. No question stores anything, and no content of a Secret is transferred.
+// What clients ask of an apiserver beyond its health. No question stores anything, and no value of a Secret is transferred.
 import type * as k8s from '@kubernetes/client-node';
-import { call, messageOf, reasonOf, unless } from '../../kube/calls.ts';
+import { call, findAt, messageOf, reasonOf, unless } from '../../kube/calls.ts';
 import type { Api, ApiAnswer, KubeClient } from '../../kube/client.ts';
 import type { Answer } from '../../model/inspection.ts';
+import { minorOf } from '../../model/versions.ts';
 import { asError } from '../../util/errors.ts';
 import { letTimePass } from '../../util/wait.ts';
 import { isReady } from '../state/readiness.ts';
@@ -22,15 +23,26 @@ export interface Question extends Pick<Answer, 'kind' | 'about'> {
 /** Anonymous clients may not ask this, and all others may. */
 export const LOGIN: Question = { kind: 'login', about: '', path: '/api' };
 
-/** The apiserver has to decrypt each Secret, and then sends only its metadata. */
-export const SECRETS: Question = {
+/**
+ * The apiserver has to decrypt each Secret, and then sends a table of names, types and ages. Metadata would not do: `kubectl apply` copies
+ * the values into an annotation.
+ */
+const SECRETS: Question = {
   kind: 'secret',
   about: '',
-  path: '/api/v1/secrets?limit=250',
-  accept: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1',
+  path: '/api/v1/secrets?limit=250&includeObject=None',
+  accept: 'application/json;as=Table;g=meta.k8s.io;v=v1',
 };
+/** Older apiservers refuse that table, and the oldest send whole Secrets instead. */
+const TABLES_SINCE_MINOR = 15;
 
-/** Their service accounts "default" usually have no rights. The restricted user of holdfast may only use the second. */
+/** @returns undefined if the API is not known to answer it without the values */
+export async function secretQuestion(api: Api): Promise<Question | undefined> {
+  const version = await findAt<k8s.VersionInfo>(api, '/version');
+  return minorOf(version?.gitVersion ?? '') >= TABLES_SINCE_MINOR ? SECRETS : undefined;
+}
+
+/** Their service accounts "default" usually have no rights. The API user of fixtures/access may only use the second. */
 const NAMESPACES = ['kube-public', 'holdfast'];
 /** The API issues no shorter tokens. */
 const SHORTEST_S = 600;

@@ -7,6 +7,7 @@ import { DISTRIBUTIONS } from '../../model/distributions.ts';
 import { endpointPort, inUrl, releaseOf, RUNTIME_UNITS } from '../../model/facts.ts';
 import { releaseFacts } from '../../model/release-facts.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
+import { USER_AGENT } from '../../util/user-agent.ts';
 import { readCredentials } from '../host-credentials.ts';
 import { balancerOf } from './balancer.ts';
 import { certifiedName } from './certified-name.ts';
@@ -159,7 +160,7 @@ async function answersAnybody(
   kubernetesVersion: string,
 ): Promise<boolean> {
   const url = `https://${inUrl(address)}:${port}${releaseFacts(kubernetesVersion).readyPath}`;
-  const argv = ['curl', '-sSk', '-m', '5', '-o', '/dev/null', '-w', '%{http_code}', url];
+  const argv = ['curl', '-sSk', '-m', '5', '-o', '/dev/null', '-w', '%{http_code}', '-A', USER_AGENT, url];
   try {
     const { stdout } = await observer.run(argv, { timeoutMs: REQUEST_TIMEOUT_MS });
     return !['401', '403'].includes(stdout.trim());

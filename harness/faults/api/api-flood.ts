@@ -6,6 +6,7 @@
 import { hostsWithRole } from '../../model/description.ts';
 import { kubectlOf, releaseOf } from '../../model/facts.ts';
 import type { Evidence } from '../../record/events.ts';
+import { USER_AGENT } from '../../util/user-agent.ts';
 import { type FaultCall, type FaultPlan, firstReason, impaired, onEachTarget } from '../fault.ts';
 import { startHog, stopHog } from '../machine/resources.ts';
 import { onHosts } from '../undo/on-host.ts';
@@ -103,7 +104,7 @@ function accountInApi(): string {
 
 /** Shell: a command line of curl, to which options are added. */
 function listing(id: string, path: string): string {
-  return `curl -s -m ${ANSWER_S} --unix-socket ${socketOf(id)} 'http://localhost/${path}'`;
+  return `curl -s -A ${USER_AGENT} -m ${ANSWER_S} --unix-socket ${socketOf(id)} 'http://localhost/${path}'`;
 }
 
 async function checkAnswers({ testbed, id, params }: FaultCall, target: string): Promise<Evidence> {

@@ -2,6 +2,7 @@
 import type { Host } from '../../hosts/host.ts';
 import { FULL_PACE, type Pace, paceInWords, type PaceRequest } from '../../model/pace.ts';
 import type { ProbeDefinition } from '../../record/observations.ts';
+import { USER_AGENT } from '../../util/user-agent.ts';
 import { RECORDS_PER_CHANGE } from './protocol.ts';
 import { writesIn } from './selection.ts';
 
@@ -52,7 +53,7 @@ export async function findPace(
   };
 }
 
-const CURL = `for _ in $(seq "$1"); do curl -gsk -m ${BASELINE_TIMEOUT_MS / 1000} -o /dev/null -w '%{http_code} %{time_pretransfer} %{time_total}\\n' "$2" & done; wait`;
+const CURL = `for _ in $(seq "$1"); do curl -gsk -A ${USER_AGENT} -m ${BASELINE_TIMEOUT_MS / 1000} -o /dev/null -w '%{http_code} %{time_pretransfer} %{time_total}\\n' "$2" & done; wait`;
 
 /** Any status is an answer. */
 export function timerOn(observer: Host, url: string): Timer {

@@ -7,6 +7,7 @@ import type { Stamp } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 import { groupedBy } from '../../util/grouped.ts';
+import { USER_AGENT } from '../../util/user-agent.ts';
 import {
   startStreamMonitor,
   type VipMonitorOptions,
@@ -43,7 +44,7 @@ pem() { file=$(value "$1"); if [ -n "$file" ]; then cat "$file"; else value "$1-
 certificate=$(pem client-certificate); key=$(pem client-key)
 sample() {
   at=$(date +%s%3N)
-  answer=$(printf '%s\\n' "$certificate" | { printf '%s\\n' "$key" | LC_ALL=C curl -sk --noproxy '*' -o /dev/null -m "$3" \\
+  answer=$(printf '%s\\n' "$certificate" | { printf '%s\\n' "$key" | LC_ALL=C curl -sk -A ${USER_AGENT} --noproxy '*' -o /dev/null -m "$3" \\
     \${key:+--cert /dev/fd/3 --key /dev/stdin} -w '%{http_code} %{time_total}' "$2"; } 3<&0)
   echo "$1 $at $? $answer"
 }

@@ -8,6 +8,7 @@ import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
 import { readKubeconfig } from '../../kube/login/kubeconfig.ts';
 import { type BackOff, backOffMs } from '../../util/back-off.ts';
 import { HoldfastError } from '../../util/errors.ts';
+import { USER_AGENT } from '../../util/user-agent.ts';
 import { waitFor } from '../../util/wait.ts';
 
 /** A connection without data for this long has died in an outage. */
@@ -66,7 +67,7 @@ export class PodShell {
   async #attempt(access: ApiAccess, script: string, connectMs: number): Promise<Buffer | Error> {
     const { agent, identity } = access.client;
     const applyToHTTPSOptions = (options: RequestOptions): Promise<void> => {
-      Object.assign(options, { agent, headers: identity.headers });
+      Object.assign(options, { agent, headers: { 'user-agent': USER_AGENT, ...identity.headers } });
       return Promise.resolve();
     };
     const exec = new Exec(Object.assign(readKubeconfig(this.#choice), { applyToHTTPSOptions }));

@@ -6,6 +6,7 @@ import { TLSSocket } from 'node:tls';
 import type { ProbeDefinition } from '../../../record/events.ts';
 import { retryAfterMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';
+import { USER_AGENT } from '../../../util/user-agent.ts';
 import { opener } from '../transport/target.ts';
 import type { Answerer, TlsMaterial } from '../transport/tls-material.ts';
 import { type WatchEvent, WatchLines } from '../watch-lines.ts';
@@ -36,7 +37,7 @@ export async function followWatch(options: WatchStreamOptions): Promise<WatchEnd
   const { definition, tls, path, signal, onOpened, onEvent } = options;
   const socket = opener(definition, tls)();
   socket.setKeepAlive(true, TCP_KEEPALIVE_MS);
-  const headers = { host: new URL(definition.url).host, 'user-agent': 'holdfast' };
+  const headers = { host: new URL(definition.url).host, 'user-agent': USER_AGENT };
   const request = http.request({ createConnection: () => socket, path, headers, signal }).end();
   // Later errors also reach the response, which is awaited below.
   request.on('error', () => undefined);

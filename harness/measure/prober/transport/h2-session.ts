@@ -3,6 +3,7 @@ import http2, { type ClientHttp2Session, type ClientHttp2Stream } from 'node:htt
 import { text } from 'node:stream/consumers';
 import { retryAfterMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';
+import { USER_AGENT } from '../../../util/user-agent.ts';
 import { type WatchEvent, WatchLines } from '../watch-lines.ts';
 import { opener } from './target.ts';
 import type { TlsMaterial } from './tls-material.ts';
@@ -135,7 +136,7 @@ export class H2Session {
   #request(path: string, method = 'GET'): ClientHttp2Stream {
     const { url, tls } = this.#options;
     const base = new URL(url).pathname.replace(/\/$/, '');
-    const headers = { accept: 'application/json', 'user-agent': 'holdfast', ...tls.client.headers };
+    const headers = { accept: 'application/json', 'user-agent': USER_AGENT, ...tls.client.headers };
     return this.#session
       .request({
         ...headers,

@@ -2,6 +2,7 @@
 import http2, { type ClientHttp2Session, type ClientHttp2Stream, type OutgoingHttpHeaders } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { USER_AGENT } from '../../../util/user-agent.ts';
 import type { Reading, SeriesSetting } from '../series.ts';
 import { describeFailure, leftMs, msSince, phaseMs, statusFailure } from './exchange.ts';
 import { opener } from './target.ts';
@@ -43,7 +44,7 @@ export function http2Ask({ definition, tls }: SeriesSetting): (startNs: bigint) 
         ':scheme': 'https',
         ':authority': host,
         ':path': `${pathname}${search}`,
-        'user-agent': 'holdfast',
+        'user-agent': USER_AGENT,
         ...(definition.authenticated && tls.client.headers),
       };
     },

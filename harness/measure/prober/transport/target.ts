@@ -4,6 +4,7 @@ import type { ConnectionOptions } from 'node:tls';
 import type { ClientIdentity } from '../../../kube/client.ts';
 import type { ProbeDefinition } from '../../../record/events.ts';
 import { hostOf } from '../../../util/host-of-url.ts';
+import { USER_AGENT } from '../../../util/user-agent.ts';
 import type { SeriesSetting } from '../series.ts';
 import type { RequestTarget } from './exchange.ts';
 import { connectSecurely } from './secure-socket.ts';
@@ -52,7 +53,7 @@ export function requestTo(
   const lines = [
     `${method} ${path} HTTP/1.1`,
     `Host: ${new URL(url).host}`,
-    'User-Agent: holdfast',
+    `User-Agent: ${USER_AGENT}`,
     `Connection: ${connection === 'new' ? 'close' : 'keep-alive'}`,
     ...Object.entries(headers).flatMap(([name, values]) =>
       [values].flat().map((value) => `${name}: ${value}`),
