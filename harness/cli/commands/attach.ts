@@ -27,7 +27,7 @@ import { attachedJson } from '../terminal/former-keys.ts';
 import { print, type ProgressFlags } from '../terminal/outputs.ts';
 import { defectLines } from '../views/lint.ts';
 
-/** Gives holdfast's user the rights it needs. */
+/** Makes holdfast's SSH user root, and creates its user of the API. */
 const ACCESS = new URL('../../../fixtures/access/allow-holdfast.sh', import.meta.url);
 
 interface AttachFlags extends ProgressFlags {
@@ -44,10 +44,11 @@ interface AttachFlags extends ProgressFlags {
 
 const HELP = `
 The file lists the hosts and their SSH settings: a topology (see docs/attach.md) or an ssh_config. holdfast discovers
-host roles, VIP, keepalived, etcd and versions, and does not change anything on the hosts.
+host roles, VIP, keepalived, etcd and versions, and does not change anything on the hosts. It needs root there, directly or
+through sudo without a password.
 
-With --context or --kubeconfig, no SSH login is needed: a privileged pod on each node starts an SSH server that only accepts a key of
-holdfast, until you run \`holdfast down\`. The hosts need systemd and OpenSSH; on Talos the pods stay instead. If this machine cannot
+With --context or --kubeconfig, no SSH login is needed: a privileged pod on each node starts an SSH server that lets a key of
+holdfast log in as root, until you run \`holdfast down\`. The hosts need systemd and OpenSSH; on Talos the pods stay instead. If this machine cannot
 reach the nodes' addresses, --from-node lets holdfast run in a pod. Both need the image of holdfast as --pod-image.
 
 To unregister the cluster, run \`holdfast down --cluster prod\`.
@@ -79,7 +80,7 @@ export function defineCommand(command: Command): void {
     .option('--yes', 'start the pods without asking')
     .option(
       '--print-access',
-      "print a script that gives holdfast's user the rights it needs, and no others; with --context, the pods",
+      'print a script that makes the SSH user root on a host (sudo) and creates an API user; with --context, the pods',
     )
     .addOption(jsonFlag('print the discovered topology as JSON'))
     .addHelpText('after', HELP)
