@@ -4,7 +4,7 @@ import { topologySchema } from '../model/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { nearestName } from '../util/suggest.ts';
-import { isSectionKeyword, splitWords } from './haproxy/haproxy-syntax.ts';
+import { isSectionKeyword, parseSections, splitWords } from './haproxy/haproxy-syntax.ts';
 import { type K0sConfig, k0sConfigsIn } from './k0s-config.ts';
 import { type KubeVipManifest, kubeVipManifestsIn, type YamlFile } from './kube-vip/manifests.ts';
 import { LocatedYaml } from './located-yaml.ts';
@@ -47,6 +47,8 @@ export function readClusterFiles(names: readonly string[]): ClusterFiles {
     );
   const keepalived = [...(plain['keepalived'] ?? []), ...embedded('keepalived.conf')];
   const haproxy = [...(plain['haproxy'] ?? []), ...embedded('haproxy.cfg')];
+  // Refuses a file that is too large while its name is known.
+  for (const { text, file } of haproxy) parseSections(text, file);
   const { manifests: kubeVip, used } = kubeVipManifestsIn(parsed);
   const k0s = k0sConfigsIn(parsed);
   const understood = [

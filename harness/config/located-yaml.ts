@@ -4,10 +4,14 @@ import { z } from 'zod';
 import { formatPath, type Problem } from '../model/topology/rules.ts';
 import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
-import { count } from '../util/text.ts';
+import { count, shortened } from '../util/text.ts';
 import { parseYaml, type YamlDocument } from './yaml-documents.ts';
 
 type Path = Problem['path'];
+
+/** Of one error. */
+const PROBLEMS_SHOWN = 50;
+const PROBLEM_LENGTH_MAX = 2_000;
 
 interface YamlKind {
   /** "topology" */
@@ -86,9 +90,9 @@ function validDocuments(
   text: string,
   fileName: string,
   kind: YamlKind,
-  mayRepeatKeys: boolean,
+  isForeign: boolean,
 ): readonly YamlDocument[] {
-  const { documents, mistakes } = parseYaml(text, mayRepeatKeys);
+  const { documents, mistakes } = parseYaml(text, isForeign);
   if (mistakes.length > 0)
     throw unusable(
       fileName,
@@ -99,8 +103,10 @@ function validDocuments(
 }
 
 function unusable(fileName: string, { what, hint }: YamlKind, problems: readonly string[]): UsageError {
+  const shown = problems.slice(0, PROBLEMS_SHOWN).map((problem) => shortened(problem, PROBLEM_LENGTH_MAX));
+  if (problems.length > shown.length) shown.push(`and ${problems.length - shown.length} more`);
   return new UsageError(
-    `invalid ${what} ${fileName}, ${count(problems.length, 'problem')}:\n${problems.join('\n')}`,
+    `invalid ${what} ${fileName}, ${count(problems.length, 'problem')}:\n${shown.join('\n')}`,
     { hint },
   );
 }

@@ -41,3 +41,10 @@ function firstBytes(path: string, what: string, most: number): Buffer {
     if (descriptor !== undefined) closeSync(descriptor);
   }
 }
+
+/** @param place file and line. @param found such as "more than 100 levels" */
+export function tooLarge(place: string, found: string): UsageError {
+  return new UsageError(`${place}: found ${found}`, {
+    hint: 'correct this line, or pass a copy with only the part for the Kubernetes API',
+  });
+}

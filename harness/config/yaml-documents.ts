@@ -1,5 +1,6 @@
 // Parses the YAML of users: with anchors and merge keys, and within limits that keep a small file from becoming a huge value.
 import {
+  type Document,
   isAlias,
   isMap,
   isScalar,
@@ -9,10 +10,27 @@ import {
   type ParsedNode,
   type YAMLMap,
 } from 'yaml';
+import { DEEPEST, excessIn, TOO_DEEP } from './yaml-size.ts';
 
-const DEEPEST = 100;
+interface Limits {
+  /** As written. */
+  readonly tokens: number;
+  /** Of one list. */
+  readonly items: number;
+  /** Of one mapping. */
+  readonly keys: number;
+  /** With every alias replaced. */
+  readonly values: number;
+}
+
+/** Enough for 8 MiB of manifests. */
+const OF_OTHERS: Limits = { tokens: 1_000_000, items: Infinity, keys: Infinity, values: 1_000_000 };
+/** Enough for twice the 5,000 nodes that Kubernetes supports. Each value is validated, and may become an error. */
+const OF_HOLDFAST: Limits = { tokens: 500_000, items: 10_000, keys: 1_000, values: 250_000 };
 /** With every alias replaced. */
-const MOST_VALUES = 1_000_000;
+const MOST_CHARACTERS = 32 * 2 ** 20;
+const MOST_MISTAKES = 10;
+const SMALLER = 'check the path, or split the file';
 
 export interface YamlDocument {
   readonly value: unknown;
@@ -27,28 +45,60 @@ export interface ParsedYaml {
   readonly mistakes: readonly string[];
 }
 
-/** @param mayRepeatKeys the last one counts, as for kubectl */
-export function parseYaml(text: string, mayRepeatKeys = false): ParsedYaml {
+/** @param isForeign a file of another program. It may be larger, and of repeated keys the last one counts, as for kubectl */
+export function parseYaml(text: string, isForeign = false): ParsedYaml {
+  const limits = isForeign ? OF_OTHERS : OF_HOLDFAST;
+  const excess = excessIn(text, limits.tokens);
+  if (excess) return refused(text, excess.offset, excess.what);
   const lines = new LineCounter();
+  const parsed = parsedWithinStack(text, lines);
+  if (!parsed) return refused(text, 0, TOO_DEEP);
   const mistakes: string[] = [];
   const mistake = (offset: number, what: string): void => {
     const { line, col } = lines.linePos(offset);
-    mistakes.push(`${line}:${col}: invalid YAML: ${what}`);
+    if (mistakes.length < MOST_MISTAKES) mistakes.push(`${line}:${col}: invalid YAML: ${what}`);
   };
-  const options = { lineCounter: lines, prettyErrors: false, uniqueKeys: false, logLevel: 'silent' } as const;
-  const documents = parseAllDocuments(text, options).flatMap(({ contents, errors }) => {
-    for (const { pos, message, code } of errors.slice(0, 10))
-      mistake(pos[0], code === 'RESOURCE_EXHAUSTION' ? `nested more than ${DEEPEST} levels deep` : message);
+  const documents: YamlDocument[] = [];
+  const expansion = new Expansion(isForeign, limits);
+  for (const { contents, errors } of parsed) {
+    for (const { pos, message, code } of errors)
+      mistake(pos[0], code === 'RESOURCE_EXHAUSTION' ? TOO_DEEP : message);
     try {
-      const value = errors.length > 0 ? null : new Expansion(mayRepeatKeys).valueOf(contents, 0);
-      return value === null ? [] : [{ value, contents, lines }];
+      const value = errors.length > 0 ? null : expansion.valueOfDocument(contents);
+      if (value !== null) documents.push({ value, contents, lines });
     } catch (thrown) {
+      if (thrown instanceof Excess) return refused(text, thrown.offset, thrown.message);
       if (!(thrown instanceof Mistake)) throw thrown;
       mistake(thrown.offset, thrown.message);
-      return [];
     }
-  });
+  }
   return { documents, mistakes };
+}
+
+/** undefined if the text is nested too deeply for the parser. */
+function parsedWithinStack(text: string, lineCounter: LineCounter): readonly Document.Parsed[] | undefined {
+  const { stackTraceLimit } = Error;
+  // Each token can be an error, and their stack traces would take most of the time and memory.
+  Error.stackTraceLimit = 0;
+  try {
+    return parseAllDocuments(text, {
+      lineCounter,
+      prettyErrors: false,
+      uniqueKeys: false,
+      logLevel: 'silent',
+    });
+  } catch (thrown) {
+    if (thrown instanceof RangeError) return undefined;
+    throw thrown;
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+function refused(text: string, offset: number, what: string): ParsedYaml {
+  const before = text.slice(0, offset);
+  const place = `${before.split('\n').length}:${offset - before.lastIndexOf('\n')}`;
+  return { documents: [], mistakes: [`${place}: too large: ${what}; ${SMALLER}`] };
 }
 
 export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -64,6 +114,8 @@ class Mistake extends Error {
   }
 }
 
+class Excess extends Mistake {}
+
 /** The library's own conversion reports a wrong alias without its line, accepts circles, and needs quadratic time for aliases. */
 class Expansion {
   readonly #mayRepeatKeys: boolean;
@@ -71,18 +123,25 @@ class Expansion {
   /** An anchor may be set again later, so each alias keeps the node that it found first. */
   readonly #targets = new Map<ParsedNode, ParsedNode>();
   readonly #seen = new Set<ParsedNode>();
-  #count = 0;
+  readonly #limits: Limits;
+  /** Both are counted for all documents together. */
+  #values = 0;
+  #characters = 0;
 
-  constructor(mayRepeatKeys: boolean) {
+  constructor(mayRepeatKeys: boolean, limits: Limits) {
     this.#mayRepeatKeys = mayRepeatKeys;
+    this.#limits = limits;
+  }
+
+  valueOfDocument(contents: ParsedNode | null): unknown {
+    this.#anchors.clear();
+    return this.valueOf(contents, 0);
   }
 
   valueOf(node: ParsedNode | null, depth: number): unknown {
     if (!node) return null;
-    this.#count += 1;
-    if (depth > DEEPEST) throw new Mistake(node, `nested more than ${DEEPEST} levels deep`);
-    if (this.#count > MOST_VALUES)
-      throw new Mistake(node, 'more than a million values, with all aliases replaced');
+    if (depth > DEEPEST) throw new Excess(node, TOO_DEEP);
+    this.#count(node, isScalar(node) && typeof node.value === 'string' ? node.value : '');
     if (isAlias(node)) return this.valueOf(this.#targetOf(node, node.source), depth);
     if (node.anchor !== undefined && !this.#seen.has(node)) {
       this.#seen.add(node);
@@ -90,6 +149,20 @@ class Expansion {
     }
     if (isMap(node)) return this.#mapping(node, depth + 1);
     return isSeq(node) ? node.items.map((item) => this.valueOf(item, depth + 1)) : node.value;
+  }
+
+  #count(node: ParsedNode, text: string): void {
+    const { values, items, keys } = this.#limits;
+    this.#values += 1;
+    this.#characters += text.length;
+    if (isSeq(node) && node.items.length > items)
+      throw new Excess(node, `a list of more than ${items} items`);
+    if (isMap(node) && node.items.length > keys)
+      throw new Excess(node, `a mapping of more than ${keys} keys`);
+    if (this.#values > values)
+      throw new Excess(node, `more than ${values / 1e6} million values, with all aliases replaced`);
+    if (this.#characters > MOST_CHARACTERS)
+      throw new Excess(node, `more than ${MOST_CHARACTERS / 2 ** 20} MiB of text, with all aliases replaced`);
   }
 
   #targetOf(alias: ParsedNode, name: string): ParsedNode {
@@ -102,20 +175,22 @@ class Expansion {
 
   #mapping({ items }: YAMLMap.Parsed, depth: number): object {
     const own = new Map<string, unknown>();
-    let merged = {};
+    const merged = new Map<string, unknown>();
     for (const { key, value: node } of items) {
       const [name, value] = [this.valueOf(key, depth), this.valueOf(node, depth)];
       const text = typeof name === 'string' ? name : JSON.stringify(name);
+      // The quotes of keys within keys double at each level.
+      if (typeof name === 'object' && name !== null) this.#count(key, text);
       if (text === '<<' && isScalar(key) && key.type === 'PLAIN') {
         for (const source of [value].flat()) {
           if (!isMapping(source)) throw new Mistake(key, '<< needs a mapping, or a list of mappings');
-          merged = { ...source, ...merged };
+          for (const [inner, one] of Object.entries(source)) if (!merged.has(inner)) merged.set(inner, one);
         }
       } else if (own.has(text) && !this.#mayRepeatKeys)
         throw new Mistake(key, `the key ${text} is there twice; keys must be unique`);
       else own.set(text, value);
     }
-    return { ...merged, ...Object.fromEntries(own) };
+    return Object.fromEntries([...merged, ...own]);
   }
 }
 

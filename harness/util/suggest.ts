@@ -20,6 +20,7 @@ export function oneOf<T extends string>(known: readonly T[], kind: string, typed
 export function nearestName(typed: string, candidates: readonly string[]): string | undefined {
   const limit = Math.max(1, Math.floor(typed.length / 3));
   return candidates
+    .filter((candidate) => Math.abs(candidate.length - typed.length) <= limit)
     .map((candidate) => ({ candidate, distance: editDistance(typed.toLowerCase(), candidate.toLowerCase()) }))
     .filter(({ distance }) => distance <= limit)
     .sort((a, b) => a.distance - b.distance)[0]?.candidate;

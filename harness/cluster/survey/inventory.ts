@@ -80,7 +80,7 @@ const LOCAL: Inventory['observer'] = { name: 'this-machine', address: '127.0.0.1
  */
 export function loadInventory(path: string): Inventory {
   const text = readUserFile(path, 'inventory');
-  const isYaml = /\.(ya?ml|json)$/.test(path) || /^\s*(\{|hosts:)/m.test(text);
+  const isYaml = /\.(ya?ml|json)$/.test(path) || /^[ \t]*(\{|hosts:)/m.test(text);
   return isYaml ? parseInventory(text, path) : inventoryOfSshConfig(path);
 }
 

@@ -41,18 +41,26 @@ interface Proxy {
   readonly levels: readonly (readonly CfgStatement[])[];
 }
 
+/** @throws UsageError if the file is too large */
 export function parseHaproxyCfg(text: string): HaproxyCfg {
   const { sections, gaps } = parseSections(text);
-  const proxies = sections.flatMap((section, index): Proxy[] => {
+  const defaults: CfgSection[] = [];
+  const proxies = sections.flatMap((section): Proxy[] => {
     const [kind = '', name = '', ...addresses] = section.words;
+    if (kind === 'defaults') defaults.push(section);
     if (!['frontend', 'backend', 'listen'].includes(kind)) return [];
-    return [
-      { kind, name, addresses, line: section.line, levels: levelsOf(section, sections.slice(0, index)) },
-    ];
+    return [{ kind, name, addresses, line: section.line, levels: levelsOf(section, defaults) }];
   });
-  const listening = proxies.filter(({ kind }) => kind !== 'backend');
+  const listening = proxies
+    .filter(({ kind }) => kind !== 'backend')
+    .map((proxy) => ({ proxy, uses: new Set(usedBy(proxy)) }));
   const balancing = proxies.filter((proxy) => proxy.kind !== 'frontend' && !isDisabled(proxy));
-  const backends = balancing.map((proxy) => backendOf(proxy, listening));
+  const backends = balancing.map((proxy) =>
+    backendOf(
+      proxy,
+      listening.filter((one) => one.proxy === proxy || one.uses.has(proxy.name)).map((one) => one.proxy),
+    ),
+  );
   const statements = sections.flatMap((section) => section.statements);
   const verify = statements.findLast(({ words }) => words[0] === 'ssl-server-verify')?.words[1] ?? 'required';
   return { verify, backends: withTracked(backends).filter(({ servers }) => servers.length > 0), gaps };
@@ -95,9 +103,8 @@ function levelsOf(
   return defaults ? [...levelsOf(defaults, before.slice(0, index)), statements] : [statements];
 }
 
-function backendOf(proxy: Proxy, listening: readonly Proxy[]): Backend {
+function backendOf(proxy: Proxy, frontends: readonly Proxy[]): Backend {
   const { name, line, levels } = proxy;
-  const frontends = listening.filter((one) => one === proxy || usedBy(one).includes(name));
   const timeouts = { connectMs: timeout(proxy, 'connect'), checkMs: timeout(proxy, 'check') };
   const mode = setting(proxy, 'mode')?.[1] ?? 'tcp';
   const tunnelMs = mode === 'tcp' ? timeout(proxy, 'tunnel') : undefined;

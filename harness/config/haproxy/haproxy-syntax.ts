@@ -1,4 +1,5 @@
 // The syntax of haproxy.cfg: sections of statements, quotes, variables and conditions (HAProxy Configuration Manual, chapter 2).
+import { tooLarge } from '../user-file.ts';
 import { type Environment, evaluateCondition } from './haproxy-conditions.ts';
 
 export interface CfgStatement {
@@ -31,21 +32,48 @@ const SECTIONS: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
+/** As in HAProxy. */
+const DEEPEST = 100;
+const MOST_STATEMENTS = 200_000;
+const MOST_SECTIONS = 20_000;
+/** Each proxy inherits them. */
+const MOST_DEFAULTS = 1_000;
+/** Of a line, with the values of its variables. HAProxy accepts only 64 words. */
+const MOST_CHARACTERS = 65_536;
+const MOST_IN_CONDITION = 1_000;
+
 export function isSectionKeyword(word: string): boolean {
   return SECTIONS.has(word);
 }
 
-/** Reads the statements that apply when only the variables that the file itself sets exist. */
-export function parseSections(text: string): CfgText {
+/**
+ * Reads the statements that apply when only the variables that the file itself sets exist.
+ * @throws UsageError if the file exceeds a limit
+ */
+export function parseSections(text: string, file = 'haproxy.cfg'): CfgText {
   const sections: (CfgStatement & { readonly statements: CfgStatement[] })[] = [];
   const gaps: CfgGap[] = [];
   const environment = new Map<string, string>();
   const blocks = new Conditions(environment);
+  let [statements, defaults] = [0, 0];
   for (const [index, content] of text.split(/\r\n?|\n/).entries()) {
     const line = index + 1;
     const { words, unknown, isOpen } = splitWords(content, environment);
     const [keyword = ''] = words;
     if (keyword === '') continue;
+    statements += 1;
+    if (sections.at(-1)?.words[0] === 'defaults') defaults += 1;
+    const isCondition = /^\.(el)?if$/.test(keyword);
+    const lengthMax = isCondition ? MOST_IN_CONDITION : MOST_CHARACTERS;
+    const excess = [
+      words.reduce((sum, word) => sum + word.length + 1, 0) > lengthMax &&
+        `a ${isCondition ? 'condition' : 'line'} of more than ${lengthMax} characters`,
+      keyword === '.if' && blocks.depth >= DEEPEST && `conditions nested more than ${DEEPEST} levels deep`,
+      statements > MOST_STATEMENTS && `more than ${MOST_STATEMENTS} statements`,
+      sections.length > MOST_SECTIONS && `more than ${MOST_SECTIONS} sections`,
+      defaults > MOST_DEFAULTS && `more than ${MOST_DEFAULTS} statements in defaults sections`,
+    ].find(Boolean);
+    if (excess) throw tooLarge(`${file}:${line}`, excess);
     if (keyword.startsWith('.')) {
       const unclear = blocks.follow(keyword, words.slice(1).join(' '), unknown);
       if (unclear !== undefined) gaps.push({ line, what: unclear });
@@ -76,6 +104,10 @@ class Conditions {
 
   constructor(environment: Environment) {
     this.#environment = environment;
+  }
+
+  get depth(): number {
+    return this.#blocks.length;
   }
 
   isActive(): boolean {
@@ -116,14 +148,19 @@ const ESCAPES = new Map([
   ['t', '\t'],
 ]);
 
-/** Cuts a line into words. Variables are expanded between double quotes only. */
+/** Cuts a line into words. Variables are expanded between double quotes only. It stops when the line is too long to be valid. */
 export function splitWords(line: string, environment: Environment = new Map()): Words {
   const words: string[] = [];
   const unknown: string[] = [];
   let word: string | undefined;
   let quote = '';
   let rest = line;
-  while (rest !== '') {
+  let length = 0;
+  const add = (complete: string): void => {
+    words.push(complete);
+    length += complete.length + 1;
+  };
+  while (rest !== '' && length + (word?.length ?? 0) <= MOST_CHARACTERS) {
     const found = (quote === "'" ? STRONG : TOKEN).exec(rest);
     const [token, groups = {}] = [found?.[0] ?? rest, found?.groups];
     rest = rest.slice(token.length);
@@ -133,7 +170,7 @@ export function splitWords(line: string, environment: Environment = new Map()): 
       word ??= '';
     } else if (quote === '' && token === '#') break;
     else if (quote === '' && token.trim() === '') {
-      if (word !== undefined) words.push(word);
+      if (word !== undefined) add(word);
       word = undefined;
     } else if (quote === '"' && (groups.braced ?? groups.plain) !== undefined) {
       const { value, name } = valueOf(groups, environment);
@@ -143,7 +180,7 @@ export function splitWords(line: string, environment: Environment = new Map()): 
       const [first = '', ...others] = groups.list === undefined ? [shown] : shown.split(/\s+/);
       word = (word ?? '') + first;
       for (const other of others) {
-        words.push(word);
+        add(word);
         word = other;
       }
     } else word = (word ?? '') + (quote === "'" ? token : unescaped(token, quote));

@@ -1,15 +1,25 @@
 // Finds the files that a keepalived.conf on this machine includes.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative } from 'node:path';
-import { readUserFile } from '../user-file.ts';
+import { readUserFile, tooLarge } from '../user-file.ts';
 import type { ReadInclude } from './keepalived-lines.ts';
 
 /** keepalived's own folder. What a copy of its file includes from there is expected next to the copy. */
 const HOME = '/etc/keepalived';
+/** Of one pattern. */
+const MOST_WILDCARDS = 6;
+const MOST_PATHS = 10_000;
 
 /** @param main path of the file that keepalived reads first */
 export function includesOf(main: string): ReadInclude {
-  return (pattern, from) => {
+  // A generator, so that no further file is read after the text has become too large.
+  return function* (pattern, from, line) {
+    const limited = (paths: readonly string[]): readonly string[] => {
+      if (paths.length <= MOST_PATHS) return paths;
+      throw tooLarge(`${from}:${line}`, `an include of more than ${MOST_PATHS} paths`);
+    };
+    if ((pattern.match(/[*{]/g)?.length ?? 0) > MOST_WILDCARDS)
+      throw tooLarge(`${from}:${line}`, `an include with more than ${MOST_WILDCARDS} wildcards`);
     const own = relative(HOME, pattern);
     const isInHome = isAbsolute(pattern) && !own.startsWith('..');
     const path = isInHome
@@ -17,25 +27,27 @@ export function includesOf(main: string): ReadInclude {
       : isAbsolute(pattern)
         ? pattern
         : join(dirname(from), pattern);
-    return alternatives(path)
-      .flatMap(filesMatching)
-      .map((file) => ({ file, text: readUserFile(file) }));
+    for (const one of alternatives(path, limited))
+      for (const file of filesMatching(one, limited)) yield { file, text: readUserFile(file) };
   };
 }
 
+/** Returns the paths, or throws if they are too many. */
+type Limited = (paths: readonly string[]) => readonly string[];
+
 /** "a{b,c}" → ["ab", "ac"] */
-function alternatives(pattern: string): readonly string[] {
+function alternatives(pattern: string, limited: Limited): readonly string[] {
   const [, before = '', inside, after = ''] = /^(.*?)\{([^{}]*)\}(.*)$/.exec(pattern) ?? [];
   return inside === undefined
     ? [pattern]
-    : inside.split(',').flatMap((one) => alternatives(before + one + after));
+    : limited(inside.split(',').flatMap((one) => alternatives(before + one + after, limited)));
 }
 
 /** Readable files, in alphabetical order as with glob(3). */
-function filesMatching(pattern: string): readonly string[] {
+function filesMatching(pattern: string, limited: Limited): readonly string[] {
   const paths = pattern.split('/').reduce<readonly string[]>((found, part, index) => {
     if (index === 0) return [part === '' ? '/' : part];
-    return found.flatMap((folder) => namesIn(folder, part).map((name) => join(folder, name)));
+    return limited(found.flatMap((folder) => namesIn(folder, part).map((name) => join(folder, name))));
   }, []);
   return paths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
 }
@@ -47,8 +59,8 @@ function namesIn(folder: string, part: string): readonly string[] {
     .replaceAll('*', '.*')
     .replaceAll('?', '.')
     .replaceAll('[!', '[^');
-  const wanted = new RegExp(`^(?!\\.)${source}$`);
   try {
+    const wanted = new RegExp(`^(?!\\.)${source}$`);
     return readdirSync(folder)
       .filter((name) => wanted.test(name))
       .sort();

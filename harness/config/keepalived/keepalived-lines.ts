@@ -1,6 +1,7 @@
 // Expands a keepalived.conf to the lines that keepalived reads: without comments, with the lines of included files, with the
 // "@ID" lines of one host, and with its variables and repetitions (keepalived.conf(5), "Conditional configuration" ff.).
 import { UsageError } from '../../util/errors.ts';
+import { tooLarge } from '../user-file.ts';
 
 export interface ConfPlace {
   readonly file: string;
@@ -12,11 +13,12 @@ export interface ConfLine extends ConfPlace {
   readonly text: string;
 }
 
-/** The files that an include names, in order; empty if none can be read. */
+/** The files that an include names, in order; empty if none can be read. @param line of the include, for errors */
 export type ReadInclude = (
   pattern: string,
   from: string,
-) => readonly { readonly file: string; readonly text: string }[];
+  line: number,
+) => Iterable<{ readonly file: string; readonly text: string }>;
 
 export interface ExpandOptions {
   /** What "@ID" lines are compared with: keepalived's option --config-id, by default the short host name. */
@@ -40,6 +42,8 @@ export function expandConf(text: string, file: string, options: ExpandOptions): 
 const MOST_LINES = 20_000;
 const MOST_CHARACTERS = 10_000;
 const DEEPEST = 200;
+/** Of all files and repetitions, with comments. */
+const MOST_TEXT = 4 * 2 ** 20;
 
 /** "$NAME" before a space, comma, parenthesis or the end of the line, or "${NAME}", which may have parameters. */
 const REFERENCE = /\$(?:([A-Za-z_]\w*)(?=[ \t,)]|$)|\{([A-Za-z_]\w*)[ \d]*\})/g;
@@ -52,6 +56,7 @@ class Expansion implements ExpandedConf {
   /** The lines of the variable whose definition continues. */
   #definition: string[] | undefined;
   #count = 0;
+  #characters = 0;
   /** The file that is being read, after those that include it. */
   readonly #reading: string[] = [];
 
@@ -71,6 +76,7 @@ class Expansion implements ExpandedConf {
     for (const [index, raw] of text.split(/\r?\n/).entries()) {
       this.#variables.set('_PWD', [folder]);
       const place = { file, line: index + 1 };
+      this.#spend(raw, place);
       const line = withoutComment(raw, place);
       if (raw === '') this.#definition = undefined;
       if (line === '') continue;
@@ -80,14 +86,25 @@ class Expansion implements ExpandedConf {
     this.#reading.pop();
   }
 
+  #spend(text: string, { file, line }: ConfPlace): void {
+    this.#characters += text.length + 1;
+    if (this.#characters > MOST_TEXT)
+      throw tooLarge(
+        `${file}:${line}`,
+        `more than ${MOST_TEXT / 2 ** 20} MiB of text, with includes and repetitions`,
+      );
+  }
+
   #expand(line: string, place: ConfPlace, depth: number): void {
+    // `read` has counted the lines of a file as they were written.
+    if (depth >= this.#reading.length) this.#spend(line, place);
     this.#count += 1;
     const excess = [
       depth > DEEPEST && `variables nested more than ${DEEPEST} levels deep; one may contain itself`,
       this.#count > MOST_LINES && `more than ${MOST_LINES} lines, with includes and repetitions`,
       line.length > MOST_CHARACTERS && `a line of more than ${MOST_CHARACTERS} characters`,
     ].find(Boolean);
-    if (excess) throw new UsageError(`${place.file}:${place.line}: found ${excess}`);
+    if (excess) throw tooLarge(`${place.file}:${place.line}`, excess);
     if (line.startsWith('@')) {
       const [, not = '', id, rest] = /^@(\^?)(\S*)\s+(.+)$/.exec(line) ?? [];
       const applies = (id === this.#options.configId) === (not === '');
@@ -134,6 +151,7 @@ class Expansion implements ExpandedConf {
     const [, kind = '', hex, list = '', text = ''] = /^~(SEQ|LST)(x?)\s*\(([^)]*)\)\s*(.*)$/.exec(line) ?? [];
     const sets = kind === 'SEQ' ? this.#sequence(list, hex === 'x') : valuesOf(list);
     const [names = [], ...values] = sets;
+    if (text === '') this.#count += values.length;
     for (const set of values) {
       for (const [index, name] of names.entries()) this.#variables.set(name, [set[index] ?? '']);
       if (text !== '') this.#expand(text, place, depth + 1);
@@ -162,9 +180,10 @@ class Expansion implements ExpandedConf {
       this.lines.push({ text, ...place });
       return;
     }
-    const files = this.#options.readInclude?.(pattern, place.file) ?? [];
-    if (files.length === 0) this.unread.push({ text: pattern, ...place });
-    for (const { file, text: content } of files) {
+    let isRead = false;
+    for (const { file, text: content } of this.#options.readInclude?.(pattern, place.file, place.line) ??
+      []) {
+      isRead = true;
       if (this.#reading.includes(file)) {
         const loop = [...this.#reading.slice(this.#reading.indexOf(file)), file].join(' → ');
         throw new UsageError(`${place.file}:${place.line}: the includes form a loop: ${loop}`, {
@@ -173,6 +192,7 @@ class Expansion implements ExpandedConf {
       }
       this.read(content, file, depth + 1);
     }
+    if (!isRead) this.unread.push({ text: pattern, ...place });
   }
 }
 
@@ -187,7 +207,7 @@ function valuesOf(list: string): readonly (readonly string[])[] {
 function withoutComment(raw: string, { file, line }: ConfPlace): string {
   let text = '';
   let isQuoted = false;
-  for (const [part] of raw.matchAll(/\\.|[^\\]|\\/gs)) {
+  for (const [part] of raw.matchAll(/\\.|[^\\"!#]+|./gs)) {
     if (part === '"') isQuoted = !isQuoted;
     else if (!isQuoted && (part === '!' || part === '#')) break;
     text += !isQuoted && /^\\[!#]$/.test(part) ? part.slice(1) : part;

@@ -1,6 +1,7 @@
-// The syntax of keepalived.conf: a keyword with words on one line, and blocks in braces, nested to any depth.
+// The syntax of keepalived.conf: a keyword with words on one line, and blocks in braces.
 import { UsageError } from '../../util/errors.ts';
 import { RENDER_IT } from '../placeholders.ts';
+import { tooLarge } from '../user-file.ts';
 import { type ConfLine, type ConfPlace, type ExpandOptions, expandConf } from './keepalived-lines.ts';
 
 export interface ConfNode extends ConfPlace {
@@ -24,6 +25,10 @@ export interface ConfBlocks {
   readonly unread: readonly ConfLine[];
 }
 
+/** keepalived has no keyword below the fifth level. */
+const DEEPEST = 100;
+const MOST_TOKENS = 200_000;
+
 /** A quoted string, an open quote, something to be replaced before keepalived reads the file, a brace or a word. */
 const TOKEN = /"([^"]*)"|(")|(\$\{\w*\}|\{\{.*?\}\}|\{%.*?%\})|[{}]|(?:[^\s"{}$]|\$(?!\{))+|\$/g;
 
@@ -38,12 +43,16 @@ export function parseBlocks(
   const roots: OpenNode[] = [];
   const open: OpenNode[] = [];
   const strayBraces: ConfPlace[] = [];
+  let tokens = 0;
   for (const line of lines) {
     const place = { file: line.file, line: line.line };
     const fail = (problem: string, more = {}): UsageError =>
       new UsageError(`${line.file}:${line.line}: ${problem}`, more);
     let node: OpenNode | undefined;
     for (const [token, string, openQuote, placeholder] of prepare(line.text).matchAll(TOKEN)) {
+      tokens += 1;
+      if (tokens > MOST_TOKENS)
+        throw tooLarge(`${line.file}:${line.line}`, `more than ${MOST_TOKENS} words and braces`);
       if (openQuote !== undefined) throw fail('expected a closing quote');
       if (placeholder !== undefined)
         throw fail(`expected a value, found the placeholder ${placeholder}`, { hint: RENDER_IT });
@@ -53,6 +62,8 @@ export function parseBlocks(
         const owner = node ?? siblings.at(-1);
         if (owner) open.push(owner);
         else strayBraces.push(place);
+        if (open.length > DEEPEST)
+          throw tooLarge(`${line.file}:${line.line}`, `blocks nested more than ${DEEPEST} levels deep`);
         node = undefined;
       } else if (token === '}') {
         if (!open.pop()) strayBraces.push(place);

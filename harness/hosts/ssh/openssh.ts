@@ -36,8 +36,8 @@ export function hostsOfConfig(config: string): readonly string[] {
   );
   const files = new Set([config, ...read.filter((path) => existsSync(path))]);
   const names = [...files].flatMap((path) =>
-    [...readFileSync(path, 'utf8').matchAll(/^\s*Host(?:\s*=\s*|\s+)(.*)$/gim)].flatMap(([, patterns = '']) =>
-      patterns.replace(/\s#.*/, '').split(/[\s"]+/),
+    [...readFileSync(path, 'utf8').matchAll(/^[ \t]*Host(?:\s*=\s*|\s+)(.*)$/gim)].flatMap(
+      ([, patterns = '']) => patterns.replace(/\s#.*/, '').split(/[\s"]+/),
     ),
   );
   return [...new Set(names)].filter((name) => /^[A-Za-z0-9][\w.-]*$/.test(name));
