@@ -22,7 +22,8 @@ systemctl is-enabled --quiet $unit.service 2> /dev/null || {
   systemctl stop $unit-expiry.timer 2> /dev/null || true
   systemd-run --quiet --unit=$unit-expiry --on-active=300 /bin/sh $folder/remove.sh
 }
-echo "$key" > $folder/authorized_keys
+# A run from another machine still needs its own key to heal its faults.
+grep -qsxF "$key" $folder/authorized_keys || echo "$key" >> $folder/authorized_keys
 [ -e $folder/host_key ] || ssh-keygen -q -t ed25519 -N '' -C '' -f $folder/host_key
 cat > $folder/sshd_config << END
 Port $port
