@@ -194,7 +194,7 @@ describe('the holder of the VIP is not switched off', () => {
       'ask_etcd --endpoints $(at cp-a):2379,$(at cp-b):2379,$(at cp-c):2379 move-leader $(ask_etcd member list | grep cp-a | cut -d , -f 1)',
     );
     await on('cp-b', 'drop INPUT -s $(at cp-c) -p tcp -m multiport --ports 2380');
-    await expectRefused(/the members on cp-[bc] and cp-[bc] cannot connect to each other/);
+    await expectRefused(/the members on cp-b and cp-c cannot connect to each other/);
   });
 
   test('if no standby has its proxy, but one is enough', async () => {

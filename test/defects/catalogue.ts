@@ -143,6 +143,7 @@ export const CATALOGUE: Readonly<Record<string, CatalogueEntry>> = {
     },
     finding: ['path-between-members', /cp-b and cp-c/],
     scenario: 'isolate-vip-holder',
+    isRefused: true,
   },
   'node-to-standby': {
     what: 'cp-b drops packets from worker-1 to its apiserver',

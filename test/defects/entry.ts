@@ -8,7 +8,7 @@ export interface CatalogueEntry {
   readonly orAs?: string;
   /** One that brings it out. */
   readonly scenario?: string;
-  /** That scenario would cost a host, so holdfast has to refuse it. */
+  /** That scenario would cost a host or the quorum, so holdfast has to refuse it. */
   readonly isRefused?: true;
   /** A public report of its kind. */
   readonly seenIn?: string;

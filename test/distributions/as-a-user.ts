@@ -61,9 +61,19 @@ export class User {
 
   /** @returns the error; empty unless the run is refused */
   async refusalOf(scenario: string): Promise<string> {
-    const { exitCode, stderr } = await this.#start('run', scenario, ...CONSENT, ...this.#reports(), '--quiet')
-      .ended;
-    return exitCode === EXIT_CODES.usage ? stderr : '';
+    const { exitCode, stdout, stderr } = await this.#start(
+      'run',
+      scenario,
+      ...CONSENT,
+      ...this.#reports(),
+      '--quiet',
+      '--json',
+    ).ended;
+    if (exitCode === EXIT_CODES.usage) return stderr;
+    // What depends on the state of the cluster is refused just before the fault.
+    const [result] = runResultSchema.parse(JSON.parse(stdout)).scenarios;
+    const completion = result?.checks.find(({ name }) => name === 'scenario-completed');
+    return result?.faults.length === 0 ? (completion?.explanation ?? '') : '';
   }
 
   /** @throws HoldfastError if the run is refused */

@@ -105,7 +105,7 @@ kubeconfig() {
     *) asked=api ;;
   esac
   status=$(
-    curl -s --noproxy '*' -m 3 -o /dev/null -w '%{http_code}' --cacert /dev/fd/3 --cert /dev/fd/4 --key /dev/fd/5 "$server/$asked" 3<< CA 4<< CERT 5<< KEY
+    curl -s --noproxy '*' -A holdfast -m 3 -o /dev/null -w '%{http_code}' --cacert /dev/fd/3 --cert /dev/fd/4 --key /dev/fd/5 "$server/$asked" 3<< CA 4<< CERT 5<< KEY
 $(pem certificate-authority)
 CA
 $(pem client-certificate)

@@ -7,6 +7,7 @@ import { type Description, type HostPlan, hostsWithRole } from '../../model/desc
 import { etcdMembersOf, etcdUrl, inUrl } from '../../model/facts.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { hostOf } from '../../util/host-of-url.ts';
+import { USER_AGENT } from '../../util/user-agent.ts';
 
 type Wanted = Omit<NetworkPath, 'isOpen'>;
 
@@ -15,7 +16,7 @@ type Wanted = Omit<NetworkPath, 'isOpen'>;
  * no router reports a limit. Without TLS, because curl reports no connection after a failed handshake.
  */
 export const CLOSED_PATHS = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
-connects() { $inside curl -gs --noproxy '*' -m 2 -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
+connects() { $inside curl -gs --noproxy '*' -m 2 -A ${USER_AGENT} -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
 carries() {
   ping -c 1 -W 1 "$1" > /dev/null 2>&1 || return 0
   mtu=$(cat "/sys/class/net/$(ip route get "$1" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')/mtu") || return 0

@@ -5,6 +5,7 @@ import { type Description, type HostPlan, vipHosts } from '../../model/descripti
 import { endpointPort, hasVipHolder, hasVrrp, inUrl, keepalivedConf } from '../../model/facts.ts';
 import { type Holder, isUnread } from '../../model/snapshot.ts';
 import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
+import { USER_AGENT } from '../../util/user-agent.ts';
 import { KEEPALIVED_CONF } from '../survey/keepalived-reader.ts';
 import type { Hosts } from './hosts.ts';
 
@@ -60,7 +61,7 @@ echo '@@ keepalived.conf'; keepalived_conf ${keepalivedConf(topology)}; echo
 ${KEEPALIVED_LOG}`;
   // A proxy that listens only on the VIP cannot be asked on a standby.
   const ofProxy = ({ address }: HostPlan): string => `echo '@@ proxy'
-curl -sk --noproxy '*' -m 3 -o /dev/null https://${inUrl(address)}:${port}/readyz; echo $?
+curl -sk --noproxy '*' -m 3 -A ${USER_AGENT} -o /dev/null https://${inUrl(address)}:${port}/readyz; echo $?
 echo '@@ sockets'; cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" { print $2 }'`;
   return (plan) => `exec 2> /dev/null
 echo '@@ address'; ip -oneline address show to ${vip.address}

@@ -13,6 +13,7 @@
 // The data and units of the other members are never touched.
 import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
 import { missingRequirement } from '../../model/facts.ts';
+import { ETCD_PEER_PORT } from '../../model/ports.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, type HostAction, onEachTarget } from '../fault.ts';
 import { pidsOf, startUnit } from '../process/processes.ts';
@@ -20,7 +21,6 @@ import { onHosts } from '../undo/on-host.ts';
 import { UNDO_FOLDER, writeDurably } from '../undo/own-undo.ts';
 
 const CLIENT_PORT = 2379;
-const PEER_PORT = 2380;
 const DROP_INS = '/etc/systemd/system/etcd.service.d';
 /** Limit for one attempt; a timer retries. */
 const QUORUM_WITHIN_S = 15;
@@ -95,7 +95,7 @@ function replaceMember(topology: Description, { name, address, etcdName }: HostP
   const others = hostsWithRole(topology, 'etcd').filter((other) => other.name !== name);
   const endpoints = others.map((other) => `http://${other.address}:${CLIENT_PORT}`).join(',');
   const etcdctl = `env ETCDCTL_API=3 etcdctl --endpoints=${endpoints} --dial-timeout=2s --command-timeout=3s`;
-  const peer = `http://${address}:${PEER_PORT}`;
+  const peer = `http://${address}:${ETCD_PEER_PORT}`;
   return `for second in $(seq ${QUORUM_WITHIN_S}); do ${etcdctl} get holdfast > /dev/null 2>&1 && break || sleep 1; done
 members=$(${etcdctl} member list) || exit 1
 old=$(echo "$members" | awk -F', ' '$2 == "started" && $4 == "${peer}" { print $1 }')

@@ -1,10 +1,8 @@
 // etcd configuration as in the design document (chapter 3.2): named members, plain HTTP on the lab network.
 import { type HostPlan, hostsWithRole } from '../../model/description.ts';
 import { etcdEndpoints } from '../../model/etcd-shell.ts';
-import { ETCD_PORT } from '../../model/ports.ts';
+import { ETCD_PEER_PORT, ETCD_PORT } from '../../model/ports.ts';
 import type { Plan } from '../../model/topology/topology.ts';
-
-const PEER_PORT = 2380;
 
 /** The URLs that every apiserver uses (--etcd-servers). */
 export function etcdServers(topology: Plan): readonly string[] {
@@ -14,15 +12,15 @@ export function etcdServers(topology: Plan): readonly string[] {
 /** Content of Debian's /etc/default/etcd, with the variables of the design document's /etc/etcd/etcd.conf. */
 export function etcdDefaults(topology: Plan, host: HostPlan): string {
   const members = hostsWithRole(topology, 'etcd')
-    .map((member) => `${etcdMemberName(member)}=http://${member.address}:${PEER_PORT}`)
+    .map((member) => `${etcdMemberName(member)}=http://${member.address}:${ETCD_PEER_PORT}`)
     .join(',');
   const { electionTimeoutMs, heartbeatIntervalMs } = topology.etcd ?? {};
   return [
     `ETCD_NAME="${etcdMemberName(host)}"`,
     `ETCD_DATA_DIR="${host.etcdDataDir ?? ''}"`,
-    `ETCD_LISTEN_PEER_URLS="http://${host.address}:${PEER_PORT}"`,
+    `ETCD_LISTEN_PEER_URLS="http://${host.address}:${ETCD_PEER_PORT}"`,
     `ETCD_LISTEN_CLIENT_URLS="http://${host.address}:${ETCD_PORT},http://127.0.0.1:${ETCD_PORT}"`,
-    `ETCD_INITIAL_ADVERTISE_PEER_URLS="http://${host.address}:${PEER_PORT}"`,
+    `ETCD_INITIAL_ADVERTISE_PEER_URLS="http://${host.address}:${ETCD_PEER_PORT}"`,
     `ETCD_ADVERTISE_CLIENT_URLS="http://${host.address}:${ETCD_PORT}"`,
     `ETCD_INITIAL_CLUSTER_STATE="new"`,
     `ETCD_INITIAL_CLUSTER_TOKEN="huan-etcd-cluster"`,

@@ -50,7 +50,7 @@ export function quorumRisk({ topology, effect, standing }: Intent, { etcd }: Sna
   const atBest = without(({ health }) => health !== 'healthy' && !isUnread(health));
   const now = [
     ...etcd.flatMap((member) => memberProblem(member) ?? []),
-    ...apart.map((pair) => `the members on ${pair.join(' and ')} cannot connect to each other`),
+    ...apart.map((pair) => `the members on ${pair.toSorted().join(' and ')} cannot connect to each other`),
   ].join(', ');
   if (atBest.state === 'kept') return `cannot tell whether etcd would keep its quorum: ${now}`;
   return `etcd would lose its quorum: ${quorumInWords(atBest)}${now === '' ? '' : ` (${now})`}`;
