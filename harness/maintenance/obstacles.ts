@@ -1,6 +1,7 @@
 // Checks that several steps of maintenance share. Each returns clauses for `Operation.obstacles`, and changes nothing.
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Description } from '../model/description.ts';
+import { lastLine } from '../util/text.ts';
 import { stackedEtcd } from './operation.ts';
 
 export const PKI = '/etc/kubernetes/pki';
@@ -19,10 +20,6 @@ export async function obstaclesOn(host: Host, script: string, stdin?: string): P
   const failure =
     exitCode === 0 ? [] : [`could not be checked: ${lastLine(stderr) || `exit code ${exitCode}`}`];
   return [...stdout.split('\n').filter(Boolean), ...failure].map((clause) => `${host.name} ${clause}`);
-}
-
-export function lastLine(text: string): string {
-  return text.trim().split('\n').at(-1) ?? '';
 }
 
 /** Shell, for `obstaclesOn`. */

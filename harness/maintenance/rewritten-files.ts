@@ -15,7 +15,8 @@ import { ADMIN_CONF } from '../model/distributions.ts';
 import { lostFlagInWords, lostFlags } from '../model/kubeadm-flags.ts';
 import { minorOf } from '../model/versions.ts';
 import { EnvironmentError } from '../util/errors.ts';
-import { CHECK_TIMEOUT_MS, lastLine } from './obstacles.ts';
+import { lastLine } from '../util/text.ts';
+import { CHECK_TIMEOUT_MS } from './obstacles.ts';
 
 export const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
 /** kubeadm mounts these by itself, besides its folder of certificates. */

@@ -145,7 +145,7 @@ describe('a step of maintenance', () => {
     [
       'cannot look for obstacles',
       () => Promise.reject(new Error('no answer')),
-      'cannot tell whether it could be completed: no answer',
+      'holdfast cannot tell whether it could be completed: no answer',
     ],
   ])('is refused if it %s', async (_what, obstacles, reason) => {
     const { events, injections } = injecting(fakeLab(topology));

@@ -99,7 +99,7 @@ export function powerError(what: string, mistakes: readonly string[]): UsageErro
 /** What would stop a step of maintenance halfway. */
 export async function obstaclesOf({ obstacles }: Operation): Promise<readonly Refusal[]> {
   const reasons = await obstacles?.().catch((thrown: unknown) => [
-    `cannot tell whether it could be completed: ${briefReason(thrown)}`,
+    `holdfast cannot tell whether it could be completed: ${briefReason(thrown)}`,
   ]);
   return (reasons ?? []).map((reason) => ({ reason, isOfState: true }));
 }

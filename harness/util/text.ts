@@ -128,3 +128,8 @@ export function shortened(text: string, characters: number): string {
   const half = Math.floor(characters / 2);
   return text.length <= characters ? text : `${text.slice(0, half)} … ${text.slice(-half)}`;
 }
+
+/** Programs usually print their error last. */
+export function lastLine(text: string): string {
+  return text.trim().split('\n').at(-1) ?? '';
+}

@@ -9,7 +9,7 @@ import type { JournalEvent } from '../../harness/record/events.ts';
 import { readEvents } from '../../harness/record/journal.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
-import { runScript } from '../defects/trial.ts';
+import { runScript, withKubeconfig } from '../defects/trial.ts';
 import { testImages } from '../hosts/test-images.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { problemsIn } from '../support/verdicts.ts';
@@ -234,12 +234,16 @@ describe('beside a run', () => {
     nightly.inject('pause-process', 'worker-1', '--param', 'process=kubelet', '--for', `${seconds}s`);
   const undos = (): Promise<readonly string[]> => pendingUndosOn(lab.host('worker-1'));
 
-  test('that has switched a host off, another machine is refused, and the run passes', async () => {
-    const first = await untilFault(nightly.reports, () => nightly.run('power-off-vip-holder'));
+  test('that has switched a host off, another machine is refused but can watch, and the run passes', async () => {
+    const first = await untilFault(nightly.reports, () => nightly.run('power-off-master'));
     const second = await engineer.run('kill-kubelet-on-standby').ended;
     expect([second.exitCode, second.stderr]).toEqual([3, expect.stringMatching(IN_USE)]);
+    const watched = await withKubeconfig(lab, (flags) =>
+      engineer.holdfast('watch', ...flags, '--reports', join(folder, 'watches'), '--', 'sleep', '3'),
+    );
+    expect(watched.exitCode, watched.stderr).toBe(0);
     await first.ended;
-    expect(problemsIn(first.journal, ['power-off-vip-holder'])).toEqual([]);
+    expect(problemsIn(first.journal, ['power-off-master'])).toEqual([]);
   });
 
   test('nothing is injected or healed, lint works, and heal --force stops the run', async () => {
@@ -273,6 +277,26 @@ describe('beside a run', () => {
     await expect.poll(async () => (await engineer.holdfast('heal', ...CLUSTER)).exitCode, SOON).toBe(0);
     expect(await undos()).toEqual([]);
   });
+});
+
+test('a control-plane node is replaced although anonymous requests are limited to the health paths', async () => {
+  const anonymous = '{enabled: true, conditions: [{path: /livez}, {path: /readyz}, {path: /healthz}]}';
+  const file = `{apiVersion: apiserver.config.k8s.io/v1, kind: AuthenticationConfiguration, anonymous: ${anonymous}}`;
+  for (const host of ['cp-c', 'cp-b', 'cp-a'])
+    await on(
+      host,
+      `add pki/login.yaml '${file}'; flag kube-apiserver authentication-config $PWD/pki/login.yaml`,
+    );
+  await on(
+    'cp-a',
+    'curl -sk https://$VIP:8443/api/v1/namespaces/kube-public/configmaps/cluster-info | grep 401',
+  );
+  await nightly.run('replace-control-plane-node', '--allow-lasting-changes').ended;
+  expect(eventsOf(nightly.journal(), 'fault.prepared').map(({ kind }) => kind)).toEqual([
+    'drain',
+    'replace-node',
+  ]);
+  expect(problemsIn(nightly.journal(), ['replace-control-plane-node'])).toEqual([]);
 });
 
 test('a healthy cluster with five members loses two of them', async () => {

@@ -107,8 +107,12 @@ describe("etcd's quorum", () => {
       [member('a'), member('b', { unreached: ['c'] }), member('c', { unreached: ['b'] })],
       /on b and c cannot connect/,
     ],
-    ['a member that cannot be asked', [...THREE, unlisted('d', UNREAD)], /^cannot tell .* d was not checked/],
-    ['no list of members', { unread: 'a does not answer' }, /^cannot tell .*: a does not answer$/],
+    [
+      'a member that cannot be asked',
+      [...THREE, unlisted('d', UNREAD)],
+      /^holdfast cannot tell .* d was not checked/,
+    ],
+    ['no list of members', { unread: 'a does not answer' }, /^holdfast cannot tell .*: a does not answer$/],
   ])('is not risked with %s', (_what, etcd, reason) => {
     for (const intended of [POWER_OFF, fault('isolate-host', 'a'), fault('cpu-hog', 'a')])
       expect(answer(intended, snapshotOf({ etcd }))).toMatch(reason);
@@ -255,6 +259,8 @@ describe('the API', () => {
 
   it('is not touched if its state is unknown', () => {
     const snapshot = { ...unreadSnapshot('no answer'), etcd: THREE };
-    expect(answer(POWER_OFF, snapshot)).toBe('cannot tell whether an apiserver would be left: no answer');
+    expect(answer(POWER_OFF, snapshot)).toBe(
+      'holdfast cannot tell whether an apiserver would be left: no answer',
+    );
   });
 });

@@ -24,7 +24,7 @@ export function designedQuorum({ topology, effect, standing }: Intent): Quorum {
 export function quorumRisk({ topology, effect, standing }: Intent, { etcd }: Snapshot): string | undefined {
   if (isUnread(etcd)) {
     return hitsEtcd(etcdHosts(topology), [effect])
-      ? `cannot tell whether etcd would keep its quorum: ${etcd.unread}`
+      ? `holdfast cannot tell whether etcd would keep its quorum: ${etcd.unread}`
       : undefined;
   }
   const voters = etcd.filter(({ isVoter }) => isVoter);
@@ -52,7 +52,7 @@ export function quorumRisk({ topology, effect, standing }: Intent, { etcd }: Sna
     ...etcd.flatMap((member) => memberProblem(member) ?? []),
     ...apart.map((pair) => `the members on ${pair.toSorted().join(' and ')} cannot connect to each other`),
   ].join(', ');
-  if (atBest.state === 'kept') return `cannot tell whether etcd would keep its quorum: ${now}`;
+  if (atBest.state === 'kept') return `holdfast cannot tell whether etcd would keep its quorum: ${now}`;
   return `etcd would lose its quorum: ${quorumInWords(atBest)}${now === '' ? '' : ` (${now})`}`;
 }
 
@@ -87,7 +87,8 @@ export function apiserverRisk(intent: Intent, { apiservers }: Snapshot): string 
   const left = masters.filter((host) => isOfUse(after, host));
   if (left.length === 0 || left.length === masters.filter((host) => isOfUse(before, host)).length)
     return undefined;
-  if (isUnread(apiservers)) return `cannot tell whether an apiserver would be left: ${apiservers.unread}`;
+  if (isUnread(apiservers))
+    return `holdfast cannot tell whether an apiserver would be left: ${apiservers.unread}`;
   const others = apiservers.filter(({ host }) => left.includes(host));
   if (others.some(({ health }) => health === 'healthy')) return undefined;
   const problems = others.flatMap(({ host, health }) => problemOf(`that on ${host}`, health) ?? []);
@@ -105,7 +106,8 @@ export function takeoverRisk(intent: Intent, { holders, apiservers }: Snapshot):
     canHold(plane, holder) && left.every((host) => plane.damage.hears(host, holder, 'vrrp'));
   const hit = all.filter((host) => isUndisputed(before, host) && !isUndisputed(after, host));
   if (left.length === 0 || hit.length === 0) return undefined;
-  if (isUnread(holders)) return `cannot tell whether a host could take over the VIP: ${holders.unread}`;
+  if (isUnread(holders))
+    return `holdfast cannot tell whether a host could take over the VIP: ${holders.unread}`;
   if (holders.some(({ host, holds }) => holds && isUndisputed(after, host))) return undefined;
 
   const problemOn = ({ host, health }: Holder): string | undefined => {

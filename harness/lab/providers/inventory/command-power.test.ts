@@ -59,6 +59,11 @@ describe('the trial of the commands of a host that is on', () => {
     ['a quote that is not closed', "echo 'on", 'power.on of db1 cannot work'],
     ['a file that is not executable', 'cd /; /etc/passwd', 'exit code 126'],
     ['a machine that does not exist', failing("error: failed to get domain 'db2'"), "domain 'db2'"],
+    [
+      'an error before the last line',
+      failing('No such container: db2\nfailed to start'),
+      'No such container',
+    ],
     ['a wrong password', failing('Error: Unable to establish IPMI v2 / RMCP+ session'), 'RMCP+'],
     ['a wrong subcommand', failing("error: unknown command: 'strat'"), 'strat'],
   ])('finds %s', async (_what, on, reason) => {

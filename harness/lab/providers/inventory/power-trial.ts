@@ -2,6 +2,7 @@
 import { ANY_EXIT_CODE, type PowerTrial } from '../../../hosts/host.ts';
 import { hasProgram, runLocal } from '../../../hosts/local.ts';
 import { briefReason } from '../../../util/errors.ts';
+import { lastLine } from '../../../util/text.ts';
 
 /** Exit codes of a shell for a program that cannot be run, or does not exist. */
 const NOT_RUN = [126, 127];
@@ -9,7 +10,7 @@ const NOT_RUN = [126, 127];
 const IS_ON = /already|powered on|is (running|active)|\b409\b/i;
 /** A wrong name, login, address or option, whatever the state of the power. */
 const IS_WRONG =
-  /not found|no such|does not exist|failed to get|unable to (establish|connect|locate)|could not (find|resolve)|failed to connect|connection refused|denied|unauthori[sz]ed|\b40[134]\b|(unknown|invalid|unrecognized) (\w+ )*(command|option|flag|argument|choice)|is not a \w+ command|^usage:/im;
+  /not found|no such|does not exist|failed to get|unable to (establish|connect|locate)|could not (find|resolve)|failed to connect|connection refused|denied|unauthori[sz]ed|\b40[134]\b|(unknown|invalid|unrecognized) (\w+ )*(command|option|flag|argument|choice)|is not a \w+ command|^usage:/i;
 
 /** From these on, the shell may find programs elsewhere, or the words are no programs. */
 const TOO_CLEVER = /^(cd|\.|source|export|eval|alias|if|for|while|until|case|function|PATH=.*)$|[()`{}#]|<</;
@@ -48,16 +49,13 @@ export async function tryWhileOn(line: string, timeoutMs: number): Promise<Power
       timeoutMs,
     });
     const output = `${stdout}\n${stderr}`;
-    const said = `exit code ${exitCode}: ${lastLine(stderr) || lastLine(stdout) || 'no output'}`;
+    const error = output.split('\n').find((one) => IS_WRONG.test(one));
+    const said = `exit code ${exitCode}: ${error ?? (lastLine(output) || 'no output')}`;
     // A pipe or "|| true" hides the exit code.
     if (NOT_RUN.includes(exitCode) || /: (command )?not found$/m.test(stderr)) return { mistake: said };
     if (exitCode === 0 || IS_ON.test(output)) return {};
-    return IS_WRONG.test(output) ? { mistake: said } : { doubt: said };
+    return error === undefined ? { doubt: said } : { mistake: said };
   } catch (thrown) {
     return { mistake: briefReason(thrown) };
   }
-}
-
-function lastLine(text: string): string {
-  return text.trim().split('\n').at(-1) ?? '';
 }
