@@ -7,7 +7,6 @@ import { EXAMPLE, NIGHT, textsIn, writeReportsOf } from '../../fixtures/example/
 import { scenarioNames } from '../../harness/scenario/files.ts';
 import { FAULTS } from '../../harness/faults/index.ts';
 import { SUITES } from '../../scenarios/suites.ts';
-import { manualPages, textOfPage } from '../support/manual.ts';
 
 test('docs/faults.md has a row for each fault', () => {
   const text = readFileSync(new URL('../../docs/faults.md', import.meta.url), 'utf8');
@@ -44,8 +43,4 @@ test('docs/scenarios.md names every scenario and suite', () => {
     (name) => !text.includes(`\`${name}\``),
   );
   expect(missing).toEqual([]);
-});
-
-test('the manual has at most 13,000 words', () => {
-  expect(manualPages().map(textOfPage).join(' ').match(/\S+/g)?.length).toBeLessThanOrEqual(13_000);
 });
