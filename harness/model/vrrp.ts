@@ -183,3 +183,15 @@ export function compareAddresses(one: string, other: string): number {
 export function isOfK0s(name: string): boolean {
   return name.startsWith('k0s-vip-');
 }
+
+/** The priority while some scripts fail; undefined when a script without weight fails (FAULT state). */
+export function priorityWhile(
+  instance: VrrpInstance,
+  succeeds: (script: TrackScript) => boolean,
+): number | undefined {
+  const { trackScripts } = instance;
+  if (trackScripts.some((script) => script.weight === 0 && succeeds(script) === (script.reverse ?? false)))
+    return undefined;
+  const failing: readonly TrackedCheck[] = trackScripts.filter((script) => !succeeds(script));
+  return priorityWith(instance, (check) => !failing.includes(check));
+}

@@ -1,5 +1,5 @@
 // What a preview finds out about a running cluster, so that it refuses what a run would refuse now.
-import type { Cluster } from '../cluster/cluster.ts';
+import { type Cluster, publicCluster } from '../cluster/cluster.ts';
 import { whoUses } from '../cluster/lock/cluster-lock.ts';
 import { takeSnapshot } from '../cluster/snapshot/snapshot.ts';
 import { whyUnhealthy } from '../scenario/safeguard.ts';
@@ -15,5 +15,9 @@ export async function presentOf(cluster: Cluster): Promise<Present> {
     whyUnhealthy(cluster),
   ]);
   const reason = inUse?.message ?? unhealthy;
-  return { cluster, snapshot, refusals: reason === undefined ? [] : [{ reason, isOfState: true }] };
+  return {
+    cluster: publicCluster(cluster),
+    snapshot,
+    refusals: reason === undefined ? [] : [{ reason, isOfState: true }],
+  };
 }

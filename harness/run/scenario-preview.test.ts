@@ -9,13 +9,12 @@ import { rolesByDesign } from '../scenario/by-design.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';
 import { scenario, type ScenarioDefinition } from '../scenario/definition.ts';
 import { readYamlScenario } from '../scenario/yaml-scenario.ts';
+import { renderScenarioPreview, summaryOf } from './preview-text.ts';
 import {
   previewDefinition,
-  renderScenarioPreview,
   requirePossible,
   type ScenarioPreview,
   selectPossible,
-  summaryOf,
 } from './scenario-preview.ts';
 
 const { topology: reference } = loadTopology();

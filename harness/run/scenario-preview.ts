@@ -1,5 +1,5 @@
 // Previews the faults that scenarios declare, for --dry-run and to refuse forbidden faults before a run starts.
-import type { Cluster } from '../cluster/cluster.ts';
+import type { PublicCluster } from '../cluster/cluster.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
@@ -14,12 +14,7 @@ import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { mayRepair, POSSIBLE_REPAIR } from '../scenario/flaw-repair.ts';
 import { obstaclesOf, poweredOff, powerError } from '../scenario/safeguard.ts';
 import { needsConsent, type ClusterRecord, type SafetyPolicy } from '../scenario/safety/policy.ts';
-import {
-  faultHeadline,
-  type FaultPreview,
-  previewOf,
-  renderFaultPreview,
-} from '../scenario/safety/preview.ts';
+import { type FaultPreview, previewOf } from '../scenario/safety/preview.ts';
 import {
   lastingRefusal,
   type PlannedFault,
@@ -57,7 +52,7 @@ export interface Present {
   /** Against every scenario: the cluster is not healthy, or another run uses it. */
   readonly refusals: readonly Refusal[];
   /** Absent if it does not answer. */
-  readonly cluster?: Cluster;
+  readonly cluster?: PublicCluster;
 }
 
 interface DeclaredFaultPreview {
@@ -345,43 +340,4 @@ export function requireHosts(previews: readonly ScenarioPreview[]): void {
     throw new UsageError(missing.flat().join('\n'), {
       hint: 'name another host, or a role that holdfast list shows',
     });
-}
-
-/** What the scenario would do in one line, such as "kill-process on 10-10-102-91.master". */
-export function summaryOf({ faults, refused: own = [], undecided, unavailable }: ScenarioPreview): string {
-  if (unavailable !== undefined) return `unavailable: ${unavailable}`;
-  const lines = faults.map((fault) => {
-    if ('unresolved' in fault) return fault.unresolved;
-    const { choices, preview } = fault;
-    const refused = preview.refused.map((one) => `, REFUSED: ${refusalText(one)}`).join('');
-    const targets = choices ? [`one of ${choices.join(', ')}`] : preview.targets;
-    return `${faultHeadline(preview.fault, targets, preview.params)}${refused}`;
-  });
-  lines.push(...own.map((one) => `REFUSED: ${refusalText(one)}`));
-  return lines.join('; ') || (undecided === undefined ? 'no faults' : `faults unknown: ${undecided}`);
-}
-
-export function renderScenarioPreview(preview: ScenarioPreview): string {
-  const { scenario, hypothesis, faults, otherChanges, lastingChanges = [], refused = [] } = preview;
-  const { undecided, unavailable } = preview;
-  const head = `== ${scenario}\n${hypothesis}\n\n`;
-  if (unavailable !== undefined) return `${head}unavailable: ${unavailable}\n\n`;
-  return [
-    head,
-    ...otherChanges.map((change) => `other change: ${change}\n`),
-    ...lastingChanges.map((change) => `cannot be undone: ${change}\n`),
-    ...refused.map((one) => `would be REFUSED: ${refusalText(one)}\n`),
-    ...(faults.length === 0
-      ? [`${undecided === undefined ? 'no declared faults' : `faults unknown: ${undecided}`}\n`]
-      : []),
-    ...faults.map((fault) => `${renderFault(fault)}\n`),
-    '\n',
-  ].join('');
-}
-
-function renderFault(fault: DeclaredFaultPreview | UnresolvedFault): string {
-  if ('unresolved' in fault) return fault.unresolved;
-  const { target, choices, preview } = fault;
-  const example = choices === undefined ? '' : ` (${choices.join(', ')}), for example`;
-  return `target ${target}${example}: ${renderFaultPreview(preview)}`;
 }

@@ -3,7 +3,6 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { pendingUndosOn } from '../../harness/faults/undo/on-host.ts';
-import type { Provider, Testbed } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
 import { readEvents } from '../../harness/record/journal.ts';
@@ -25,9 +24,18 @@ const SOON = { timeout: 180_000, interval: 2_000 };
 
 const folder = keptFolder('guard');
 const runId = newRunId(new Date());
-let provider: Provider;
-let lab: Testbed;
-let inventory: string;
+const provider = await providerKind('containers').open(await testImages());
+afterAll(() => provider.destroy(runId));
+const { lab, inventory } = await makeForeignCluster({
+  provider,
+  runId,
+  folder,
+  progress: silentProgress,
+  variant: 'balanced',
+}).catch(async (thrown: unknown) => {
+  await provider.destroy(runId);
+  throw thrown;
+});
 
 /** A machine with its own records of clusters. */
 function machine(name: string) {
@@ -122,18 +130,9 @@ async function addMember(worker: string, ...flags: readonly string[]): Promise<v
 }
 
 beforeAll(async () => {
-  provider = await providerKind('containers').open(await testImages());
-  ({ lab, inventory } = await makeForeignCluster({
-    provider,
-    runId,
-    folder,
-    progress: silentProgress,
-    variant: 'balanced',
-  }));
   await nightly.attach();
   await engineer.attach();
 });
-afterAll(() => provider.destroy(runId));
 
 afterEach(async () => {
   for (const { name } of lab.hosts) await on(name, 'take_out');

@@ -18,7 +18,6 @@ const SOON = { timeout: 60_000, interval: 300 };
 const NAMES = ['a', 'b', 'c', 'd'];
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-etcd-'));
 const running = new Map<string, ChildProcess>();
-let program: string;
 
 const addressOf = (name: string): string => `127.0.77.${NAMES.indexOf(name) + 1}`;
 const peerOf = (name: string): string => `http://${addressOf(name)}:2380`;
@@ -33,7 +32,7 @@ function start(name: string, members: readonly string[], ...more: readonly strin
     // Otherwise etcd refuses changes of its members in its first five seconds.
     '--strict-reconfig-check=false',
   ];
-  running.set(name, spawn(program, [...flags, ...more], { stdio: 'ignore' }));
+  running.set(name, spawn(join(folder, 'etcd'), [...flags, ...more], { stdio: 'ignore' }));
 }
 
 async function stop(name: string): Promise<void> {
@@ -75,9 +74,7 @@ async function startThree(...flags: readonly string[]): Promise<void> {
   await expect.poll(() => membersSeenFrom('a', 'b', 'c'), SOON).toEqual(THREE);
 }
 
-beforeAll(async () => {
-  program = await copyEtcd(folder);
-});
+beforeAll(async () => void (await copyEtcd(folder)));
 afterEach(async () => {
   await Promise.all([...running.keys()].map(stop));
   rmSync(join(folder, 'data'), { recursive: true, force: true });

@@ -1,7 +1,8 @@
 // holdfast run --dry-run: previews scenarios on the running cluster, or from the topology if there is none.
 import type { RunDuration } from '../../advise/duration.ts';
 import type { RunPreview } from '../../advise/preview.ts';
-import { renderScenarioPreview, summaryOf, whyImpossible } from '../../run/scenario-preview.ts';
+import { renderScenarioPreview, summaryOf } from '../../run/preview-text.ts';
+import { whyImpossible } from '../../run/scenario-preview.ts';
 import { formatDuration } from '../../util/text.ts';
 import { runJson } from '../terminal/former-keys.ts';
 import { aligned, type OutputFormat, print } from '../terminal/outputs.ts';

@@ -1,16 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
-import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
+import { priorityWhile, type TrackScript, type VrrpInstance } from '../../model/vrrp.ts';
 import { damageOf, subsetsOf } from './damage.ts';
-import {
-  type Candidate,
-  electHolders,
-  failsOnStatus,
-  priorityWhile,
-  scriptSucceeds,
-  vipOutcomes,
-} from './election.ts';
+import { type Candidate, electHolders, failsOnStatus, scriptSucceeds, vipOutcomes } from './election.ts';
 
 const [first, second, third] = VRRP_INSTANCES as [VrrpInstance, VrrpInstance, VrrpInstance];
 const HOSTS = VRRP_INSTANCES.map(({ host }) => host);

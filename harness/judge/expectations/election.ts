@@ -3,9 +3,8 @@
 import {
   advertAddress,
   compareAddresses,
-  priorityWith,
+  priorityWhile,
   speaksWith,
-  type TrackedCheck,
   type TrackScript,
   type VrrpInstance,
 } from '../../model/vrrp.ts';
@@ -19,18 +18,6 @@ export type ScriptOutcome = (instance: VrrpInstance, script: TrackScript) => boo
 export interface Candidate {
   readonly instance: VrrpInstance;
   readonly priority: number;
-}
-
-/** The priority while some scripts fail; undefined when a script without weight fails (FAULT state). */
-export function priorityWhile(
-  instance: VrrpInstance,
-  succeeds: (script: TrackScript) => boolean,
-): number | undefined {
-  const { trackScripts } = instance;
-  if (trackScripts.some((script) => script.weight === 0 && succeeds(script) === (script.reverse ?? false)))
-    return undefined;
-  const failing: readonly TrackedCheck[] = trackScripts.filter((script) => !succeeds(script));
-  return priorityWith(instance, (check) => !failing.includes(check));
 }
 
 /**

@@ -1,0 +1,43 @@
+// The preview of one scenario as text.
+import type { ScenarioPreview } from './scenario-preview.ts';
+import { faultHeadline, renderFaultPreview } from '../scenario/safety/preview.ts';
+import { refusalText } from '../scenario/safety/refusals.ts';
+
+/** What the scenario would do in one line, such as "kill-process on 10-10-102-91.master". */
+export function summaryOf({ faults, refused: own = [], undecided, unavailable }: ScenarioPreview): string {
+  if (unavailable !== undefined) return `unavailable: ${unavailable}`;
+  const lines = faults.map((fault) => {
+    if ('unresolved' in fault) return fault.unresolved;
+    const { choices, preview } = fault;
+    const refused = preview.refused.map((one) => `, REFUSED: ${refusalText(one)}`).join('');
+    const targets = choices ? [`one of ${choices.join(', ')}`] : preview.targets;
+    return `${faultHeadline(preview.fault, targets, preview.params)}${refused}`;
+  });
+  lines.push(...own.map((one) => `REFUSED: ${refusalText(one)}`));
+  return lines.join('; ') || (undecided === undefined ? 'no faults' : `faults unknown: ${undecided}`);
+}
+
+export function renderScenarioPreview(preview: ScenarioPreview): string {
+  const { scenario, hypothesis, faults, otherChanges, lastingChanges = [], refused = [] } = preview;
+  const { undecided, unavailable } = preview;
+  const head = `== ${scenario}\n${hypothesis}\n\n`;
+  if (unavailable !== undefined) return `${head}unavailable: ${unavailable}\n\n`;
+  return [
+    head,
+    ...otherChanges.map((change) => `other change: ${change}\n`),
+    ...lastingChanges.map((change) => `cannot be undone: ${change}\n`),
+    ...refused.map((one) => `would be REFUSED: ${refusalText(one)}\n`),
+    ...(faults.length === 0
+      ? [`${undecided === undefined ? 'no declared faults' : `faults unknown: ${undecided}`}\n`]
+      : []),
+    ...faults.map((fault) => `${renderFault(fault)}\n`),
+    '\n',
+  ].join('');
+}
+
+function renderFault(fault: ScenarioPreview['faults'][number]): string {
+  if ('unresolved' in fault) return fault.unresolved;
+  const { target, choices, preview } = fault;
+  const example = choices === undefined ? '' : ` (${choices.join(', ')}), for example`;
+  return `target ${target}${example}: ${renderFaultPreview(preview)}`;
+}
