@@ -41,6 +41,7 @@ import { ScenarioProcess } from './scenario-process.ts';
 import { countLabs, runOnLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
 import { claimFound, claimTestbed } from './testbeds/leases.ts';
+import { ifUnused } from './testbeds/locks.ts';
 import { requireComingBack, surveyed, takeBaseline } from './testbeds/surveyed.ts';
 
 /**
@@ -121,8 +122,7 @@ async function act(context: RunContext, open: Open): Promise<void> {
       context.atEnd({
         name: 'removing the namespace holdfast',
         what: 'namespace',
-        // Without the lock, the objects in it are those of another run.
-        work: async () => (await lock.renew()) && withCluster(testbed, dismantleLedger),
+        work: () => ifUnused(testbed, lock, () => withCluster(testbed, dismantleLedger)),
       });
     await healAtEnd(context, testbed);
     requireConsent(testbed.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));

@@ -39,7 +39,7 @@ export function refuse(intended: PlannedFault, refusals: readonly Refusal[]): vo
     throw new UsageError(text, { hint });
   }
   if (!isOfState) throw new EnvironmentError(text);
-  throw new UnfitClusterError(text, { hint: 'Nothing was injected. Repair this first, and run it again' });
+  throw new UnfitClusterError(text, { hint: 'It was not started. Repair this first, then run it again' });
 }
 
 function nameOf({ kind, targets }: PlannedFault): string {

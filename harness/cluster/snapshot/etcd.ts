@@ -77,10 +77,9 @@ async function withPaths(
     const sections = await hosts.read(member.host, script);
     if (isUnread(sections)) return member;
     const closed = sections.get('closed')?.split('\n') ?? [];
-    return {
-      ...member,
-      unreached: others.filter((other) => closed.includes(peerOf(other))).map(({ id }) => id),
-    };
+    const unreached = others.filter((other) => closed.includes(peerOf(other))).map(({ id }) => id);
+    // A healthy member reaches at least one other. Here the host lacks what etcd has, such as the names in the /etc/hosts of its pod.
+    return unreached.length === others.length ? member : { ...member, unreached };
   });
   return Promise.all(tried);
 }

@@ -1,5 +1,10 @@
-// How `heal` and `down` respect the lock that a run has on its cluster.
-import { ClusterLock, type LockRequest, whoUses } from '../../cluster/lock/cluster-lock.ts';
+// How `heal`, `down` and the cleanup of a run respect the lock that another process has on a cluster.
+import {
+  ClusterInUseError,
+  ClusterLock,
+  type LockRequest,
+  whoUses,
+} from '../../cluster/lock/cluster-lock.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { type FoundTestbed, withTestbed } from './find.ts';
 import { isTestbedBusy } from './leases.ts';
@@ -26,5 +31,19 @@ export async function whileLocked<T>(
     return await work(displaced !== undefined || (await isTestbedBusy(runId)));
   } finally {
     await lock.release();
+  }
+}
+
+/** Cleans up under the own lock, or under a new one if that is lost. If another process has the lock, the objects are no longer ours. */
+export async function ifUnused(
+  testbed: Testbed,
+  own: ClusterLock,
+  cleanUp: () => Promise<void>,
+): Promise<void> {
+  if (await own.renew()) return cleanUp();
+  try {
+    await whileLocked(testbed, { what: 'the cleanup of a run', note: () => undefined }, cleanUp);
+  } catch (thrown) {
+    if (!(thrown instanceof ClusterInUseError)) throw thrown;
   }
 }
