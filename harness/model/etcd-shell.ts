@@ -29,8 +29,13 @@ export function etcdLoginFlags(topology: Description): string {
   return tls ? `--cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key} ` : '';
 }
 
+/** A member on a host without an apiserver need not listen on loopback. */
 function ownUrl(topology: Description, host: string): string {
-  return topology.cluster.etcd.localUrl ?? etcdUrl(topology, addressOf(topology, host));
+  const hasApiserver = hostsWithRole(topology, 'master').some(({ name }) => name === host);
+  return (
+    (hasApiserver ? topology.cluster.etcd.localUrl : undefined) ??
+    etcdUrl(topology, addressOf(topology, host))
+  );
 }
 
 export function ownHttpUrl(topology: Description, host: string): string {

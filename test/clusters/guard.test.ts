@@ -104,12 +104,12 @@ async function addMember(worker: string, ...flags: readonly string[]): Promise<v
     eventually add_member
     undo 'eventually ask_etcd member remove $(ask_etcd member list | grep -F ${host.address}: | cut -d , -f 1)'`,
   );
-  const client = ['etcd/ca.crt', 'apiserver-etcd-client.crt', 'apiserver-etcd-client.key'];
+  // Its host does not get the certificate of etcd's clients.
   const files = [
     '/root/member.key',
     '/root/member.crt',
     '/root/member.env',
-    ...client.map((file) => `/etc/kubernetes/pki/${file}`),
+    '/etc/kubernetes/pki/etcd/ca.crt',
   ];
   for (const path of files) await host.upload(path, await lab.host('cp-a').download(path));
   const tls = ['', 'peer-'].map(
@@ -279,8 +279,12 @@ describe('beside a run', () => {
 });
 
 test('a control-plane node is replaced although anonymous requests are limited to the health paths', async () => {
-  const anonymous = '{enabled: true, conditions: [{path: /livez}, {path: /readyz}, {path: /healthz}]}';
-  const file = `{apiVersion: apiserver.config.k8s.io/v1, kind: AuthenticationConfiguration, anonymous: ${anonymous}}`;
+  const conditions = ['/livez', '/readyz', '/healthz'].map((path) => ({ path }));
+  const file = JSON.stringify({
+    apiVersion: 'apiserver.config.k8s.io/v1',
+    kind: 'AuthenticationConfiguration',
+    anonymous: { enabled: true, conditions },
+  });
   for (const host of ['cp-c', 'cp-b', 'cp-a'])
     await on(
       host,

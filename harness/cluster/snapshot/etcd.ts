@@ -102,7 +102,7 @@ async function askKnownHosts(hosts: Hosts): Promise<{ answers: readonly Answer[]
     own.map(async (answer): Promise<Answer> => {
       const plan = members.find(({ name }) => name === answer.host);
       const url = plan && etcdHttpUrl(topology, plan.address);
-      if (url === undefined || answer.id !== undefined || isSilent(answer)) return answer;
+      if (url === undefined || answer.id !== undefined) return answer;
       for (const asker of askers) {
         const remote = await ask(hosts, asker, url);
         if (remote.id !== undefined) return { ...remote, host: answer.host };

@@ -4,8 +4,8 @@ import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { answerIn, type EtcdAnswer } from '../../kube/etcd.ts';
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { etcdCurl, etcdEndpoint, NEEDS_CURL } from '../../model/etcd-shell.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { etcdCurl, etcdEndpoint, NEEDS_CURL, remoteEtcdCurl } from '../../model/etcd-shell.ts';
 import { etcdMetricsUrl } from '../../model/facts.ts';
 import { CommandError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
@@ -14,6 +14,7 @@ const TIMEOUT_MS = 10_000;
 const ANSWER_S = 3;
 /** Exit code of a shell when the program does not exist. */
 const NOT_FOUND = 127;
+const IS_HEALTHY = /"health"\s*:\s*"?true/;
 
 function isAskedOnHosts(topology: Description): boolean {
   return topology.cluster.etcd.tls !== undefined || topology.cluster.etcd.httpUrl !== undefined;
@@ -31,9 +32,19 @@ export async function healthyEtcdEndpoints(testbed: Testbed): Promise<readonly s
           `${health} || curl -fsS -m ${ANSWER_S} ${etcdMetricsUrl(topology)}/health || true`,
         )
       : fromObserver(testbed, ['-fsS', '-m', '3', `${etcdEndpoint(topology, plan)}/health`]));
-    return /"health"\s*:\s*"?true/.test(answer);
+    return IS_HEALTHY.test(answer) || isHealthyForApiserver(testbed, plan);
   });
   return healthy.map((plan) => etcdEndpoint(topology, plan));
+}
+
+/** A host without an apiserver may lack the certificate of etcd's clients. */
+async function isHealthyForApiserver(testbed: Testbed, member: HostPlan): Promise<boolean> {
+  const { topology } = testbed.descriptor;
+  const [master] = hostsWithRole(topology, 'master');
+  const health = remoteEtcdCurl(topology, member.name, 'health');
+  if (!topology.cluster.etcd.tls || member.roles.includes('master') || !master || health === undefined)
+    return false;
+  return IS_HEALTHY.test(await onHost(testbed.host(master.name), `${health} -f || true`));
 }
 
 /** The host whose member reports itself as the leader, if any. */
