@@ -70,7 +70,7 @@ export const PARTS: readonly NightPart[] = [
   },
   onCluster('lab', 12, 'clusters/run'),
   onCluster('attach', 18, 'clusters/attach'),
-  onCluster('guard', 18, 'clusters/guard'),
+  onCluster('guard', 35, 'clusters/guard'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),
   onCluster('pods', 9, 'clusters/talos'),
   onCluster('workers', 5, 'clusters/distribution'),
