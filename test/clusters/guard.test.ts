@@ -299,9 +299,7 @@ test('a control-plane node is replaced although anonymous requests are limited t
     'drain',
     'replace-node',
   ]);
-  // What a replacement costs clients is judged in attach.test.ts.
-  const problems = problemsIn(nightly.journal(), ['replace-control-plane-node']);
-  expect(problems.filter((problem) => !problem.includes('outcome-as-expected'))).toEqual([]);
+  expect(problemsIn(nightly.journal(), ['replace-control-plane-node'])).toEqual([]);
 });
 
 test('a healthy cluster with five members loses two of them', async () => {
