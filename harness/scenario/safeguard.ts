@@ -8,6 +8,7 @@ import type { Testbed } from '../hosts/provider.ts';
 import type { Operation } from '../maintenance/operation.ts';
 import { asError, EnvironmentError, briefReason, UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
+import { lastLine } from '../util/text.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
 import {
   affectedHosts,
@@ -140,7 +141,7 @@ async function checkUndo(host: Host, scripts: readonly string[]): Promise<string
       acceptExitCodes: ANY_EXIT_CODE,
       timeoutMs: TIMER_TIMEOUT_MS,
     });
-    return exitCode === 0 ? [] : because(stdout.trim().split('\n').at(-1) || `exit code ${exitCode}`);
+    return exitCode === 0 ? [] : because(lastLine(stdout) || `exit code ${exitCode}`);
   } catch (thrown) {
     return because(asError(thrown).message);
   }

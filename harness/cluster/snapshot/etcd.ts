@@ -5,6 +5,7 @@ import { etcdLoginFlags, NEEDS_CURL, ownHttpUrl } from '../../model/etcd-shell.t
 import { etcdHttpUrl, etcdMetricsUrl, inUrl, isLoopbackUrl } from '../../model/facts.ts';
 import { ETCD_PEER_PORT } from '../../model/ports.ts';
 import { type EtcdMember, type Health, isUnread, problemOf, type Section } from '../../model/snapshot.ts';
+import { hostOf } from '../../util/host-of-url.ts';
 import { CLOSED_PATHS } from '../inspection/paths.ts';
 import type { Hosts } from './hosts.ts';
 
@@ -214,7 +215,7 @@ function hostNamedBy(
 }
 
 function hostnameOf(url: string): string {
-  return URL.canParse(url) ? new URL(url).hostname.replaceAll(/[[\]]/g, '') : url;
+  return URL.canParse(url) ? hostOf(new URL(url)) : url;
 }
 
 function whyNoList(topology: Description, answers: readonly Answer[]): string {
