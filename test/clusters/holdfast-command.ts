@@ -49,3 +49,11 @@ export function startHoldfast(stateFolder: string, ...words: readonly string[]):
     });
   return { child, ended, said };
 }
+
+/** Passes an interruption on to the command, and still waits for its end, so that it can heal and clean up. */
+export function endOf({ child, ended }: Started, signal: AbortSignal | undefined): Promise<Ended> {
+  const stop = (): boolean => child.kill('SIGTERM');
+  if (signal?.aborted) stop();
+  signal?.addEventListener('abort', stop);
+  return ended.finally(() => signal?.removeEventListener('abort', stop));
+}

@@ -1,27 +1,32 @@
 // The part releases of the night; by itself: npx tsx test/compatibility/main.ts. Runs two scenarios on every minor release that
-// can be had without the download site. Exit code 1 if one fails without a cause.
+// can be had without the download site. Exit code 1 if one fails otherwise than expected of its release.
 import { join } from 'node:path';
 import { PACKAGED_VERSIONS } from '../../harness/lab/images/profiles/packaged.ts';
 import { run } from '../../harness/run/run.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { runProgram } from '../support/program.ts';
-import { problemsIn, WITH_ANY_CAUSE } from '../support/verdicts.ts';
+import { type Expected, problemsIn } from '../support/verdicts.ts';
 
 /** The loss of a program and of a host. */
 const SCENARIOS = ['kill-apiserver-on-vip-holder', 'power-off-vip-holder'];
+
+/** Up to v1.32, the kubelet of a former holder keeps its connections from the VIP (docs/findings.md, "Nodes"). */
+function expectedOf(minor: number): Expected {
+  return minor <= 32 ? { failures: { 'connections-from-the-vip': ['kill-apiserver-on-vip-holder'] } } : {};
+}
 
 await runProgram(async ({ note, signal }) => {
   const reports = keptFolder('releases');
   const verdicts: string[] = [];
   const problems: string[] = [];
-  const newestByMinor = new Map(PACKAGED_VERSIONS.map((version) => [version.split('.')[1], version]));
-  for (const version of newestByMinor.values()) {
+  const newestByMinor = new Map(PACKAGED_VERSIONS.map((version) => [Number(version.split('.')[1]), version]));
+  for (const [minor, version] of newestByMinor) {
     const request = { scenarios: SCENARIOS, kubernetes: version, retries: 0, reports };
     const { result, folder } = await run(request, { note, signal });
     signal.throwIfAborted();
     verdicts.push(`${version} ${result.verdict}`);
-    problems.push(...problemsIn(join(folder, 'journal.jsonl'), SCENARIOS, WITH_ANY_CAUSE));
+    problems.push(...problemsIn(join(folder, 'journal.jsonl'), SCENARIOS, expectedOf(minor)));
   }
 
   console.log([...problems, verdicts.join(', ')].join('\n'));

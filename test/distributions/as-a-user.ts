@@ -8,7 +8,7 @@ import { EXIT_CODES, HoldfastError } from '../../harness/util/errors.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { SUITES } from '../../scenarios/suites.ts';
 import type { ForeignCluster } from '../clusters/foreign-cluster.ts';
-import { type Ended, type Started, startHoldfast } from '../clusters/holdfast-command.ts';
+import { type Ended, endOf, type Started, startHoldfast } from '../clusters/holdfast-command.ts';
 import { stateOf } from '../clusters/out-of-band.ts';
 
 const CLUSTER = ['--cluster', 'foreign'];
@@ -156,10 +156,7 @@ export class User {
     log(`$ holdfast ${words.join(' ')}\n`);
     started.child.stderr?.on('data', log);
     if (!words.includes('--json')) started.child.stdout?.on('data', log);
-    const stop = (): boolean => started.child.kill('SIGTERM');
-    this.#signal?.addEventListener('abort', stop);
-    void started.ended.then(() => this.#signal?.removeEventListener('abort', stop));
-    return started;
+    return { ...started, ended: endOf(started, this.#signal) };
   }
 
   async #succeed(...words: readonly string[]): Promise<Ended> {

@@ -1,6 +1,6 @@
 // The parts distributions/… of the night; by itself: npx tsx test/distributions/main.ts [--only name[,name]] [--kube-vip file] [--k0s file]
 // Builds a cluster of each distribution, or its stand-in, and uses holdfast on it.
-// Exit code 1 if a command fails, a scenario fails without a cause, or a cluster is not left as it was.
+// Exit code 1 if a command fails, a scenario ends otherwise than clusters.ts expects, or a cluster is not left as it was.
 import { parseArgs } from 'node:util';
 import { runLabProgram } from '../../fixtures/lab-program.ts';
 import { EXIT_CODES, HoldfastError } from '../../harness/util/errors.ts';
@@ -10,7 +10,7 @@ import { talosAccess } from '../clusters/pod-access.ts';
 import { User } from './as-a-user.ts';
 import { type Subject, SUBJECTS } from './clusters.ts';
 import { keptFolder } from '../support/kept-folder.ts';
-import { problemsIn, WITH_ANY_CAUSE } from '../support/verdicts.ts';
+import { problemsIn } from '../support/verdicts.ts';
 
 const { values } = parseArgs({
   options: {
@@ -49,9 +49,11 @@ function tryOn(subject: Subject): Promise<number> {
       } finally {
         access?.close();
       }
-      const problems = user.journals.flatMap((journal) => problemsIn(journal, undefined, WITH_ANY_CAUSE));
+      const problems = user.journals.flatMap((journal) => problemsIn(journal, undefined, subject));
       if (problems.length > 0) throw new HoldfastError(problems.join('\n'));
-      return `${name}: attached, tested, healed after a kill, and detached without a change`;
+      const standIn =
+        program === 'kube-vip' && kubeVip === undefined ? ', with the stand-in for kube-vip' : '';
+      return `${name}${standIn}: attached, tested, healed after a kill, and detached without a change`;
     },
   }));
 }
@@ -62,6 +64,7 @@ for (const subject of SUBJECTS.filter(({ name }) => chosen.includes(name))) {
   const { name, program, needsProgram } = subject;
   if (needsProgram && program && values[program] === undefined) {
     console.error(`${name} is left out: name the program ${program} with --${program}`);
+    process.exitCode ??= EXIT_CODES.environment;
     continue;
   }
   const exitCode = await tryOn(subject);

@@ -20,7 +20,7 @@ function storeFrom(folder: string, wanted: readonly string[]): boolean {
   const run = readRun(journal);
   const records = run.scenarios.filter(({ started }) => wanted.includes(started.scenario));
   const outcomes = records.map((record) => {
-    const { result, problems } = examine(record);
+    const { result, problems } = examine(record, { unavailable: wanted });
     const { name, verdict, unavailable } = result;
     const isWrong = problems.length > 0 || verdict === 'inconclusive';
     // A wrong verdict replaces no journal, but is better than none: the judge has to learn from it.

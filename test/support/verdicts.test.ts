@@ -5,7 +5,7 @@ import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../fixtures/runs/record-of.ts';
 import { recorded } from '../../fixtures/runs/recorded/read.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
-import { examine } from './verdicts.ts';
+import { examine, type Expected } from './verdicts.ts';
 
 const problemsOf = (events: readonly JournalEvent[]): string => examine(recordOf(events)).problems.join('\n');
 
@@ -42,10 +42,31 @@ test('a sampler that stood still shows a busy machine, but one that did not repo
   expect(problemsOf(without(({ type }) => type === 'noise'))).toContain('enough-samples is inconclusive');
 });
 
-test('a failure is accepted only with a cause that is known for its scenario', () => {
-  const [record] = recorded('v1.34.3-long-lease').scenarios;
-  if (!record) throw new Error('no scenario');
-  const failures = (isKnown: boolean): readonly string[] =>
-    examine(record, () => isKnown).problems.filter((problem) => problem.includes(' is fail: '));
-  expect([failures(false).length > 0, failures(true)]).toEqual([true, []]);
+function problemsOfRecorded(name: string, expected: Expected): readonly string[] {
+  return recorded(name).scenarios.flatMap((record) => examine(record, expected).problems);
+}
+
+test('a failure is accepted only if its cause is listed for its scenario', () => {
+  const problemsWith = (failures: NonNullable<Expected['failures']>): string =>
+    problemsOfRecorded('v1.34.3-k0s-open-connection', { failures }).join('\n');
+  const unexpected = /the cause connection-outlasts-check is not expected[^]* is fail: /;
+  expect(problemsWith({ 'connection-outlasts-check': ['etcd-leader-down'] })).not.toMatch(
+    /not expected| is fail: /,
+  );
+  expect(problemsWith({ 'connection-outlasts-check': ['kill-apiserver'] })).toMatch(unexpected);
+  expect(problemsWith({ 'ready-without-etcd': ['etcd-leader-down'] })).toMatch(unexpected);
+});
+
+test('one listed cause does not excuse the others', () => {
+  const failures = { 'lost-own-etcd-member': ['etcd-leader-down'] };
+  expect(problemsOfRecorded('v1.34.3-stacked-etcd', { failures })).toContain(
+    'etcd-leader-down: the cause own-apiserver-without-etcd is not expected of this cluster in this scenario',
+  );
+});
+
+test('a scenario may be unavailable only where that is listed', () => {
+  const record = recordOf(changed('scenario.finished', (event) => ({ ...event, unavailable: 'no netem' })));
+  const name = record.started.scenario;
+  expect(examine(record).problems).toEqual([`${name} is unavailable: no netem`]);
+  expect(examine(record, { unavailable: [name] }).problems).toEqual([]);
 });

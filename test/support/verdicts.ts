@@ -9,10 +9,13 @@ import { overlap } from '../../harness/judge/timelines/span.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { readRun } from '../../harness/record/journal.ts';
 
-export type MayFail = (scenario: string, cause: string) => boolean;
-
-/** For clusters whose weaknesses show only in some runs. */
-export const WITH_ANY_CAUSE: MayFail = () => true;
+/** How a cluster is known to differ from one that passes every scenario. */
+export interface Expected {
+  /** Cause → the scenarios that may fail with it. Most weaknesses depend on who leads, so these scenarios may also pass. */
+  readonly failures?: Readonly<Record<string, readonly string[]>>;
+  /** Scenarios for which the cluster, or the machine, may lack something. */
+  readonly unavailable?: readonly string[];
+}
 
 export interface Examined {
   readonly result: ScenarioResult;
@@ -20,12 +23,18 @@ export interface Examined {
   readonly problems: readonly string[];
 }
 
-/** @param mayFail whether a cause is a known weakness of this cluster; default: none is */
-export function examine(record: ScenarioRecord, mayFail: MayFail = () => false): Examined {
+/** @param expected default: every scenario runs and passes */
+export function examine(record: ScenarioRecord, expected: Expected = {}): Examined {
   const result = scenarioResult(record);
-  if (result.unavailable !== undefined) return { result, problems: [] };
-  const isKnown = result.causes?.some(({ name }) => mayFail(result.name, name)) === true;
+  if (result.unavailable !== undefined) {
+    const isListed = expected.unavailable?.includes(result.name) === true;
+    return { result, problems: isListed ? [] : [`${result.name} is unavailable: ${result.unavailable}`] };
+  }
+  const causes = (result.causes ?? []).map(({ name }) => name);
+  const unlisted = causes.filter((cause) => !expected.failures?.[cause]?.includes(result.name));
+  const isKnown = causes.length > 0 && unlisted.length === 0;
   const problems = [
+    ...unlisted.map((cause) => `the cause ${cause} is not expected of this cluster in this scenario`),
     ...result.faults.flatMap(({ kind, evidence }) =>
       evidence.length > 0 && evidence.every(({ holds }) => holds) ? [] : `no evidence of ${kind}`,
     ),
@@ -58,9 +67,9 @@ function wasBusy(record: ScenarioRecord, { name, moment }: ScenarioResult['check
 export function problemsIn(
   journal: string,
   scenarios: readonly string[] | undefined,
-  mayFail?: MayFail,
+  expected?: Expected,
 ): readonly string[] {
-  const examined = readRun(journal).scenarios.map((record) => examine(record, mayFail));
+  const examined = readRun(journal).scenarios.map((record) => examine(record, expected));
   const ran = examined.flatMap(({ result }) => (result.unavailable === undefined ? result.name : []));
   const isComplete = scenarios ? ran.join() === scenarios.join() : ran.length > 0;
   return [

@@ -35,7 +35,7 @@ import { slowHealthCheck } from './vip/slow-health-check.ts';
 import { vipDoesNotMove } from './vip/vip-does-not-move.ts';
 import { vipWaitsForLease } from './vip/vip-waits-for-lease.ts';
 
-const CAUSES: readonly Cause[] = [
+export const CAUSES: readonly Cause[] = [
   noOtherMaster,
   kubeVipKeepsLease,
   kubeVipReleasesLate,
