@@ -77,9 +77,9 @@ export default defineConfig({
         ...WITHOUT_HOSTS,
         include: [
           '{harness,fixtures}/**/*.test.ts',
-          'test/{unit,journals,undo,support,runner,compatibility,distributions}/**/*.test.ts',
+          'test/{unit,journals,undo,support,runner,compatibility,distributions,drawn}/**/*.test.ts',
           'test/advice/*.test.ts',
-          'test/night/parts.test.ts',
+          'test/night/{parts,shared-lab}.test.ts',
         ],
         exclude: TIMED,
         // Only against tests that hang: none of these is about speed.

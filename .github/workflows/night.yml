@@ -1,9 +1,13 @@
-# All tests, every night and before each release. See CONTRIBUTING.md, "Tests".
+# The tests of one night, or all of them before a release. See CONTRIBUTING.md, "Tests".
 name: night
 on:
   schedule: [{ cron: '17 1 * * *' }]
   workflow_dispatch:
+    inputs:
+      all: { type: boolean, default: false, description: Run every part instead of one night }
   workflow_call:
+    inputs:
+      all: { type: boolean, default: false }
 permissions: { contents: read }
 
 jobs:
@@ -35,23 +39,56 @@ jobs:
       - run: npm ci
       - run: npx vitest run test/unit/macos.test.ts test/unit/watch.test.ts harness/hosts/leases.test.ts
 
+  # One seed for all shards, also if they start after midnight or are run again on another day.
+  seed:
+    runs-on: ubuntu-24.04
+    outputs: { seed: '${{ steps.date.outputs.seed }}' }
+    steps:
+      - id: date
+        run: echo "seed=$(( $(date +%s) / 86400 ))" >> "$GITHUB_OUTPUT"
+
   night:
+    needs: seed
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     strategy:
       fail-fast: false
-      matrix: { shard: [1, 2, 3, 4, 5, 6, 7, 8] }
+      matrix:
+        shard: ${{ fromJSON(inputs.all && '[1, 2, 3, 4, 5, 6, 7, 8]' || '[1, 2]') }}
+    env:
+      KUBE_VIP_IMAGE: ghcr.io/kube-vip/kube-vip:v1.2.3
+      K0S_VERSION: v1.34.3+k0s.0
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with: { node-version: 22 }
-      - run: sudo --preserve-env env "PATH=$PATH" npm run test:night -- --shard ${{ matrix.shard }}/8
-      - if: failure()
-        run: sudo chmod -R a+rX reports
-      - if: failure()
+      - name: Get the official releases of kube-vip and k0s
+        working-directory: ${{ runner.temp }}
+        env: { GH_TOKEN: '${{ github.token }}' }
+        run: |
+          # kube-vip is released only as an image.
+          container=$(docker create "$KUBE_VIP_IMAGE")
+          docker cp "$container:/kube-vip" kube-vip
+          docker rm "$container"
+          gh release download "$K0S_VERSION" --repo k0sproject/k0s --pattern "k0s-$K0S_VERSION-amd64" --output k0s
+          chmod +x k0s
+          ./kube-vip version
+          ./k0s version
+          echo "HOLDFAST_TEST_KUBE_VIP=$PWD/kube-vip" >> "$GITHUB_ENV"
+          echo "HOLDFAST_TEST_K0S=$PWD/k0s" >> "$GITHUB_ENV"
+      # The runner has no Vagrant box. Any other part that cannot run fails the job.
+      - run: >-
+          sudo --preserve-env env "PATH=$PATH" npm run test:night -- ${{ inputs.all && '--all' || '' }}
+          --seed ${{ needs.seed.outputs.seed }} --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+          --may-skip vagrant --may-skip vagrant-verdict
+      # Also after a pass, which keeps the drawn scenarios whose verdict was not usable.
+      - if: ${{ !cancelled() }}
+        run: sudo mkdir -p reports && sudo chmod -R a+rX reports
+      - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4
         with:
           name: night-${{ matrix.shard }}
           path: |
             reports/tests/**/*.log
             reports/tests/**/*.jsonl
+            reports/tests/drawn/**/*.scenario.*

@@ -6,6 +6,7 @@ permissions: { contents: write, id-token: write, packages: write }
 jobs:
   night:
     uses: ./.github/workflows/night.yml
+    with: { all: true }
     permissions: { contents: read }
 
   release:

@@ -164,7 +164,7 @@ async function refusalsOfSteps(
 
 /** Resolves the targets of all declared faults. */
 export async function locateFaults(
-  { faults }: ScenarioDefinition,
+  { faults }: Pick<ScenarioDefinition, 'faults'>,
   context: TargetContext,
 ): Promise<readonly (LocatedFault | UnresolvedFault)[]> {
   const located: (LocatedFault | UnresolvedFault)[] = [];

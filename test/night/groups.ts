@@ -1,7 +1,9 @@
-// Every scenario, in groups that share a new lab.
+// Every scenario, in groups that run on one lab.
 import { SUITES } from '../../scenarios/suites.ts';
+import { NOT_RECORDED } from '../journals/not-recorded.ts';
+import type { Expected } from '../support/verdicts.ts';
 
-export interface Group {
+export interface Group extends Expected {
   readonly name: string;
   readonly scenarios: readonly string[];
   /** About how long it takes on two cores. */
@@ -9,6 +11,8 @@ export interface Group {
   readonly kubernetes?: string;
   readonly hasKubeVip?: true;
   readonly repeat?: number;
+  /** It uses the default lab and leaves it as it was, so other parts of the night can use that lab too. */
+  readonly sharesLab?: true;
 }
 
 const suite = (name: string): readonly string[] => SUITES[name] ?? [];
@@ -20,25 +24,55 @@ const upgrade = (name: string, minutes: number): Group => ({
 });
 
 export const GROUPS: readonly Group[] = [
-  { name: 'nightly', scenarios: suite('nightly'), minutes: 30 },
+  { name: 'nightly', scenarios: suite('nightly'), minutes: 27, sharesLab: true },
   {
     name: 'any-endpoint',
     scenarios: suite('any-endpoint').filter((name) => !suite('nightly').includes(name)),
-    minutes: 8,
+    minutes: 7,
+    sharesLab: true,
   },
-  { name: 'busy', scenarios: suite('busy'), minutes: 14 },
+  { name: 'without-api', scenarios: ['without-api'], minutes: 2, sharesLab: true },
+  {
+    name: 'busy',
+    scenarios: suite('busy'),
+    minutes: 13,
+    sharesLab: true,
+    unavailable: Object.keys(NOT_RECORDED),
+  },
   { name: 'maintenance', scenarios: suite('maintenance'), minutes: 14 },
-  { name: 'without-api', scenarios: ['without-api'], minutes: 3 },
   { name: 'kube-vip', scenarios: ['hang-kube-vip-on-vip-holder'], minutes: 3, hasKubeVip: true },
   upgrade('upgrade-control-plane', 11),
   upgrade('upgrade-after-moving-vip', 6),
   upgrade('upgrade-interrupted', 5),
 ];
 
+/** The fixed regressions of every night: the ways of failing that the suite quick in `npm test` leaves out. */
+export const CORE: Group = {
+  name: 'core',
+  scenarios: [
+    'hang-apiserver-on-vip-holder',
+    'stop-keepalived-on-vip-holder',
+    'kill-controller-manager-leader',
+    'partition-masters',
+    'cut-vip-holder-from-etcd',
+    'power-off-two-masters',
+    'reboot-vip-holder',
+    'power-off-node1',
+    'cold-boot-cluster',
+    'etcd-leader-down',
+  ],
+  minutes: 7,
+  sharesLab: true,
+};
+
 /** Shows how often a healthy lab gets another verdict than pass. */
 export const QUICK_TEN_TIMES: Group = {
   name: 'quick-ten-times',
   scenarios: suite('quick'),
-  minutes: 38,
+  minutes: 37,
   repeat: 10,
+  sharesLab: true,
 };
+
+/** With the groups that repeat scenarios of others. */
+export const ALL_GROUPS: readonly Group[] = [CORE, QUICK_TEN_TIMES, ...GROUPS];

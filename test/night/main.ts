@@ -1,30 +1,72 @@
-// npm run test:night [-- part… --shard 3/8 --list]: the tests that need more than one cluster, or much time.
+// npm run test:night [-- part… | --all] [--seed n] [--count n] [--shard 3/8] [--may-skip part] [--list]: the tests that need more than one
+// cluster, or much time. CONTRIBUTING.md explains the flags.
 import { parseArgs } from 'node:util';
 import type { Shard } from '../../harness/record/events.ts';
 import { shareOfShard } from '../../harness/run/shards/shards.ts';
 import { EXIT_CODES, UsageError } from '../../harness/util/errors.ts';
+import { count } from '../../harness/util/text.ts';
 import { removeLabsSince } from '../runner/leftovers.ts';
 import { chosen, runStages } from '../runner/stages.ts';
+import { keepLab } from '../support/kept-lab.ts';
 import { runProgram } from '../support/program.ts';
-import { PARTS } from './parts.ts';
+import { wholeNumber } from '../support/whole-number.ts';
+import { DRAWN_EACH_NIGHT, type NightPart, partsWith } from './parts.ts';
+import { NIGHTS, partsOfNight, seedOfDate, turnOf } from './rotation.ts';
+import { SharedLab } from './shared-lab.ts';
 
-function shardOf(text: string, most: number): Shard {
-  const [, current, total] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
-  if (current && total && current <= total && total <= most) return { current, total };
-  throw new UsageError(`--shard ${text}: expected a shard and their number, from 1/1 to ${most}/${most}`);
+const OPTIONS = {
+  all: { type: 'boolean', default: false },
+  seed: { type: 'string', default: String(seedOfDate(new Date())) },
+  count: { type: 'string', default: String(DRAWN_EACH_NIGHT) },
+  shard: { type: 'string', default: '1/1' },
+  'may-skip': { type: 'string', multiple: true },
+  list: { type: 'boolean', default: false },
+} as const;
+
+function shardOf(text: string): Shard {
+  const [, current, total] = (/^(\d{1,3})\/(\d{1,3})$/.exec(text) ?? []).map(Number);
+  if (current && total && current <= total) return { current, total };
+  throw new UsageError(`--shard ${text}: expected a shard and their number, such as 3/8`);
+}
+
+async function runParts(
+  parts: readonly NightPart[],
+  maySkip: readonly NightPart[],
+  signal: AbortSignal,
+): Promise<number> {
+  const shared = new SharedLab(() => keepLab('reference', signal), console.log);
+  try {
+    return await runStages(
+      parts.map((part) => [part]),
+      {
+        signal,
+        print: console.log,
+        stopsAtFailure: false,
+        maySkip,
+        summaryFile: process.env['GITHUB_STEP_SUMMARY'],
+        prepare: (_, outcomes) => shared.prepare(parts[outcomes.length]?.sharesLab === true, outcomes.at(-1)),
+        cleanUp: removeLabsSince,
+      },
+    );
+  } finally {
+    await shared.remove();
+  }
 }
 
 await runProgram(async ({ signal }) => {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: { shard: { type: 'string', default: '1/1' }, list: { type: 'boolean' } },
-  });
-  const named = chosen(PARTS, positionals);
-  const parts = shareOfShard(named, ({ minutes }) => minutes, shardOf(values.shard, named.length));
-  if (values.list) {
-    for (const { name, minutes } of parts) console.log(`${name.padEnd(36)} ${minutes} min`);
-    return EXIT_CODES.pass;
-  }
-  const stages = parts.map((part) => [part]);
-  return runStages(stages, { signal, print: console.log, stopsAtFailure: false, cleanUp: removeLabsSince });
+  const { values, positionals: names } = parseArgs({ allowPositionals: true, options: OPTIONS });
+  if (values.all && names.length > 0)
+    throw new UsageError('--all runs every part: leave out the names, or --all');
+  const seed = wholeNumber('--seed', values.seed);
+  const all = partsWith({ seed, drawn: wholeNumber('--count', values.count, 1) });
+  const maySkip = values['may-skip'] ? chosen(all, values['may-skip']) : [];
+  const isNight = !values.all && names.length === 0;
+  const wanted = isNight ? partsOfNight(all, seed) : chosen(all, names);
+  const parts = shareOfShard(wanted, ({ minutes }) => minutes, shardOf(values.shard));
+  const minutes = parts.reduce((sum, part) => sum + part.minutes, 0);
+  const night = isNight ? `, night ${turnOf(seed)} of ${NIGHTS}` : '';
+  console.log(`seed ${seed}${night}: ${count(parts.length, 'part')}, about ${minutes} min`);
+  for (const part of parts) console.log(`${part.name.padEnd(36)} ${String(part.minutes).padStart(2)} min`);
+  // Some nights have fewer parts than there are shards.
+  return values.list || parts.length === 0 ? EXIT_CODES.pass : runParts(parts, maySkip, signal);
 });

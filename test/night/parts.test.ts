@@ -5,9 +5,23 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { scenarioNames } from '../../harness/scenario/files.ts';
+import { CAUSES } from '../../harness/judge/causes/index.ts';
+import { SUBJECTS } from '../distributions/clusters.ts';
+import { DESIGNS } from '../drawn/designs.ts';
 import { ROOT } from '../support/manual.ts';
-import { GROUPS } from './groups.ts';
-import { PARTS } from './parts.ts';
+import { ALL_GROUPS, GROUPS } from './groups.ts';
+import { DRAWN_EACH_NIGHT, type NightPart, partsWith } from './parts.ts';
+import { NIGHTS, partsOfNight, seedOfDate } from './rotation.ts';
+
+const PARTS = partsWith({ seed: 0, drawn: DRAWN_EACH_NIGHT });
+/** Ten minutes of the two hours are left for a slow machine. */
+const MAX_MINUTES = 110;
+
+const nightOf = (seed: number): readonly NightPart[] =>
+  partsOfNight(partsWith({ seed, drawn: DRAWN_EACH_NIGHT }), seed);
+const namesOf = (parts: readonly NightPart[]): readonly string[] => parts.map(({ name }) => name);
+/** Each share of the parts meets each of the three endings on the attached cluster. */
+const SEEDS = Array.from({ length: 3 * NIGHTS }, (_, index) => 20_000 + index);
 
 test('every scenario is in one group', () => {
   expect(GROUPS.flatMap(({ scenarios }) => scenarios).toSorted()).toEqual(scenarioNames().toSorted());
@@ -23,20 +37,60 @@ test('every file of tests on clusters is in one part', () => {
   expect(named.toSorted()).toEqual(String(files).trim().split('\n').toSorted());
 });
 
+test('no night is planned for more than two hours', () => {
+  const minutesOf = (seed: number): number => nightOf(seed).reduce((sum, { minutes }) => sum + minutes, 0);
+  expect(Math.max(...SEEDS.map(minutesOf))).toBeLessThanOrEqual(MAX_MINUTES);
+});
+
+test('in any two weeks, the core runs every night and each other part once', () => {
+  const core = ['scenarios/core', 'undo/turn-on-lab', 'undo/turn-on-attached', 'drawn', 'power'];
+  const others = namesOf(PARTS).filter((name) => !core.includes(name) && !name.startsWith('undo/'));
+  for (const first of SEEDS.slice(0, NIGHTS)) {
+    const nights = Array.from({ length: NIGHTS }, (_, index) => namesOf(nightOf(first + index)));
+    for (const names of nights) expect(names).toEqual(expect.arrayContaining(core));
+    expect(
+      nights
+        .flat()
+        .filter((name) => !core.includes(name))
+        .toSorted(),
+    ).toEqual(others.toSorted());
+  }
+});
+
+test('the seed changes at midnight in UTC, by one', () => {
+  const seeds = ['2026-12-31T00:00Z', '2026-12-31T23:59Z', '2027-01-01T00:00Z'].map((time) =>
+    seedOfDate(new Date(time)),
+  );
+  expect(seeds).toEqual([20_818, 20_818, 20_819]);
+});
+
+test('the lists of expected failures name causes and scenarios that exist', () => {
+  const clusters = [...SUBJECTS, ...ALL_GROUPS];
+  const causes = [
+    ...clusters.flatMap(({ failures = {} }) => Object.keys(failures)),
+    ...DESIGNS.flatMap((design) => design.causes),
+  ];
+  const scenarios = clusters.flatMap(({ failures = {}, unavailable = [] }) => [
+    ...Object.values(failures).flat(),
+    ...unavailable,
+  ]);
+  expect(CAUSES.map(({ name }) => name)).toEqual(expect.arrayContaining(causes));
+  expect(scenarioNames()).toEqual(expect.arrayContaining(scenarios));
+});
+
 interface Workflow {
   readonly on: Readonly<Record<string, unknown>>;
   readonly jobs: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 }
 
-test('the night is scheduled with all its shards, and a release needs it', () => {
+test('the night is scheduled with all its shards, and a release needs every part', () => {
   const textOf = (name: string): string => readFileSync(join(ROOT, `.github/workflows/${name}.yml`), 'utf8');
   const [night, release] = ['night', 'release'].map((name) => parse(textOf(name)) as Workflow);
   expect(Object.keys(night?.on ?? {})).toEqual(expect.arrayContaining(['schedule', 'workflow_call']));
-  const total = Number(/--shard \$\{\{ matrix\.shard \}\}\/(\d+)/.exec(textOf('night'))?.[1]);
-  const shard = Array.from({ length: total }, (_, index) => index + 1);
-  expect(night?.jobs['night']).toMatchObject({ strategy: { matrix: { shard } } });
+  expect(textOf('night')).toContain("${{ inputs.all && '--all' || '' }}");
+  expect(textOf('night')).toContain('--shard ${{ matrix.shard }}/${{ strategy.job-total }}');
   expect(release?.jobs).toMatchObject({
-    night: { uses: './.github/workflows/night.yml' },
+    night: { uses: './.github/workflows/night.yml', with: { all: true } },
     release: { needs: 'night' },
   });
 });

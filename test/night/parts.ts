@@ -1,22 +1,30 @@
 // The parts of the night: everything that `npm test` leaves out.
+import { BUGS } from '../bugs/bugs.ts';
 import { SUBJECTS } from '../distributions/clusters.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
 import { columnsOver } from '../undo/columns.ts';
+import { ATTACHED_ENDINGS, attachedEndingOf } from '../undo/turns.ts';
 import { VAGRANT_PACKAGES, whyNoBox } from '../vagrant/packages.ts';
-import { GROUPS, QUICK_TEN_TIMES } from './groups.ts';
+import { ALL_GROUPS, CORE, QUICK_TEN_TIMES } from './groups.ts';
 import { programPath, whyNotWith } from './programs.ts';
 
-import { BUGS } from '../bugs/bugs.ts';
-
 export interface NightPart extends Part {
-  /** About how long it takes on two cores; shards are cut by it. */
+  /** About how long it takes on two cores; nights and shards are cut by it. */
   readonly minutes: number;
+  /** Default: once in two weeks. A part on request runs by its name or with --all, because other parts cover it in turns. */
+  readonly when?: 'every night' | 'on request';
+  /** It uses the default lab and leaves it as it was. */
+  readonly sharesLab?: true;
 }
 
-const SCENARIOS = [...GROUPS, QUICK_TEN_TIMES].map((group): NightPart => ({
+export const DRAWN_EACH_NIGHT = 10;
+
+const SCENARIOS = ALL_GROUPS.map((group): NightPart => ({
   name: group === QUICK_TEN_TIMES ? group.name : `scenarios/${group.name}`,
   minutes: group.minutes,
   argv: program('test/night/scenarios.ts', group.name),
+  ...(group === CORE && { when: 'every night' }),
+  ...(group.sharesLab && { sharesLab: true }),
   ...(group.hasKubeVip && { whyNot: () => whyNotWith('kube-vip') }),
 }));
 
@@ -24,15 +32,41 @@ const undo = (name: string, minutes: number, ...flags: readonly string[]): Night
   name: `undo/${name.toLowerCase().replaceAll(/\W+/g, '-')}`,
   minutes,
   argv: program('test/undo/main.ts', ...flags),
+  when: 'on request',
 });
 
-/** Over SSH and through pods, the endings in which a host has to heal itself. */
-const UNDO = [
-  ...columnsOver('docker').map((column) => undo(column, 24, '--column', column)),
-  undo('ssh-sigkill', 35, '--over', 'ssh', '--column', 'SIGKILL'),
-  undo('ssh-network-lost', 45, '--over', 'ssh', '--column', 'network lost'),
-  undo('pods-sigkill', 25, '--over', 'pods', '--column', 'SIGKILL'),
+/** Each of these tries every fault with one ending. */
+const UNDO_COLUMNS: readonly NightPart[] = [
+  ...columnsOver('docker').map((column) => ({
+    ...undo(column, 23, '--column', column),
+    sharesLab: true as const,
+  })),
+  ...ATTACHED_ENDINGS.map(({ over, column, minutes }) =>
+    undo(`${over} ${column}`, minutes, '--over', over, '--column', column),
+  ),
 ];
+
+/** Together they undo every fault once. */
+function undoInTurn(seed: number): readonly NightPart[] {
+  const { over, minutes } = attachedEndingOf(seed);
+  const turn = ['--turn', String(seed)];
+  return [
+    { ...undo('turn-on-lab', 17, ...turn), when: 'every night', sharesLab: true },
+    // A third of the faults, and the cluster.
+    { ...undo('turn-on-attached', Math.ceil(minutes / 3) + 2, ...turn, '--over', over), when: 'every night' },
+  ];
+}
+
+function drawnScenarios(seed: number, count: number): NightPart {
+  return {
+    name: 'drawn',
+    // Four clusters, and a minute and a half for each scenario.
+    minutes: Math.ceil(1.5 * (Math.min(count, 4) + count)),
+    argv: program('test/drawn/main.ts', '--seed', String(seed), '--count', String(count)),
+    when: 'every night',
+    onlyReports: /^\d+ of \d+ verdicts are usable/,
+  };
+}
 
 const DISTRIBUTIONS = SUBJECTS.map(({ name, program: real, needsProgram }): NightPart => {
   const path = real && programPath(real);
@@ -52,7 +86,7 @@ const onCluster = (name: string, minutes: number, ...files: readonly string[]): 
 
 const OWN_KERNEL = ['user-mode-linux', 'e2fsprogs'];
 
-export const PARTS: readonly NightPart[] = [
+const OTHERS: readonly NightPart[] = [
   { name: 'random', minutes: 4, argv: vitest('unit'), env: { HOLDFAST_TEST_SEED: 'new' } },
   { name: 'diagrams', minutes: 4, argv: vitest('diagrams') },
   { name: 'packaging', minutes: 10, argv: vitest('release') },
@@ -84,12 +118,11 @@ export const PARTS: readonly NightPart[] = [
     minutes,
     argv: vitest('clusters', 'test/bugs/bugs.test.ts', '-t', `^${name} `),
   })),
-  ...SCENARIOS,
-  ...UNDO,
   ...DISTRIBUTIONS,
   { name: 'releases', minutes: 18, argv: program('test/compatibility/main.ts') },
   { name: 'v1.4.5', minutes: 15, argv: vitest('legacy') },
-  { name: 'power', minutes: 3, argv: vitest('power'), packages: OWN_KERNEL },
+  // Every night, because only this part can step a clock and undo that.
+  { name: 'power', minutes: 3, argv: vitest('power'), packages: OWN_KERNEL, when: 'every night' },
   {
     name: 'vagrant',
     minutes: 20,
@@ -99,3 +132,15 @@ export const PARTS: readonly NightPart[] = [
   },
   { name: 'vagrant-verdict', minutes: 12, argv: program('test/vagrant/verdict.ts'), whyNot: whyNoBox },
 ];
+
+/** All parts. Those that share a lab come first, so that it is created once. */
+export function partsWith({
+  seed,
+  drawn,
+}: {
+  readonly seed: number;
+  readonly drawn: number;
+}): readonly NightPart[] {
+  const parts = [...SCENARIOS, ...undoInTurn(seed), ...UNDO_COLUMNS, drawnScenarios(seed, drawn), ...OTHERS];
+  return [...parts.filter(({ sharesLab }) => sharesLab), ...parts.filter(({ sharesLab }) => !sharesLab)];
+}

@@ -1,4 +1,4 @@
-// Runs scenarios of a group on a new lab, without retries.
+// Runs scenarios of a group on an idle lab or a new one, without retries.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';

@@ -6,7 +6,7 @@ import { unknownName } from '../../harness/util/suggest.ts';
 import { count } from '../../harness/util/text.ts';
 import { runProgram } from '../support/program.ts';
 import { examine, type Examined } from '../support/verdicts.ts';
-import { GROUPS, QUICK_TEN_TIMES } from './groups.ts';
+import { ALL_GROUPS } from './groups.ts';
 import { runGroup } from './run-group.ts';
 
 function summaryOf(examined: readonly Examined[]): string {
@@ -23,17 +23,17 @@ function summaryOf(examined: readonly Examined[]): string {
 }
 
 await runProgram(async (watching) => {
-  const [groups, name = ''] = [[...GROUPS, QUICK_TEN_TIMES], process.argv[2]];
-  const group = groups.find((one) => one.name === name);
+  const name = process.argv[2] ?? '';
+  const group = ALL_GROUPS.find((one) => one.name === name);
   if (!group)
     throw unknownName(
       'group',
       name,
-      groups.map((one) => one.name),
+      ALL_GROUPS.map((one) => one.name),
     );
   const { folder, failure, result } = await runGroup(group, watching);
   const journal = join(folder, 'journal.jsonl');
-  const examined = readRun(journal).scenarios.map((record) => examine(record));
+  const examined = readRun(journal).scenarios.map((record) => examine(record, group));
   const planned = group.scenarios.length * (group.repeat ?? 1);
   const problems = [
     ...examined.flatMap((one) => one.problems),

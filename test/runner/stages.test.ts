@@ -41,9 +41,29 @@ test('a failed part fails the run whatever its exit code, and its output is kept
   ]);
 });
 
-test('a part that cannot run says why, and is no pass by itself', async () => {
+test('a part that cannot run says why, and the run passes without it only if that was allowed', async () => {
   expect(await outcomeOf([IMPOSSIBLE])).toEqual([4, 'impossible cannot run: no k0s']);
-  expect((await outcomeOf([IMPOSSIBLE, GOOD]))[0]).toBe(0);
+  expect((await outcomeOf([IMPOSSIBLE, GOOD]))[0]).toBe(4);
+  expect((await outcomeOf([IMPOSSIBLE, GOOD], { maySkip: [IMPOSSIBLE] }))[0]).toBe(0);
+  expect((await outcomeOf([IMPOSSIBLE], { maySkip: [IMPOSSIBLE] }))[0]).toBe(4);
+});
+
+test('in a workflow, even an allowed skip is a warning, and is named in the summary', async () => {
+  const [summaryFile, lines] = [join(folder, 'summary.md'), [] as string[]];
+  const print = (line: string): void => void lines.push(line);
+  await outcomeOf([IMPOSSIBLE, GOOD], { maySkip: [IMPOSSIBLE], summaryFile, print });
+  expect(lines).toContain('::warning::impossible was skipped: no k0s');
+  expect(readFileSync(summaryFile, 'utf8')).toContain('1 passed, 0 failed, 1 skipped (impossible)');
+});
+
+test('a part that only reports does not fail the run by its figure, but does by an error', async () => {
+  const drawn = (script: string): Part => ({ ...shell('drawn', script), onlyReports: /usable$/ });
+  expect(await outcomeOf([drawn('echo 1 of 2 usable; exit 1')])).toEqual([
+    0,
+    'drawn reported: 1 of 2 usable',
+  ]);
+  expect(await outcomeOf([drawn('echo 1 of 2 usable; exit 2')])).toEqual([1, 'drawn failed: 1 of 2 usable']);
+  expect(await outcomeOf([drawn('echo started; exit 1')])).toEqual([1, 'drawn failed: started']);
 });
 
 test('a part that leaves a lab behind fails', async () => {

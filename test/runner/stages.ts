@@ -1,4 +1,5 @@
 // Runs parts of the tests in stages, and ends with their table.
+import { appendFileSync } from 'node:fs';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
 import { unknownName } from '../../harness/util/suggest.ts';
 import { formatDuration, markdownTable } from '../../harness/util/text.ts';
@@ -7,6 +8,12 @@ import { logOf, type Outcome, type Part, type PartOptions, runPart } from './par
 export interface StageOptions extends PartOptions {
   /** Leaves out the stages after one that has failed. */
   readonly stopsAtFailure: boolean;
+  /** Parts that may be unable to run. Any other that cannot run makes the exit code 4. */
+  readonly maySkip?: readonly Part[];
+  /** GitHub's summary of the job, which gets the table. Each skipped part then becomes a warning too. */
+  readonly summaryFile?: string | undefined;
+  /** Called before each stage, with the outcomes so far. What it creates does not count as left behind. */
+  readonly prepare?: (stage: readonly Part[], outcomes: readonly Outcome[]) => Promise<void>;
   /** @returns what a stage that began then had left behind */
   readonly cleanUp: (start: Date) => Promise<readonly string[]>;
 }
@@ -25,20 +32,34 @@ export async function runStages(
   stages: readonly (readonly Part[])[],
   options: StageOptions,
 ): Promise<number> {
-  const { signal, print, stopsAtFailure } = options;
+  const { signal, stopsAtFailure, maySkip = [] } = options;
+  const startedMs = performance.now();
   const outcomes: Outcome[] = [];
   const hasFailed = (): boolean => outcomes.some(({ state }) => state === 'failed');
   try {
     for (const stage of stages.filter((parts) => parts.length > 0)) {
       if (signal.aborted || (stopsAtFailure && hasFailed())) break;
+      await options.prepare?.(stage, outcomes);
+      signal.throwIfAborted();
       outcomes.push(...(await runStage(stage, options)));
     }
   } finally {
-    print(`\n${tableOf(stages.flat(), outcomes, options.folder)}`);
+    show(tableOf(stages.flat(), outcomes, options.folder, performance.now() - startedMs), outcomes, options);
   }
   signal.throwIfAborted();
   if (hasFailed()) return EXIT_CODES.fail;
-  return outcomes.some(({ state }) => state === 'passed') ? EXIT_CODES.pass : EXIT_CODES.environment;
+  const skipped = outcomes.filter(({ state }) => state === 'cannot run');
+  const isAllowed = skipped.every(({ name }) => maySkip.some((part) => part.name === name));
+  return isAllowed && skipped.length < outcomes.length ? EXIT_CODES.pass : EXIT_CODES.environment;
+}
+
+function show(table: string, outcomes: readonly Outcome[], { print, summaryFile }: StageOptions): void {
+  if (summaryFile !== undefined) {
+    appendFileSync(summaryFile, `${table}\n`);
+    for (const { name, detail } of outcomes.filter(({ state }) => state === 'cannot run'))
+      print(`::warning::${name} was skipped: ${detail.replaceAll('\n', ' ')}`);
+  }
+  print(`\n${table}`);
 }
 
 async function runStage(parts: readonly Part[], options: StageOptions): Promise<readonly Outcome[]> {
@@ -49,7 +70,12 @@ async function runStage(parts: readonly Part[], options: StageOptions): Promise<
   return outcomes.map((one) => ({ ...one, state: 'failed', detail: `left behind: ${left.join(', ')}` }));
 }
 
-function tableOf(parts: readonly Part[], outcomes: readonly Outcome[], folder: string | undefined): string {
+function tableOf(
+  parts: readonly Part[],
+  outcomes: readonly Outcome[],
+  folder: string | undefined,
+  totalMs: number,
+): string {
   const rows = parts.map(({ name }) => {
     const {
       state = 'not started',
@@ -65,11 +91,19 @@ function tableOf(parts: readonly Part[], outcomes: readonly Outcome[], folder: s
   });
   const namesThat = (state: Outcome['state']): readonly string[] =>
     outcomes.flatMap((one) => (one.state === state ? one.name : []));
-  const [passed, failed] = [namesThat('passed'), namesThat('failed')];
+  const [passed, reported, failed] = [namesThat('passed'), namesThat('reported'), namesThat('failed')];
+  const ran = [...passed, ...reported, ...failed];
+  const skipped = parts.flatMap(({ name }) => (ran.includes(name) ? [] : name));
+  const totals = [
+    `${passed.length} passed`,
+    ...(reported.length > 0 ? [`${reported.length} reported`] : []),
+    `${failed.length} failed`,
+    `${skipped.length} skipped${skipped.length > 0 ? ` (${skipped.join(', ')})` : ''}`,
+  ];
   return [
     markdownTable(['part', 'result', 'time', 'details'], rows),
     '',
-    ...failed.map((name) => `output of ${name}: ${logOf(name, folder)}`),
-    `parts: ${passed.length} passed, ${failed.length} failed, ${parts.length - passed.length - failed.length} skipped`,
+    ...[...reported, ...failed].map((name) => `output of ${name}: ${logOf(name, folder)}`),
+    `parts: ${totals.join(', ')}; ${formatDuration(totalMs)} in all`,
   ].join('\n');
 }

@@ -60,7 +60,7 @@ async function endChild({ process: child, ended }: Injecting): Promise<void> {
 async function follow(child: Injecting, options: CellOptions): Promise<Cell> {
   const { column, place, before, signal } = options;
   const seen = await untilSeen(child, signal);
-  if (!seen) return withoutFault(child);
+  if (!seen) return withoutFault(child, options);
   const dueNs = await endHarness(child, seen, options);
   const problems = [...effectProblems(seen)];
   try {
@@ -95,12 +95,15 @@ function unreachableRecordProblems(child: Injecting): readonly string[] {
   ];
 }
 
-async function withoutFault(child: Injecting): Promise<Cell> {
+async function withoutFault(child: Injecting, { subject: { needs }, place }: CellOptions): Promise<Cell> {
   const code = await child.ended;
   const stderr = child.stderr().trim();
   // A host that does not answer gives the same exit code.
   const [refusal] = /\S+ cannot be injected here: .*/.exec(stderr) ?? [];
-  if (code === EXIT_CODES.environment && refusal) return { state: 'unavailable', problems: [refusal] };
+  const isExpected =
+    needs === 'kernel' || (needs === 'lab' && !place.reached.lab.descriptor.topology.cluster.isLab);
+  if (code === EXIT_CODES.environment && refusal && isExpected)
+    return { state: 'unavailable', problems: [refusal] };
   return { state: 'dirty', problems: [`no fault was injected; exit code ${String(code)}: ${stderr}`] };
 }
 

@@ -1,8 +1,9 @@
 // The parts undo/… of the night; by itself:
-// npx tsx test/undo/main.ts [--only fault[,fault]] [--column name[,name]] [--run id | --labs n] [--over docker|ssh|pods] [--json]
+// npx tsx test/undo/main.ts [--only fault[,fault]] [--column name[,name] | --turn seed] [--run id | --labs n] [--over docker|ssh|pods] [--json]
 // Tests that every fault is undone however the harness ends: faults × {normal, exception in the body, SIGINT, SIGTERM, SIGKILL,
 // SIGKILL + reboot of the host}, on a real lab. With --over ssh and --over pods it uses a cluster that holdfast did not build, and also
-// tests a lost network; --way management reaches the hosts over a separate network instead of the cluster's own. Prints a Markdown table;
+// tests a lost network; --way management reaches the hosts over a separate network instead of the cluster's own. With --turn, each fault
+// gets only the ending that turns.ts gives it for that seed, and is left out if that is over another transport. Prints a Markdown table;
 // with --json the result, and the table on stderr. Exit code 1 when a cell is not clean or a fault has no row.
 import { parseArgs } from 'node:util';
 import { FAULTS } from '../../harness/faults/index.ts';
@@ -16,19 +17,21 @@ import { Progress } from '../../harness/util/terminal-progress.ts';
 import { formatDuration } from '../../harness/util/text.ts';
 import { SSH_WAYS, type SshWay } from '../hosts/ssh-lab.ts';
 import { keptFolder } from '../support/kept-folder.ts';
+import { wholeNumber } from '../support/whole-number.ts';
 import { type Cell, tryCell } from './cell.ts';
 import { type Column, columnNamed, columnsOver, TRANSPORTS, type Transport } from './columns.ts';
 import { atPlaces, type Place } from './place.ts';
 import { type LabState, steadyState } from './state.ts';
 import { type Subject, SUBJECTS } from './subjects.ts';
 import { nameOf, renderTable, type Row } from './table.ts';
+import { turnOf } from './turns.ts';
 
 const STEADY_TIMEOUT_MS = 150_000;
 
 interface Request {
   /** Names of faults. */
   readonly faults: readonly string[];
-  readonly subjects: readonly Subject[];
+  readonly rows: readonly Omit<Row, 'cells'>[];
   readonly columns: readonly Column[];
   /** Run id of the lab. */
   readonly run: string | undefined;
@@ -54,6 +57,7 @@ function requestFrom(argv: readonly string[]): Request {
     options: {
       only: { type: 'string' },
       column: { type: 'string' },
+      turn: { type: 'string' },
       run: { type: 'string' },
       labs: { type: 'string', default: '1' },
       over: { type: 'string', default: TRANSPORTS[0] },
@@ -66,28 +70,49 @@ function requestFrom(argv: readonly string[]): Request {
   for (const name of faults) {
     if (!known.includes(name)) throw unknownName('fault', name, known);
   }
-  const labs = Number(values.labs);
-  if (!Number.isSafeInteger(labs) || labs < 1) {
-    throw new UsageError(`--labs must be a whole number of at least 1, not "${values.labs}"`);
-  }
+  const labs = wholeNumber('--labs', values.labs, 1);
   if (labs > 1 && values.run !== undefined)
     throw new UsageError('--run selects one lab and cannot be combined with --labs');
   const over = oneOf(TRANSPORTS, 'transport', values.over);
   if (over !== 'docker' && values.run !== undefined) {
     throw new UsageError(`--over ${over} creates its own cluster and cannot be combined with --run`);
   }
-  const columns = columnsOver(over);
+  // In the order of --only, so that the most important ones come first when time is short.
+  const subjects = faults.flatMap((name) => SUBJECTS.filter(({ fault }) => fault === name));
+  const rows = rowsOf(subjects, over, values);
   return {
     faults,
     labs,
     over,
     way: oneOf(SSH_WAYS, 'way of SSH', values.way),
-    // In the order of --only, so that the most important ones come first when time is short.
-    subjects: faults.flatMap((name) => SUBJECTS.filter(({ fault }) => fault === name)),
-    columns: values.column?.split(',').map((typed) => requireColumn(typed, columns)) ?? columns,
+    rows,
+    columns: columnsOver(over).filter((column) => rows.some(({ columns }) => columns.includes(column))),
     run: values.run,
     json: values.json,
   };
+}
+
+function rowsOf(
+  subjects: readonly Subject[],
+  over: Transport,
+  { column, turn }: { readonly column?: string; readonly turn?: string },
+): Request['rows'] {
+  if (turn === undefined) {
+    const all = columnsOver(over);
+    const columns = column?.split(',').map((typed) => requireColumn(typed, all)) ?? all;
+    return subjects.map((subject) => ({ subject, columns }));
+  }
+  if (column !== undefined)
+    throw new UsageError('--turn chooses the endings and cannot be combined with --column');
+  const seed = wholeNumber('--turn', turn);
+  const rows = subjects.flatMap((subject) => {
+    const its = turnOf(subject, seed);
+    return its.over === over ? [{ subject, columns: [its.column] }] : [];
+  });
+  if (rows.length > 0) return rows;
+  throw new UsageError(
+    `--turn ${turn}: none of these faults has its turn over ${over}; change --over or --only`,
+  );
 }
 
 function requireColumn(typed: string, columns: readonly Column[]): Column {
@@ -102,18 +127,18 @@ interface OpenRow extends Row {
 
 /** Each lab takes the next open row. An interruption keeps the finished cells. */
 async function fill(
-  { subjects, columns }: Request,
+  { rows: wanted }: Request,
   rows: Row[],
   places: readonly Place[],
   progress: Progress,
   signal: AbortSignal,
 ): Promise<void> {
-  const left = subjects.map((subject): OpenRow => ({ subject, cells: {} }));
+  const left = wanted.map((row): OpenRow => ({ ...row, cells: {} }));
   rows.push(...left);
   await Promise.all(
     places.map(async (place) => {
       for (let row = left.shift(); row; row = left.shift()) {
-        for (const column of columns) await fillCell(row, column, place, progress, signal);
+        for (const column of row.columns) await fillCell(row, column, place, progress, signal);
       }
     }),
   );
@@ -177,8 +202,10 @@ function print({ columns, rows, withoutRow, ...rest }: Result, json: boolean): v
   if (json) process.stdout.write(`${JSON.stringify({ ...rest, columns, rows, withoutRow }, null, 2)}\n`);
 }
 
-function isClean({ columns, rows, withoutRow }: Result): boolean {
-  const states = rows.flatMap(({ cells }) => columns.map((column) => cells[column]?.state ?? 'not tried'));
+function isClean({ rows, withoutRow }: Result): boolean {
+  const states = rows.flatMap(({ columns, cells }) =>
+    columns.map((column) => cells[column]?.state ?? 'not tried'),
+  );
   return withoutRow.length === 0 && states.every((state) => state === 'clean' || state === 'unavailable');
 }
 

@@ -93,7 +93,7 @@ async function attachNew(
   }
 }
 
-/** Same setting and reason as in test/undo/topology.yaml. */
+/** As on labs. Otherwise clients may stay with a former holder for good, and the test would blame the fault for that. */
 async function repeatGratuitousArp(lab: Testbed): Promise<void> {
   const script = `sed -i 's/^ *advert_int .*/&\\n    garp_master_refresh 5/' /etc/keepalived/keepalived.conf
 systemctl reload keepalived`;

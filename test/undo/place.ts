@@ -1,5 +1,4 @@
 // The labs for the tests: an idle one, which is kept, or new ones, which are removed at the end.
-import { fileURLToPath } from 'node:url';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
@@ -17,7 +16,7 @@ import type { SshWay } from '../hosts/ssh-lab.ts';
 import type { Network } from './network-loss.ts';
 import { onAttachedCluster } from './place-over-ssh.ts';
 
-const TOPOLOGY = fileURLToPath(new URL('./topology.yaml', import.meta.url));
+const TOPOLOGY = 'reference';
 
 /** How the harness reaches the hosts, and the options that it needs. */
 export interface Reached {
@@ -99,7 +98,12 @@ async function onIdleLab<T>(
         hint: 'remove it with holdfast down; the next run then creates a new cluster',
       }),
     );
-  return work({ lab, reached: directly(lab), renew });
+  await onMaster2(lab, 'cordon');
+  try {
+    return await work({ lab, reached: directly(lab), renew });
+  } finally {
+    await onMaster2(lab, 'uncordon');
+  }
 }
 
 async function onNewLab<T>(
@@ -112,7 +116,7 @@ async function onNewLab<T>(
     const request = { topology: TOPOLOGY, profile: DEFAULT_PROFILE.name, force: true };
     const created = await create(request, { phase, signal: options.signal });
     const lab = await provider.attach(created.lab);
-    await cordonMaster2(lab);
+    await onMaster2(lab, 'cordon');
     return lab;
   };
   let lab = await make();
@@ -134,10 +138,10 @@ async function onNewLab<T>(
   }
 }
 
-/** By its administrator, so faults must leave it cordoned. */
-async function cordonMaster2(lab: Testbed): Promise<void> {
+/** While the tests run, master2 is cordoned as if by its administrator, so faults must leave it cordoned. */
+async function onMaster2(lab: Testbed, command: 'cordon' | 'uncordon'): Promise<void> {
   const [, master2] = hostsWithRole(lab.descriptor.topology, 'master').map(({ name }) => name);
-  const argv = ['kubectl', '--kubeconfig', '/etc/kubernetes/admin.conf', 'cordon', master2 ?? ''];
+  const argv = ['kubectl', '--kubeconfig', '/etc/kubernetes/admin.conf', command, master2 ?? ''];
   await lab.host(master2 ?? '').run(argv, { timeoutMs: 20_000 });
 }
 

@@ -10,6 +10,11 @@ export interface Subject {
   readonly params: FaultParams;
   /** When the hosts undo the fault by themselves; long enough for the fault and its evidence. Default: 12000. */
   readonly limitMs?: number;
+  /**
+   * Where the fault may be unavailable: on the attached test cluster if it needs a lab, and everywhere if it needs something of the
+   * kernel. Anywhere else, that fails the test.
+   */
+  readonly needs?: 'lab' | 'kernel';
 }
 
 /** kubelet can take 20 s to stop a static pod, and a slow disk also delays the evidence. */
@@ -35,11 +40,12 @@ export const SUBJECTS: readonly Subject[] = [
   { fault: 'memory-pressure', target: 'node2', params: { kills: 'hog' }, limitMs: SLOW_LIMIT_MS },
   { fault: 'disk-full', target: 'node2', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'disk-slow', target: 'etcd-leader', params: {}, limitMs: SLOW_LIMIT_MS },
-  { fault: 'etcd-data-lost', target: 'etcd-follower', params: {}, limitMs: SLOW_LIMIT_MS },
+  { fault: 'etcd-data-lost', target: 'etcd-follower', params: {}, limitMs: SLOW_LIMIT_MS, needs: 'lab' },
   { fault: 'etcd-full', target: 'etcd-leader', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'etcd-defragment', target: 'etcd-leader', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'expired-certs', target: 'master2', params: {}, limitMs: SLOW_LIMIT_MS },
-  { fault: 'clock-step', target: 'master2', params: { seconds: 60 } },
+  // Containers have no clocks of their own. test/power undoes this fault on a kernel of its own.
+  { fault: 'clock-step', target: 'master2', params: { seconds: 60 }, needs: 'kernel' },
   { fault: 'isolate-host', target: 'vip-holder', params: {} },
   { fault: 'partition', target: 'masters', params: { shape: 'minority' } },
   { fault: 'cut-link', target: 'masters', params: { to: 'etcd', ports: '2379' } },
@@ -48,9 +54,9 @@ export const SUBJECTS: readonly Subject[] = [
   { fault: 'packet-loss', target: 'master2', params: { percent: 30 }, limitMs: SLOW_LIMIT_MS },
   { fault: 'large-packets-lost', target: 'vip-holder', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'bandwidth', target: 'vip-holder', params: {}, limitMs: SLOW_LIMIT_MS },
-  { fault: 'delay', target: 'vip-holder', params: {} },
+  { fault: 'delay', target: 'vip-holder', params: {}, needs: 'kernel' },
   { fault: 'interface-down', target: 'master2', params: {} },
-  // New labs have master2 cordoned.
+  // On labs, the test has cordoned master2.
   { fault: 'drain', target: 'master2', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'drain', target: 'master3', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'webhook-silent', target: 'standby', params: {}, limitMs: SLOW_LIMIT_MS },

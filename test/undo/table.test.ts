@@ -16,19 +16,20 @@ describe('the undo table', () => {
       [
         {
           subject,
+          columns: ['normal', 'SIGKILL'],
           cells: {
             normal: { state: 'clean', problems: [], sameAfterMs: 3_210 },
             SIGKILL: { state: 'dirty', problems: ['m2 units:\n -a | b'] },
           },
         },
-        { subject: { fault: 'power-off', target: 'node1', params: {} }, cells: {} },
+        { subject: { fault: 'power-off', target: 'node1', params: {} }, columns: ['normal'], cells: {} },
       ],
     );
     expect(text.split('\n')).toEqual([
       '| fault | target | normal | SIGKILL |',
       '| --- | --- | --- | --- |',
       '| kill-process process=kubelet stays=true | master2 | clean, 3.21 s | **dirty** |',
-      '| power-off | node1 | not tried | not tried |',
+      '| power-off | node1 | not tried |  |',
       '',
       expect.stringMatching(/^Clean: /),
       '',

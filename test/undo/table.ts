@@ -6,6 +6,8 @@ import type { Subject } from './subjects.ts';
 
 export interface Row {
   readonly subject: Subject;
+  /** The endings that were to be tried. */
+  readonly columns: readonly Column[];
   readonly cells: Readonly<Partial<Record<Column, Cell>>>;
 }
 
@@ -14,10 +16,10 @@ export function renderTable(columns: readonly Column[], rows: readonly Row[]): s
   const lines = [
     header,
     header.map(() => '---'),
-    ...rows.map(({ subject, cells }) => [
+    ...rows.map(({ subject, columns: wanted, cells }) => [
       nameOf(subject),
       subject.target,
-      ...columns.map((column) => cellText(cells[column])),
+      ...columns.map((column) => (wanted.includes(column) ? cellText(cells[column]) : '')),
     ]),
   ];
   const table = lines.map((line) => `| ${line.map(escaped).join(' | ')} |`).join('\n');

@@ -1,0 +1,33 @@
+// The clusters that scenarios are drawn for, each with the causes that are true of its design (docs/findings.md).
+
+export interface Design {
+  readonly name: string;
+  /** Of a lab: a name, or a file. Absent: the test cluster behind HAProxy, which holdfast attaches to. */
+  readonly topology?: string;
+  /** A failure with any other cause gives advice that does not fit this cluster. */
+  readonly causes: readonly string[];
+}
+
+/** The timers of Kubernetes itself. */
+const KUBERNETES = ['pods-of-a-dead-node', 'leader-lease-not-expired', 'restart-back-off'];
+/** The VIP leads to one apiserver, which keepalived checks with a timeout. */
+const KEEPALIVED = ['hanging-health-check', 'missed-changes'];
+
+const stacked = (name: string): Design => ({
+  name,
+  topology: `${import.meta.dirname}/${name}.yaml`,
+  // Each apiserver uses all members.
+  causes: [...KUBERNETES, ...KEEPALIVED, 'member-returns-without-leader'],
+});
+
+export const DESIGNS: readonly Design[] = [
+  // Its etcd has two members.
+  { name: 'reference', topology: 'reference', causes: [...KUBERNETES, ...KEEPALIVED, 'etcd-without-quorum'] },
+  stacked('stacked-three'),
+  stacked('stacked-five'),
+  {
+    name: 'behind-haproxy',
+    // HAProxy requests /readyz, and each apiserver uses only the member on its own host.
+    causes: [...KUBERNETES, 'ready-without-etcd', 'own-apiserver-without-etcd'],
+  },
+];

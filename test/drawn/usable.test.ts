@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { recorded } from '../../fixtures/runs/recorded/read.ts';
+import type { ScenarioResult } from '../../harness/judge/result.ts';
+import { scenarioResult } from '../../harness/judge/results/judge.ts';
+import { storedRecord } from '../journals/stored.ts';
+import { outcomeOf, predictionOf, whyUnusable } from './usable.ts';
+
+const PASSED = scenarioResult(storedRecord('power-off-vip-holder'));
+
+test('a clean pass that judged the API is usable', () => {
+  expect(whyUnusable(PASSED, [])).toEqual([]);
+  expect(predictionOf(PASSED)).toMatch(/^API (may|must) fail for \d\.\d s, writes /);
+  expect(outcomeOf(PASSED)).toEqual([
+    expect.stringMatching(/^API down for \d\.\d–\d\.\d s, /),
+    'pass, clean',
+  ]);
+});
+
+test.each<[Partial<ScenarioResult>, string]>([
+  [{ cleanliness: 'dirty' }, 'the cluster is dirty'],
+  [{ cleanliness: 'unknown' }, 'the cluster is unknown'],
+  [{ notJudged: [{ what: 'API writes', why: 'the design promises nothing' }] }, 'not judged: API writes'],
+  [{ promises: [] }, 'no promise about the API was judged during the fault'],
+  [{ verdict: 'invalid' }, 'invalid'],
+  [{ verdict: 'inconclusive' }, 'inconclusive'],
+  [{ verdict: 'fail' }, 'a failure without a cause'],
+  [{ unavailable: 'no netem' }, 'unavailable, although the preview allowed it'],
+])('a verdict with %o is not usable', (change, reason) => {
+  expect(whyUnusable({ ...PASSED, ...change }, [])).toEqual([reason]);
+});
+
+test('a failure is usable only if all its causes are true of the design', () => {
+  const causes = ['lost-own-etcd-member', 'own-apiserver-without-etcd', 'connections-from-the-vip'];
+  const results = recorded('v1.34.3-stacked-etcd').scenarios.map((record) => scenarioResult(record));
+  expect(results.map((result) => whyUnusable(result, causes))).toEqual([[]]);
+  expect(results.map((result) => whyUnusable(result, causes.slice(1)))).toEqual([
+    ['the cause lost-own-etcd-member is not listed for this design'],
+  ]);
+});

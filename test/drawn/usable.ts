@@ -1,0 +1,72 @@
+// Whether an engineer could use a verdict, and what it was based on.
+import type { ScenarioResult } from '../../harness/judge/result.ts';
+import { readableBounds, readableTime, shortened } from '../../harness/util/text.ts';
+
+const OF_THE_API = ['API', 'API reads', 'API writes'];
+const SHOWN = { api: 'API', 'api-write': 'writes', service: 'service' } as const;
+const EXPLANATION_CHARACTERS = 300;
+
+/**
+ * Usable: clean, and either a pass that judged the API, or a failure whose causes are all true of the design.
+ * @returns empty if it is usable
+ */
+export function whyUnusable(result: ScenarioResult, trueCauses: readonly string[]): readonly string[] {
+  const unclean = result.cleanliness === 'clean' ? [] : [`the cluster is ${result.cleanliness}`];
+  return [...problemsOfVerdict(result, trueCauses), ...unclean];
+}
+
+function problemsOfVerdict(result: ScenarioResult, trueCauses: readonly string[]): readonly string[] {
+  const { verdict, causes = [], notJudged = [], unavailable } = result;
+  if (unavailable !== undefined) return ['unavailable, although the preview allowed it'];
+  if (verdict === 'pass') {
+    const open = notJudged.flatMap(({ what }) => (OF_THE_API.includes(what) ? what : []));
+    if (open.length > 0) return [`not judged: ${open.join(', ')}`];
+    return hasJudgedApi(result) ? [] : ['no promise about the API was judged during the fault'];
+  }
+  if (verdict !== 'fail') return [verdict];
+  if (causes.length === 0) return ['a failure without a cause'];
+  return causes.flatMap(({ name }) =>
+    trueCauses.includes(name) ? [] : `the cause ${name} is not listed for this design`,
+  );
+}
+
+function hasJudgedApi(result: ScenarioResult): boolean {
+  const probes = probesOf(result, 'api');
+  return (result.promises ?? []).some(
+    ({ probe, phase, verdict }) => probes.includes(probe) && phase === 'fault' && verdict === 'pass',
+  );
+}
+
+function probesOf({ probes }: ScenarioResult, wanted: string): readonly string[] {
+  return probes.flatMap(({ name, capability, cached }) => (capability === wanted && !cached ? name : []));
+}
+
+/** "API may fail for 3.9 s, writes must fail, service must not fail" */
+export function predictionOf({ expectations = [] }: ScenarioResult): string {
+  const predicted = Object.entries(SHOWN).flatMap(([capability, label]) => {
+    const { expected, withinMs } = expectations.find((one) => one.capability === capability) ?? {};
+    const limit = withinMs === undefined ? '' : ` for ${readableTime(withinMs)}`;
+    return expected ? `${label} ${expected.replaceAll('-', ' ')}${limit}` : [];
+  });
+  return predicted.join(', ') || 'nothing';
+}
+
+/** The longest outages, the verdict, and the first check that did not pass. */
+export function outcomeOf(result: ScenarioResult): readonly string[] {
+  const { verdict, cleanliness, causes = [], checks, outages, unavailable } = result;
+  const measured = Object.entries(SHOWN).flatMap(([capability, label]) => {
+    const probes = probesOf(result, capability);
+    const [longest] = outages
+      .filter(({ probe }) => probes.includes(probe))
+      .toSorted((one, other) => other.lowerMs - one.lowerMs);
+    if (longest) return `${label} down for ${readableBounds(longest.lowerMs, longest.upperMs)}`;
+    return `${label} ${probes.length > 0 ? 'up' : 'not measured'}`;
+  });
+  const broken = checks.find((one) => one.verdict === verdict && verdict !== 'pass');
+  const reason = unavailable ?? (broken && `${broken.name}: ${broken.explanation}`);
+  return [
+    measured.join(', '),
+    [verdict, cleanliness, ...causes.map(({ name }) => name)].join(', '),
+    ...(reason === undefined ? [] : [shortened(reason, EXPLANATION_CHARACTERS)]),
+  ];
+}
