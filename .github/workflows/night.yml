@@ -76,7 +76,7 @@ jobs:
           ./k0s version
           echo "HOLDFAST_TEST_KUBE_VIP=$PWD/kube-vip" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_K0S=$PWD/k0s" >> "$GITHUB_ENV"
-      # The runner has no Vagrant box. Any other part that cannot run fails the job.
+      # The Vagrant parts build their box on Debian, and the runner has Ubuntu. Any other part that cannot run fails the job.
       - run: >-
           sudo --preserve-env env "PATH=$PATH" npm run test:night -- ${{ inputs.all && '--all' || '' }}
           --seed ${{ needs.seed.outputs.seed }} --shard ${{ matrix.shard }}/${{ strategy.job-total }}

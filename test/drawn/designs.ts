@@ -20,14 +20,28 @@ const stacked = (name: string): Design => ({
   causes: [...KUBERNETES, ...KEEPALIVED, 'member-returns-without-leader'],
 });
 
+/** A cluster takes as long to build as two or three scenarios take to run. */
+export const SCENARIOS_PER_CLUSTER = 5;
+
+/** A night has the first two or the last two, of which one is quick to build. */
 export const DESIGNS: readonly Design[] = [
   // Its etcd has two members.
   { name: 'reference', topology: 'reference', causes: [...KUBERNETES, ...KEEPALIVED, 'etcd-without-quorum'] },
-  stacked('stacked-three'),
   stacked('stacked-five'),
+  stacked('stacked-three'),
   {
     name: 'behind-haproxy',
     // HAProxy requests /readyz, and each apiserver uses only the member on its own host.
     causes: [...KUBERNETES, 'ready-without-etcd', 'own-apiserver-without-etcd'],
   },
 ];
+
+/**
+ * The designs take turns: twenty scenarios have all of them, and so have two nights of ten.
+ * @returns the numbers of the scenarios that run on this design, from 1 to `count`
+ */
+export function scenariosOn(design: Design, seed: number, count: number): readonly number[] {
+  const designOf = (index: number): Design | undefined =>
+    DESIGNS[(2 * seed + Math.floor(index / SCENARIOS_PER_CLUSTER)) % DESIGNS.length];
+  return Array.from({ length: count }).flatMap((_, index) => (designOf(index) === design ? index + 1 : []));
+}

@@ -7,7 +7,7 @@ import { nodeGraceMs } from '../../harness/model/facts.ts';
 import { loadScenario } from '../../harness/scenario/files.ts';
 import { seededRandom } from '../../harness/util/random.ts';
 import { topologyOf } from './cluster.ts';
-import { type Design, DESIGNS } from './designs.ts';
+import { type Design, DESIGNS, scenariosOn } from './designs.ts';
 import { type Drawn, drawScenario } from './draw.ts';
 import { writeScenario } from './scenario-file.ts';
 
@@ -42,6 +42,17 @@ describe.each(DESIGNS)('scenarios for $name', (design) => {
     expect(await drawMany(design, 5)).toEqual(await drawMany(design, 5));
     expect(await drawMany(design, 5)).not.toEqual(await drawMany(design, 5, 2));
   });
+});
+
+test('twenty scenarios have every design equally often, and so have two nights of ten', () => {
+  const sharesOf = (seed: number, count: number): readonly number[] =>
+    DESIGNS.map((design) => scenariosOn(design, seed, count).length);
+  expect(sharesOf(7, 20)).toEqual([5, 5, 5, 5]);
+  expect([sharesOf(7, 10), sharesOf(8, 10)]).toEqual([
+    [0, 0, 5, 5],
+    [5, 5, 0, 0],
+  ]);
+  expect(DESIGNS.flatMap((design) => scenariosOn(design, 8, 7))).toEqual([1, 2, 3, 4, 5, 6, 7]);
 });
 
 test('a process is only drawn for hosts on which it runs', async () => {

@@ -43,7 +43,7 @@ const HOSTS_OF: Readonly<Record<string, HostRole>> = {
   'kube-scheduler': 'master',
 };
 
-export function pick<T>(items: readonly T[], random: Random): T {
+function pick<T>(items: readonly T[], random: Random): T {
   const item = items[Math.floor(random() * items.length)];
   if (item === undefined) throw new Error('nothing to draw from');
   return item;

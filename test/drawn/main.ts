@@ -12,8 +12,8 @@ import { keptFolder } from '../support/kept-folder.ts';
 import { runProgram } from '../support/program.ts';
 import { wholeNumber } from '../support/whole-number.ts';
 import { RunningCluster, topologyOf, UnhealthyError } from './cluster.ts';
-import { type Design, DESIGNS } from './designs.ts';
-import { drawScenario, pick } from './draw.ts';
+import { type Design, DESIGNS, scenariosOn } from './designs.ts';
+import { drawScenario } from './draw.ts';
 import { describeDrawn, writeScenario } from './scenario-file.ts';
 import { outcomeOf, predictionOf, whyUnusable } from './usable.ts';
 
@@ -29,11 +29,6 @@ interface Request {
   readonly signal: AbortSignal;
 }
 
-/** Each scenario has random numbers of its own, so a larger count only adds scenarios. */
-function randomFor(seed: number, what: string, number: number): () => number {
-  return seededRandom(seedFor(seed, `${what} ${number}`));
-}
-
 /** @returns whether its verdict is usable. @throws UnhealthyError before anything is injected */
 async function tryScenario(
   number: number,
@@ -44,7 +39,8 @@ async function tryScenario(
   const startedMs = performance.now();
   const name = `${number}-${design.name}`;
   const folder = join(kept, name);
-  const [topology, random] = [topologyOf(design), randomFor(seed, 'scenario', number)];
+  // Each scenario has random numbers of its own, so a larger count only adds scenarios.
+  const [topology, random] = [topologyOf(design), seededRandom(seedFor(seed, `scenario ${number}`))];
   mkdirSync(folder, { recursive: true });
   for (let draws = 0; draws < DRAWS; draws += 1) {
     const drawn = await drawScenario(topology, random);
@@ -108,13 +104,12 @@ await runProgram(async ({ signal }) => {
     options: { seed: { type: 'string', default: '1' }, count: { type: 'string', default: '20' } },
   });
   const [seed, count] = [wholeNumber('--seed', values.seed), wholeNumber('--count', values.count, 1)];
-  const numbers = Array.from({ length: count }, (_, index) => index + 1);
   const [kept, temporary] = [keptFolder(`drawn/${seed}`), mkdtempSync(join(tmpdir(), 'holdfast-drawn-'))];
   let usable = 0;
   try {
     await withEngine(async () => {
       for (const design of DESIGNS) {
-        const own = numbers.filter((number) => pick(DESIGNS, randomFor(seed, 'design', number)) === design);
+        const own = scenariosOn(design, seed, count);
         if (own.length > 0) usable += await tryDesign(design, own, { seed, kept, temporary, signal });
       }
     });
