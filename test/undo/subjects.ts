@@ -35,7 +35,7 @@ export const SUBJECTS: readonly Subject[] = [
   { fault: 'power-off', target: 'master2', params: {} },
   // An orderly shutdown takes up to a minute on a busy machine.
   { fault: 'reboot', target: 'node2', params: { how: 'orderly' }, limitMs: 90_000 },
-  { fault: 'freeze', target: 'vip-holder', params: {} },
+  { fault: 'freeze', target: 'vip-holder', params: {}, needs: 'lab' },
   { fault: 'cpu-hog', target: 'master2', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'memory-pressure', target: 'node2', params: { kills: 'hog' }, limitMs: SLOW_LIMIT_MS },
   { fault: 'disk-full', target: 'node2', params: {}, limitMs: SLOW_LIMIT_MS },
@@ -55,7 +55,8 @@ export const SUBJECTS: readonly Subject[] = [
   { fault: 'large-packets-lost', target: 'vip-holder', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'bandwidth', target: 'vip-holder', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'delay', target: 'vip-holder', params: {}, needs: 'kernel' },
-  { fault: 'interface-down', target: 'master2', params: {} },
+  // On the attached cluster, SSH uses that interface.
+  { fault: 'interface-down', target: 'master2', params: {}, needs: 'lab' },
   // On labs, the test has cordoned master2.
   { fault: 'drain', target: 'master2', params: {}, limitMs: SLOW_LIMIT_MS },
   { fault: 'drain', target: 'master3', params: {}, limitMs: SLOW_LIMIT_MS },
