@@ -6,7 +6,7 @@ import { loadTopology } from '../../harness/config/read-topology.ts';
 import { stateDirectory } from '../../harness/hosts/state-directory.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
-import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
+import type { ScenarioResult } from '../../harness/judge/result.ts';
 import type { Description } from '../../harness/model/description.ts';
 import { describePlan } from '../../harness/model/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
@@ -20,6 +20,7 @@ import { FOREIGN_TOPOLOGY, makeForeignCluster } from '../clusters/foreign-cluste
 import { type Ended, endOf, startHoldfast } from '../clusters/holdfast-command.ts';
 import { keepLab, type KeptLab } from '../support/kept-lab.ts';
 import type { Design } from './designs.ts';
+import { resultIn } from './usable.ts';
 
 const HEALTHY_WITHIN_MS = 120_000;
 /** A careful user allows faults on several hosts, but not the loss of the quorum. */
@@ -93,8 +94,8 @@ export class RunningCluster {
     });
   }
 
-  /** @param reports gets the folder of the run. @returns undefined if the scenario did not start */
-  async run(file: string, reports: string): Promise<ScenarioResult | undefined> {
+  /** @param reports gets the folder of the run. @returns the result, or why there is none */
+  async run(file: string, reports: string): Promise<ScenarioResult | string> {
     const { stdout, stderr } = await this.#holdfast(
       'run',
       file,
@@ -106,7 +107,7 @@ export class RunningCluster {
       '--json',
     );
     writeFileSync(join(reports, 'terminal.log'), stderr);
-    return stdout === '' ? undefined : runResultSchema.parse(JSON.parse(stdout)).scenarios[0];
+    return resultIn(stdout);
   }
 
   remove(): Promise<void> {

@@ -23,7 +23,6 @@ const stacked = (name: string): Design => ({
 /** A cluster takes as long to build as two or three scenarios take to run. */
 export const SCENARIOS_PER_CLUSTER = 5;
 
-/** A night has the first two or the last two, of which one is quick to build. */
 export const DESIGNS: readonly Design[] = [
   // Its etcd has two members.
   { name: 'reference', topology: 'reference', causes: [...KUBERNETES, ...KEEPALIVED, 'etcd-without-quorum'] },
@@ -37,11 +36,11 @@ export const DESIGNS: readonly Design[] = [
 ];
 
 /**
- * The designs take turns: twenty scenarios have all of them, and so have two nights of ten.
+ * The designs take turns: twenty scenarios have all of them, and so have four nights of five.
  * @returns the numbers of the scenarios that run on this design, from 1 to `count`
  */
 export function scenariosOn(design: Design, seed: number, count: number): readonly number[] {
   const designOf = (index: number): Design | undefined =>
-    DESIGNS[(2 * seed + Math.floor(index / SCENARIOS_PER_CLUSTER)) % DESIGNS.length];
+    DESIGNS[(seed + Math.floor(index / SCENARIOS_PER_CLUSTER)) % DESIGNS.length];
   return Array.from({ length: count }).flatMap((_, index) => (designOf(index) === design ? index + 1 : []));
 }

@@ -44,14 +44,11 @@ describe.each(DESIGNS)('scenarios for $name', (design) => {
   });
 });
 
-test('twenty scenarios have every design equally often, and so have two nights of ten', () => {
+test('twenty scenarios have every design equally often, and so have four nights of five', () => {
   const sharesOf = (seed: number, count: number): readonly number[] =>
     DESIGNS.map((design) => scenariosOn(design, seed, count).length);
   expect(sharesOf(7, 20)).toEqual([5, 5, 5, 5]);
-  expect([sharesOf(7, 10), sharesOf(8, 10)]).toEqual([
-    [0, 0, 5, 5],
-    [5, 5, 0, 0],
-  ]);
+  expect([4, 5, 6, 7].map((seed) => sharesOf(seed, 5).indexOf(5))).toEqual([0, 1, 2, 3]);
   expect(DESIGNS.flatMap((design) => scenariosOn(design, 8, 7))).toEqual([1, 2, 3, 4, 5, 6, 7]);
 });
 

@@ -53,8 +53,8 @@ async function tryScenario(
     }
     console.log(`${name}: ${describeDrawn(drawn)}`);
     const result = await cluster.run(file, folder);
-    const problems = result ? whyUnusable(result, design.causes) : ['the scenario did not start'];
-    if (result)
+    const problems = typeof result === 'string' ? [result] : whyUnusable(result, design.causes);
+    if (typeof result !== 'string')
       console.log(
         `  predicted: ${predictionOf(result)}\n  happened:  ${outcomeOf(result).join('\n             ')}`,
       );

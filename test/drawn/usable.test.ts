@@ -3,7 +3,7 @@ import { recorded } from '../../fixtures/runs/recorded/read.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { storedRecord } from '../journals/stored.ts';
-import { outcomeOf, predictionOf, whyUnusable } from './usable.ts';
+import { outcomeOf, predictionOf, resultIn, whyUnusable } from './usable.ts';
 
 const PASSED = scenarioResult(storedRecord('power-off-vip-holder'));
 
@@ -36,4 +36,9 @@ test('a failure is usable only if all its causes are true of the design', () => 
   expect(results.map((result) => whyUnusable(result, causes.slice(1)))).toEqual([
     ['the cause lost-own-etcd-member is not listed for this design'],
   ]);
+});
+
+test('a run without a valid result has no usable verdict', () => {
+  expect(resultIn('')).toBe('the run did not start');
+  expect(resultIn('{ "schemaVersion": 1 }')).toMatch(/^result.json does not match its schema at run: /);
 });

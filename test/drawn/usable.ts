@@ -1,10 +1,19 @@
 // Whether an engineer could use a verdict, and what it was based on.
-import type { ScenarioResult } from '../../harness/judge/result.ts';
+import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
 import { readableBounds, readableTime, shortened } from '../../harness/util/text.ts';
 
 const OF_THE_API = ['API', 'API reads', 'API writes'];
 const SHOWN = { api: 'API', 'api-write': 'writes', service: 'service' } as const;
 const EXPLANATION_CHARACTERS = 300;
+
+/** @param json from `holdfast run --json`. @returns the result of its scenario, or why there is no usable one */
+export function resultIn(json: string): ScenarioResult | string {
+  if (json === '') return 'the run did not start';
+  const { data, error } = runResultSchema.safeParse(JSON.parse(json));
+  const [issue] = error?.issues ?? [];
+  if (issue) return `result.json does not match its schema at ${issue.path.join('.')}: ${issue.message}`;
+  return data?.scenarios[0] ?? 'the scenario did not start';
+}
 
 /**
  * Usable: clean, and either a pass that judged the API, or a failure whose causes are all true of the design.

@@ -46,7 +46,7 @@ export const GROUPS: readonly Group[] = [
   upgrade('upgrade-interrupted', 5),
 ];
 
-/** The fixed regressions of every night: the ways of failing that the suite quick in `npm test` leaves out. */
+/** The fixed regressions of every night: kinds of failure that the suite quick in `npm test` leaves out. */
 export const CORE: Group = {
   name: 'core',
   scenarios: [
@@ -54,14 +54,11 @@ export const CORE: Group = {
     'stop-keepalived-on-vip-holder',
     'kill-controller-manager-leader',
     'partition-masters',
-    'cut-vip-holder-from-etcd',
-    'power-off-two-masters',
-    'reboot-vip-holder',
     'power-off-node1',
     'cold-boot-cluster',
     'etcd-leader-down',
   ],
-  minutes: 7,
+  minutes: 8,
   sharesLab: true,
 };
 

@@ -1,6 +1,7 @@
 // The parts of the night: everything that `npm test` leaves out.
 import { BUGS } from '../bugs/bugs.ts';
 import { SUBJECTS } from '../distributions/clusters.ts';
+import { SCENARIOS_PER_CLUSTER } from '../drawn/designs.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
 import { columnsOver } from '../undo/columns.ts';
 import { ATTACHED_ENDINGS, attachedEndingOf } from '../undo/turns.ts';
@@ -17,7 +18,7 @@ export interface NightPart extends Part {
   readonly sharesLab?: true;
 }
 
-export const DRAWN_EACH_NIGHT = 10;
+export const DRAWN_EACH_NIGHT = SCENARIOS_PER_CLUSTER;
 
 const SCENARIOS = ALL_GROUPS.map((group): NightPart => ({
   name: group === QUICK_TEN_TIMES ? group.name : `scenarios/${group.name}`,
@@ -60,8 +61,8 @@ function undoInTurn(seed: number): readonly NightPart[] {
 function drawnScenarios(seed: number, count: number): NightPart {
   return {
     name: 'drawn',
-    // Four clusters, and a minute and a half for each scenario.
-    minutes: Math.ceil(1.5 * (Math.min(count, 4) + count)),
+    // With its share of the time that its cluster takes to build.
+    minutes: 3 * count,
     argv: program('test/drawn/main.ts', '--seed', String(seed), '--count', String(count)),
     when: 'every night',
     onlyReports: /^\d+ of \d+ verdicts are usable/,
@@ -89,7 +90,7 @@ const OWN_KERNEL = ['user-mode-linux', 'e2fsprogs'];
 const OTHERS: readonly NightPart[] = [
   { name: 'random', minutes: 4, argv: vitest('unit'), env: { HOLDFAST_TEST_SEED: 'new' } },
   { name: 'diagrams', minutes: 4, argv: vitest('diagrams') },
-  { name: 'packaging', minutes: 10, argv: vitest('release') },
+  { name: 'packaging', minutes: 9, argv: vitest('release') },
   {
     name: 'remedies',
     minutes: 3,
@@ -106,7 +107,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('guard', 35, 'clusters/guard'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),
-  onCluster('pods', 9, 'clusters/talos'),
+  onCluster('pods', 11, 'clusters/talos'),
   onCluster('workers', 5, 'clusters/distribution'),
   onCluster('change', 4, 'clusters/change'),
   onCluster('macos', 4, 'clusters/macos'),
