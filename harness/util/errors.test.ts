@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explainError, HoldfastError } from './errors.ts';
+import { CommandError, explainError, HoldfastError } from './errors.ts';
 
 test('explains the errors of several hosts with their causes and hints', () => {
   const sudo = new HoldfastError('sudo says no', { hint: 'give it back' });
@@ -16,4 +16,12 @@ test('explains the errors of several hosts with their causes and hints', () => {
     '        → give it back',
     '    - healing on b failed',
   ]);
+});
+
+test('the output of a command that was cut off is shown without its passwords', () => {
+  const failure = { host: 'cp-2', commandLine: 'sh -s', exitCode: undefined, stderr: '', durationMs: 9 };
+  const stdout = 'auth_type PASS\nauth_pass 77cp\n';
+  expect(new CommandError({ ...failure, reason: 'connection lost', stdout }).message).toBe(
+    'cp-2: connection lost after 9 ms: sh -s\nauth_type PASS\nauth_pass ***',
+  );
 });

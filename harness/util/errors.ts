@@ -1,4 +1,5 @@
 // Errors with an exit code and an optional hint for the user.
+import { secretMask } from './secrets.ts';
 
 /** Exit codes of the CLI (docs/cli.md). After a signal: 128 + its number. */
 export const EXIT_CODES = {
@@ -81,7 +82,8 @@ function describeFailure(failure: CommandFailure): string {
   const outcome = failure.reason ?? `exit code ${failure.exitCode ?? 'unknown'}`;
   const output = [failure.stderr, failure.stdout].map(lastLines).filter(Boolean).join('\n');
   const head = `${failure.host}: ${outcome} after ${Math.round(failure.durationMs)} ms: ${failure.commandLine}`;
-  return output === '' ? head : `${head}\n${output}`;
+  // A command that is cut off may just have printed a file, such as keepalived.conf with its password.
+  return output === '' ? head : `${head}\n${secretMask()(output)}`;
 }
 
 function lastLines(text: string): string {
