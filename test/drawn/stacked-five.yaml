@@ -1,5 +1,4 @@
-# etcd on five control-plane nodes, as kubeadm lays it out.
-dns: deployment
+# etcd on five control-plane nodes, as kubeadm lays it out. Without DNS, because seven hosts already fill two cores.
 hosts:
   - { name: cp-1, address: 10.10.102.91, roles: [master, etcd] }
   - { name: cp-2, address: 10.10.102.92, roles: [master, etcd] }
