@@ -149,7 +149,8 @@ describe('a cluster that holdfast did not build', () => {
       );
       const journal = join(folder, 'stranger.jsonl');
       writeFileSync(journal, await stranger.report('journal.jsonl'));
-      expect(problemsIn(journal, ['kill-kubelet-on-standby'])).toEqual([]);
+      const expected = { unavailable: ['power-off-master2'] };
+      expect(problemsIn(journal, ['kill-kubelet-on-standby'], expected)).toEqual([]);
       const { scenarios, verdict } = runResultSchema.parse(JSON.parse(await stranger.report('result.json')));
       expect(exitCode, stderr).toBe(verdict === 'pass' ? 0 : 2);
       const unavailable = scenarios.find(({ name }) => name === 'power-off-master2');
