@@ -43,7 +43,7 @@ export const GROUPS: readonly Group[] = [
   { name: 'kube-vip', scenarios: ['hang-kube-vip-on-vip-holder'], minutes: 3, hasKubeVip: true },
   upgrade('upgrade-control-plane', 11),
   upgrade('upgrade-after-moving-vip', 6),
-  upgrade('upgrade-interrupted', 5),
+  upgrade('upgrade-interrupted', 8),
 ];
 
 /** The fixed regressions of every night: kinds of failure that the suite quick in `npm test` leaves out. */

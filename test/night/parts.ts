@@ -52,7 +52,7 @@ function undoInTurn(seed: number): readonly NightPart[] {
   const { over, minutes } = attachedEndingOf(seed);
   const turn = ['--turn', String(seed)];
   return [
-    { ...undo('turn-on-lab', 17, ...turn), when: 'every night', sharesLab: true },
+    { ...undo('turn-on-lab', 16, ...turn), when: 'every night', sharesLab: true },
     // A third of the faults, and the cluster.
     { ...undo('turn-on-attached', Math.ceil(minutes / 3) + 2, ...turn, '--over', over), when: 'every night' },
   ];
@@ -88,7 +88,7 @@ const onCluster = (name: string, minutes: number, ...files: readonly string[]): 
 const OWN_KERNEL = ['user-mode-linux', 'e2fsprogs'];
 
 const OTHERS: readonly NightPart[] = [
-  { name: 'random', minutes: 4, argv: vitest('unit'), env: { HOLDFAST_TEST_SEED: 'new' } },
+  { name: 'random', minutes: 6, argv: vitest('unit'), env: { HOLDFAST_TEST_SEED: 'new' } },
   { name: 'diagrams', minutes: 4, argv: vitest('diagrams') },
   { name: 'packaging', minutes: 9, argv: vitest('release') },
   {
@@ -121,9 +121,9 @@ const OTHERS: readonly NightPart[] = [
   })),
   ...DISTRIBUTIONS,
   { name: 'releases', minutes: 18, argv: program('test/compatibility/main.ts') },
-  { name: 'v1.4.5', minutes: 15, argv: vitest('legacy') },
+  { name: 'v1.4.5', minutes: 21, argv: vitest('legacy') },
   // Every night, because only this part can step a clock and undo that.
-  { name: 'power', minutes: 3, argv: vitest('power'), packages: OWN_KERNEL, when: 'every night' },
+  { name: 'power', minutes: 1, argv: vitest('power'), packages: OWN_KERNEL, when: 'every night' },
   {
     name: 'vagrant',
     minutes: 20,

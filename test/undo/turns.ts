@@ -10,7 +10,7 @@ export interface Turn {
 /** Over SSH and through pods, the endings in which a host has to heal itself; with the minutes that all faults take on two cores. */
 export const ATTACHED_ENDINGS = [
   { over: 'ssh', column: 'SIGKILL', minutes: 35 },
-  { over: 'ssh', column: 'network lost', minutes: 45 },
+  { over: 'ssh', column: 'network lost', minutes: 54 },
   { over: 'pods', column: 'SIGKILL', minutes: 27 },
 ] as const satisfies readonly (Turn & { readonly minutes: number })[];
 
