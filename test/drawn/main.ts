@@ -1,4 +1,4 @@
-// The part drawn of the night; by itself: npx tsx test/drawn/main.ts --seed n --count n. Runs scenarios that nobody chose on healthy clusters,
+// The part drawn of the night; by itself: npx tsx test/drawn/main.ts --seed n --count n. Runs random scenarios on healthy clusters,
 // and counts the usable verdicts. Every other scenario stays in reports/tests/drawn, with its journal. Exit code 1 if there is one.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

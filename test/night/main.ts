@@ -44,7 +44,7 @@ async function runParts(
         stopsAtFailure: false,
         maySkip,
         summaryFile: process.env['GITHUB_STEP_SUMMARY'],
-        prepare: (_, outcomes) => shared.prepare(parts[outcomes.length]?.sharesLab === true, outcomes.at(-1)),
+        prepare: (outcomes) => shared.prepare(parts[outcomes.length]?.sharesLab === true, outcomes.at(-1)),
         cleanUp: removeLabsSince,
       },
     );

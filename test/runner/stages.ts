@@ -13,7 +13,7 @@ export interface StageOptions extends PartOptions {
   /** GitHub's summary of the job, which gets the table. Each skipped part then becomes a warning too. */
   readonly summaryFile?: string | undefined;
   /** Called before each stage, with the outcomes so far. What it creates does not count as left behind. */
-  readonly prepare?: (stage: readonly Part[], outcomes: readonly Outcome[]) => Promise<void>;
+  readonly prepare?: (outcomes: readonly Outcome[]) => Promise<void>;
   /** @returns what a stage that began then had left behind */
   readonly cleanUp: (start: Date) => Promise<readonly string[]>;
 }
@@ -39,7 +39,7 @@ export async function runStages(
   try {
     for (const stage of stages.filter((parts) => parts.length > 0)) {
       if (signal.aborted || (stopsAtFailure && hasFailed())) break;
-      await options.prepare?.(stage, outcomes);
+      await options.prepare?.(outcomes);
       signal.throwIfAborted();
       outcomes.push(...(await runStage(stage, options)));
     }
