@@ -77,7 +77,7 @@ export default defineConfig({
         ...WITHOUT_HOSTS,
         include: [
           '{harness,fixtures}/**/*.test.ts',
-          'test/{unit,journals,undo,support,runner,compatibility,distributions,drawn}/**/*.test.ts',
+          'test/{unit,journals,undo,support,runner,compatibility,distributions,drawn,snapshots}/**/*.test.ts',
           'test/advice/*.test.ts',
           'test/night/{parts,shared-lab}.test.ts',
         ],
@@ -114,7 +114,8 @@ export default defineConfig({
         testTimeout: 60_000,
         hookTimeout: 120_000,
       }),
-      project('watch', { testTimeout: 180_000, hookTimeout: 120_000 }),
+      // Each file starts an etcd on the same ports.
+      project('watch', { fileParallelism: false, testTimeout: 180_000, hookTimeout: 120_000 }),
       project('power', { testTimeout: 600_000 }),
       // Machines that are emulated on a busy machine boot for minutes.
       project('vagrant', { testTimeout: 900_000, hookTimeout: 1_800_000 }),

@@ -44,6 +44,7 @@ export default {
           maintenance: 'Maintenance',
           bystanders: 'Your applications',
           findings: 'Findings',
+          rules: 'Rules of lint',
           reports: 'Reports',
           settings: 'Limits and probes',
           cli: 'Command line',

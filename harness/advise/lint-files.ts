@@ -1,132 +1,97 @@
 // Checks topologies and the files of a cluster's hosts, and says what of them it has read.
-import { basename, resolve } from 'node:path';
-import { type ClusterFiles, readClusterFiles, type TextFile } from '../config/cluster-files.ts';
-import { distributionBehind } from '../config/haproxy/api-backends.ts';
-import { parseHaproxyCfg } from '../config/haproxy/haproxy-cfg.ts';
+import { resolve } from 'node:path';
+import { readClusterFiles, type TextFile } from '../config/cluster-files.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
-import {
-  filesAround,
-  isPlainCommand,
-  programOf,
-  scriptFileOf,
-} from '../config/keepalived/keepalived-scripts.ts';
-import type { HostLoss } from '../judge/defects/losses.ts';
-import { IS_HEALTH_PUBLIC, type Known, knownFrom, knownOf } from '../judge/lint/known.ts';
-import { lintSyntax } from '../judge/lint/lint-haproxy-syntax.ts';
-import { lintHaproxyFiles } from '../judge/lint/lint-haproxy.ts';
-import { lintK0s } from '../judge/lint/lint-k0s.ts';
-import { type ConfFile, confsByHost, lintConfFiles } from '../judge/lint/lint-keepalived.ts';
-import { lintLease } from '../judge/lint/lint-kube-vip-lease.ts';
-import { lintKubeVip, lintKubeVipPeers } from '../judge/lint/lint-kube-vip.ts';
-import { isAnonymousCheck } from '../judge/lint/lint-requests.ts';
+import { type ConfFile, confsByHost, readConfFiles } from '../config/keepalived/keepalived-files.ts';
+import { isPlainCommand, programOf, scriptFileOf } from '../config/keepalived/keepalived-scripts.ts';
+import { applyRules } from '../judge/rules/index.ts';
+import { isAnonymousCheck } from '../judge/rules/keepalived/requests.ts';
+import { IS_HEALTH_PUBLIC } from '../judge/rules/known.ts';
+import { joined, type Reading } from '../judge/rules/rule.ts';
 import { plannedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
-import { bySeverity, type FileReading, lintTopology } from '../model/lint.ts';
-import type { Plan } from '../model/topology/topology.ts';
+import type { Acceptance } from '../model/finding.ts';
+import type { Known, Snapshot } from '../model/snapshot.ts';
 import { count } from '../util/text.ts';
-
-export interface LintReport extends Omit<FileReading, 'files'> {
-  /** A cluster, a topology, or the files that were checked together. */
-  readonly subject: string;
-  /** Files in which nothing could be checked, such as an haproxy.cfg without a backend for the API. */
-  readonly unrelated?: readonly string[];
-  /** Of a running cluster: what the loss of each host would cost. */
-  readonly hosts?: readonly HostLoss[];
-  /** What could be checked with more access, and with which. */
-  readonly needsAccess?: readonly string[];
-}
-
-/** keepalived.conf does not contain the host's address; it only matters for equal priorities. */
-const UNKNOWN_ADDRESS = '0.0.0.0';
+import { confsOf, snapshotOfFiles } from './from-files.ts';
+import { type LintReport, reported } from './lint-report.ts';
 
 /**
- * Checks each topology by itself, all files of keepalived and HAProxy together, all of kube-vip, and all of k0s.
+ * Checks each topology by itself, all files of keepalived and its balancers together, all of kube-vip, all of k0s, and all of other
+ * installers. Each group knows what the others tell about the cluster.
+ * @param names of files, folders and built-in topologies
  * @throws UsageError for a subject that cannot be read
  */
-export function lint(names: readonly string[]): LintReport[] {
+export function lint(names: readonly string[], accept: readonly Acceptance[] = []): LintReport[] {
   const files = readClusterFiles(names);
-  const { topologies, keepalived, scripts, haproxy, kubeVip, k0s, others } = files;
-  const ofBalancers = haproxy.map(({ text }) => distributionBehind(parseHaproxyCfg(text).backends));
-  const known = knownOf(
-    k0s.length > 0 ? 'k0s' : [...others.map((one) => one.distribution), ...ofBalancers].find(Boolean),
-  );
-  const beside = {
-    notChecked: others.map(
-      ({ file, what, distribution }) =>
-        `${file}: ${what}${distribution ? ', which only tells the distribution' : ''}`,
-    ),
-  };
-  const confs = confsOf(files);
+  const { topologies, keepalived, scripts, others } = files;
+  const { known, vrrp, keepalivedFiles, balancers, kubeVip, k0s, installers } = snapshotOfFiles(files);
   const report = (
     own: readonly { readonly file: string }[],
-    readings: readonly Partial<FileReading>[],
+    snapshot: Snapshot,
+    more: readonly Partial<Reading>[] = [],
   ): LintReport[] => {
-    const given = names.filter((name) => own.some(({ file }) => file === name));
-    return given.length === 0 ? [] : [reportOf(given, readings)];
+    const given = files.names.filter((name) => own.some(({ file }) => file === name));
+    return given.length === 0 ? [] : [reportOf(given, [...more, applyRules(snapshot)], accept)];
   };
-  return [
-    ...topologies.map(({ name, topology }) => reportOf([name], [{ files: [name], ...lintPlan(topology) }])),
-    ...report(
-      [...keepalived, ...scripts, ...haproxy],
-      [
-        { findings: lintConfFiles(confs, known) },
-        ...confs.map((conf) => readingOf(conf, scripts, known)),
-        lintHaproxyFiles(haproxy, confs, known),
-        { findings: haproxy.flatMap(lintSyntax) },
-        beside,
-      ],
+  const reports = [
+    ...topologies.flatMap(({ name, topology: design }) =>
+      // Also the keepalived.conf files that holdfast would write for it.
+      report([{ file: name }], { design, ...readConfFiles(plannedConfs(design, DEFAULT_PROFILE)) }, [
+        {
+          files: [name],
+          checked: [`a topology of ${count(design.hosts.length, 'host')} with ${design.cluster.vip.by}`],
+        },
+      ]),
     ),
     ...report(
-      [...kubeVip, ...others.filter(({ distribution }) => !distribution)],
-      [...kubeVip.map((one) => lintKubeVip(one, known)), { findings: lintKubeVipPeers(kubeVip) }, beside],
+      [...keepalived, ...scripts, ...balancers],
+      { known, vrrp, keepalivedFiles, balancers },
+      confsOf(files).map((conf) => readingOf(conf, scripts, known)),
     ),
+    ...report(kubeVip, { known, kubeVip }),
     ...report(
       k0s.flatMap((one) => one.files.map((file) => ({ file }))),
-      [lintK0s(k0s)],
+      { known, k0s },
     ),
+    ...report(installers, { known, installers }),
   ];
+  return reports.map((one, index) => (index === reports.length - 1 ? withOthers(one, others) : one));
 }
 
-function reportOf(names: readonly string[], readings: readonly Partial<FileReading>[]): LintReport {
-  const read = readings.flatMap(({ files = [] }) => files.map((file) => resolve(file)));
+/** A file that was named, and not only found in a folder, counts as unrelated. */
+function withOthers(report: LintReport, others: ReturnType<typeof readClusterFiles>['others']): LintReport {
+  const unrelated = [
+    ...(report.unrelated ?? []),
+    ...others.flatMap(({ file, isNamed }) => (isNamed ? file : [])),
+  ];
+  return {
+    ...report,
+    notChecked: [...report.notChecked, ...others.map(({ file, what }) => `${file}: ${what}`)],
+    ...(unrelated.length > 0 && { unrelated }),
+  };
+}
+
+function reportOf(
+  names: readonly string[],
+  readings: readonly Partial<Reading>[],
+  accept: readonly Acceptance[],
+): LintReport {
+  const { files, findings, checked, notChecked } = joined(readings.map((one) => ({ findings: [], ...one })));
+  const read = files.map((file) => resolve(file));
   const unrelated = names.filter((name) => !read.includes(resolve(name)));
-  const gaps = [...new Set(readings.flatMap(({ notChecked = [] }) => notChecked))];
+  const gaps = [...new Set(notChecked)];
   const unused = unrelated.filter((name) => !gaps.some((gap) => gap.includes(name)));
   return {
     subject: names.join(' '),
-    findings: bySeverity(readings.flatMap(({ findings = [] }) => findings)),
-    checked: readings.flatMap(({ checked = [] }) => checked),
+    findings: reported(findings, accept),
+    checked,
     notChecked: [...gaps, ...unused.map((name) => `${name}: no other file uses it`)],
     ...(unrelated.length > 0 && { unrelated }),
   };
 }
 
-/** Also the keepalived.conf files that holdfast would write for it. */
-function lintPlan(topology: Plan): Partial<FileReading> {
-  const ofKeepalived = lintConfFiles(plannedConfs(topology, DEFAULT_PROFILE), knownFrom(topology));
-  return {
-    findings: [...lintTopology(topology), ...lintLease(topology, 'vip'), ...ofKeepalived],
-    checked: [`a topology of ${count(topology.hosts.length, 'host')} with ${topology.cluster.vip.by}`],
-  };
-}
-
-function confsOf({ keepalived, scripts }: ClusterFiles): readonly ConfFile[] {
-  return keepalived.map(({ file, text }) => {
-    // Files of several hosts usually have the same name, so the path identifies the host.
-    const isAlone = keepalived.filter((one) => basename(one.file) === basename(file)).length === 1;
-    const isShared = keepalived.filter((one) => one.file === file).length > 1;
-    return {
-      text,
-      file,
-      host: isAlone ? basename(file) : `${file}${isShared ? `:${text.search(/[^\n]/) + 1}` : ''}`,
-      address: UNKNOWN_ADDRESS,
-      mayBeTemplate: true,
-      ...filesAround(file, scripts),
-    };
-  });
-}
-
-function readingOf(conf: ConfFile, scripts: readonly TextFile[], known: Known): Partial<FileReading> {
+function readingOf(conf: ConfFile, scripts: readonly TextFile[], known: Known): Partial<Reading> {
   const { file } = conf;
   const instances = confsByHost(conf, true).flatMap((one) => parseKeepalivedConf(one.text, one));
   if (instances.length === 0) return { notChecked: [`${file}: it has no vrrp_instance`] };

@@ -1,14 +1,17 @@
 // The longest outages that a design allows in each scenario, without breaking anything.
 import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
+import { readState } from '../cluster/snapshot/state.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import { betterTimes } from '../judge/causes/vip/kube-vip-settings.ts';
-import { expectationsOf, type Prediction } from '../judge/expectations/expectations.ts';
+import { impact } from '../judge/expectations/impact.ts';
+import type { Prediction } from '../judge/expectations/prediction.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
 import { COMPARED } from '../judge/results/design-change.ts';
 import { plannedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
 import type { Description } from '../model/description.ts';
 import { missingRequirement, timerOf } from '../model/facts.ts';
+import { ifRead } from '../model/snapshot.ts';
 import { hostAliases } from '../model/topology/host-names.ts';
 import {
   type Change,
@@ -55,12 +58,14 @@ export function designOf(topology: Plan): Design {
   return { topology, instances };
 }
 
-/** Of a lab or an attached cluster, with its current keepalived.conf files. */
+/** Of a lab or an attached cluster, with its current keepalived.conf files and with what is broken now. */
 export async function designOfCluster(name: string, note: (text: string) => void): Promise<Design> {
-  return withTestbed(pickCluster(await findTestbeds(note), name), async (testbed) => ({
-    topology: testbed.descriptor.topology,
-    instances: await withCluster(testbed, (cluster) => cluster.vrrpInstances()),
-  }));
+  return withTestbed(pickCluster(await findTestbeds(note), name), (testbed) =>
+    withCluster(testbed, async (cluster) => {
+      const [instances, state] = await Promise.all([cluster.vrrpInstances(), readState(cluster)]);
+      return { topology: cluster.topology, instances, state };
+    }),
+  );
 }
 
 /** The outages that a run with a change is compared by, for scenarios that both designs support. */
@@ -83,8 +88,9 @@ export async function predictGain(
   });
 }
 
-/** The design as it is, and with each change that may improve it. */
-export function predictChanges(design: Design): Promise<readonly ClusterPrediction[]> {
+/** The design as it is, and with each change that may improve it. What is broken now is no part of a design. */
+export function predictChanges({ topology, instances }: Design): Promise<readonly ClusterPrediction[]> {
+  const design = { topology, instances };
   const changed = usefulChanges(design).map((changes) =>
     predict(withChanges(design, changes), changes.map(({ text }) => text).join(',')),
   );
@@ -129,7 +135,7 @@ export async function predictScenarios(
   design: Design,
   { scenarios = EVERY_SCENARIO, capabilities = ['api', 'vip', 'scheduling', 'service'] }: PredictOptions = {},
 ): Promise<readonly ScenarioPrediction[]> {
-  return (await predictionsOf(design, scenarios)).map(({ scenario, predictions }) => {
+  return (await predictionsOf(design, scenarios, capabilities)).map(({ scenario, predictions }) => {
     const outages = capabilities.flatMap((name) => {
       const worst = worstOf(predictions, name);
       return worst ? [[name, outageOf(worst)]] : [];
@@ -149,7 +155,7 @@ export async function worstOutage(
   design: Design,
   scenarios: readonly string[],
 ): Promise<WorstOutage | undefined> {
-  const rows = (await predictionsOf(design, scenarios)).flatMap(({ scenario, predictions }) => {
+  const rows = (await predictionsOf(design, scenarios, ['api'])).flatMap(({ scenario, predictions }) => {
     const worst = worstOf(predictions, 'api');
     return worst ? [{ scenario, worst }] : [];
   });
@@ -158,8 +164,9 @@ export async function worstOutage(
 }
 
 async function predictionsOf(
-  { topology: whole, instances }: Design,
+  { topology: whole, instances, state }: Design,
   scenarios: readonly string[],
+  capabilities: readonly string[],
 ): Promise<readonly { readonly scenario: string; readonly predictions: readonly Prediction[] }[]> {
   const rows: { scenario: string; predictions: readonly Prediction[] }[] = [];
   const loaded = await Promise.all(scenarios.map(async (name) => [name, await loadScenario(name)] as const));
@@ -171,7 +178,8 @@ async function predictionsOf(
   const known = new Map<string, readonly Prediction[]>();
   const predicted = (effect: FaultEffect): readonly Prediction[] => {
     const key = JSON.stringify(effect);
-    const predictions = known.get(key) ?? expectationsOf(topology, instances, [effect]);
+    const predictions =
+      known.get(key) ?? impact({ ...state, design: topology, vrrp: instances }, [effect], capabilities);
     known.set(key, predictions);
     return predictions;
   };
@@ -179,7 +187,7 @@ async function predictionsOf(
     // A reboot costs the same if someone else has to do it.
     const needs = definition.needs?.filter((need) => !need.endsWith('reboots'));
     if (missingRequirement(topology, needs) !== undefined) continue;
-    const effects = await effectsOf(definition, { topology, instances });
+    const effects = await effectsOf(definition, { topology, instances, state });
     if (effects.length === 0) continue;
     const predictions = effects.flatMap(predicted);
     rows.push({ scenario: scenarioName(scenario), predictions });
@@ -212,10 +220,10 @@ function worstOf(predictions: readonly Prediction[], name: string): Prediction |
 /** Of each fault by itself, on every host that the scenario may choose. */
 export async function effectsOf(
   definition: ScenarioDefinition,
-  { topology, instances }: Design,
+  { topology, instances, state }: Design,
 ): Promise<FaultEffect[]> {
   const planned = rolesByDesign(topology);
-  const holder = electMaster(instances)?.host;
+  const holder = ifRead(state?.holders)?.find(({ holds }) => holds)?.host ?? electMaster(instances)?.host;
   const vipHolders = holder === undefined ? planned.vipHolders : () => Promise.resolve([holder]);
   const cluster = { ...planned, vipHolders };
   const isRandom = Object.values(definition.faults).some((one) => describeTarget(one).includes('random'));

@@ -2,7 +2,7 @@
 import { describeLoad } from '../measure/load/levels.ts';
 import type { Defect } from '../model/finding.ts';
 import type { Design } from '../model/topology/settings.ts';
-import { unreadSnapshot } from '../model/snapshot.ts';
+import { unreadState } from '../model/snapshot.ts';
 import { withDefaults, type Caller } from '../run/caller.ts';
 import { withDefects } from '../run/defects.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
@@ -66,8 +66,9 @@ async function previewLive(request: CompleteRequest, note: (text: string) => voi
   return withTestbed(found, (testbed) =>
     withCluster(testbed, async (cluster) => {
       const clusterRecord = { ...descriptor, topology: await withDefects(testbed, note) };
-      const design = { topology: clusterRecord.topology, instances: await cluster.vrrpInstances() };
+      const instances = await cluster.vrrpInstances();
       const now = await presentOf(cluster);
+      const design = { topology: clusterRecord.topology, instances, state: now.snapshot };
       return previewOn(request, { clusterRecord, who: cluster, testbed, design, now }, roles);
     }),
   );
@@ -78,7 +79,7 @@ function previewDesign(request: CompleteRequest, why: string): Promise<RunPrevie
   const roles = `taken from the topology, because ${why}`;
   const design = topology.cluster.isLab ? designOf(topology) : undefined;
   const refusals = [{ reason: `the state of ${topology.name} is unknown`, isOfState: true } as const];
-  const now = request.attached && { snapshot: unreadSnapshot('the cluster did not respond'), refusals };
+  const now = request.attached && { snapshot: unreadState('the cluster did not respond'), refusals };
   return previewOn(
     request,
     { clusterRecord: { provider, topology }, who: rolesByDesign(topology), design, now },

@@ -17,7 +17,7 @@ import { rolesByDesign } from '../scenario/by-design.ts';
 import { declaredInjection } from '../scenario/declared-faults.ts';
 import { resolveTargets } from '../scenario/targets.ts';
 import { asError, explainError } from '../util/errors.ts';
-import { designsOf } from './commands/predict-design.ts';
+import { designsOf } from '../advise/designs.ts';
 import { makeProgram } from './program.ts';
 import { renderPreview } from './views/dry-run.ts';
 import { durationOf } from '../util/duration.ts';

@@ -1,7 +1,6 @@
 // Queries the state of a running cluster (VIP holders, nodes, etcd, workload) without depending on the VIP.
 import { X509Certificate } from 'node:crypto';
 import type * as k8s from '@kubernetes/client-node';
-import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { call, findAt, listAt, listNodes, listPods, sendTo, unless } from '../kube/calls.ts';
@@ -13,7 +12,6 @@ import {
   endpointUrl,
   hasVrrp,
   isHealthSecret,
-  keepalivedConf,
   releaseOf,
   rowOf,
   serverNameOf,
@@ -22,7 +20,7 @@ import { electionIn, lastHeartbeatMs, type RenewedObject } from '../model/heartb
 import { LOGAPI_NODE_PORT } from '../model/ports.ts';
 import type { ReleaseFacts } from '../model/release-facts.ts';
 import type { PublicTopology } from '../model/topology/public-topology.ts';
-import { type VrrpInstance, withoutPasswords } from '../model/vrrp.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import { USER_AGENT } from '../util/user-agent.ts';
@@ -31,8 +29,7 @@ import { etcdLeaderOf, healthyEtcdEndpoints } from './state/etcd-members.ts';
 import type { HostStates } from './state/host-state.ts';
 import { containerIds, isPodReady, isReady } from './state/readiness.ts';
 import { vipHolders } from './state/vip.ts';
-import { withScriptContents } from './survey/check-scripts.ts';
-import { downloadKeepalivedConf } from './survey/keepalived-reader.ts';
+import { readKeepalived } from './survey/keepalived-reader.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
 /**
@@ -288,16 +285,8 @@ export class Cluster {
    */
   async vrrpInstances(hosts?: HostStates): Promise<readonly VrrpInstance[]> {
     if (!hasVrrp(this.topology)) return [];
-    const perMaster = this.masters.map(async (host) => {
-      const file = keepalivedConf(this.topology);
-      const conf = hosts?.get(host.name)?.keepalivedConf || (await downloadKeepalivedConf(host, file));
-      const instances = parseKeepalivedConf(conf, { host: host.name, address: host.address, file });
-      return withScriptContents(host, instances);
-    });
-    const { address: vip } = this.topology.vip;
-    const carriesVip = ({ virtualAddresses }: VrrpInstance): boolean =>
-      virtualAddresses.some((address) => address.split('/')[0] === vip);
-    return withoutPasswords((await Promise.all(perMaster)).flat().filter(carriesVip));
+    return (await readKeepalived(this.masters, this.topology, (host) => hosts?.get(host)?.keepalivedConf))
+      .vrrp;
   }
 
   close(): void {

@@ -1,13 +1,24 @@
 // Recognises the files that lint and predict are given by their content, because their names differ between installations.
 import { existsSync, statSync } from 'node:fs';
+import { basename } from 'node:path';
+import type { BalancerFile } from '../model/balancer.ts';
+import type { InstallerFile } from '../model/installer.ts';
+import type { K0sConfig } from '../model/k0s.ts';
+import type { KubeVipManifest } from '../model/kube-vip.ts';
 import { topologySchema } from '../model/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { nearestName } from '../util/suggest.ts';
-import { isSectionKeyword, parseSections, splitWords } from './haproxy/haproxy-syntax.ts';
-import { type K0sConfig, k0sConfigsIn } from './k0s-config.ts';
-import { type KubeVipManifest, kubeVipManifestsIn, type YamlFile } from './kube-vip/manifests.ts';
+import { embeddedFiles, hereDocuments } from './embedded-files.ts';
+import { filesIn, isFolder } from './folders.ts';
+import { readHaproxyFile } from './haproxy/haproxy-file.ts';
+import { isSectionKeyword, splitWords } from './haproxy/haproxy-syntax.ts';
+import { etcdStartedBy, installerIn } from './installers.ts';
+import { k0sConfigsIn } from './k0s-config.ts';
+import { withoutTemplateEnding } from './keepalived/keepalived-scripts.ts';
+import { kubeVipManifestsIn, type YamlFile } from './kube-vip/manifests.ts';
 import { LocatedYaml } from './located-yaml.ts';
+import { isNginxConf, readNginxFile } from './nginx.ts';
 import { JUDGED_FILES, type OtherFile, otherFile } from './other-files.ts';
 import type { Plan } from '../model/topology/topology.ts';
 import { controlLineIn, RENDER_IT, withMarkedPlaceholders } from './placeholders.ts';
@@ -21,65 +32,137 @@ export interface TextFile {
 }
 
 export interface ClusterFiles {
+  /** With the files of each folder in its place. */
+  readonly names: readonly string[];
   readonly topologies: readonly { readonly name: string; readonly topology: Plan }[];
   readonly keepalived: readonly TextFile[];
   /** For keepalived's checks. */
   readonly scripts: readonly TextFile[];
-  readonly haproxy: readonly TextFile[];
+  readonly balancers: readonly BalancerFile[];
   readonly kubeVip: readonly KubeVipManifest[];
   readonly k0s: readonly K0sConfig[];
-  /** They tell the distribution, or lie beside a manifest of kube-vip. */
-  readonly others: readonly (OtherFile & { readonly file: string })[];
+  readonly installers: readonly InstallerFile[];
+  /** Files that holdfast does not judge. `isNamed`: it was not only found in a folder. */
+  readonly others: readonly (OtherFile & { readonly file: string; readonly isNamed: boolean })[];
 }
 
+const UNKNOWN: OtherFile = {
+  what: 'neither a topology nor another file that holdfast knows',
+  hint: `${JUDGED_FILES}; for a running cluster: holdfast lint --context <name>`,
+};
+const SCRIPT: OtherFile = {
+  what: 'a script that neither writes a configuration nor belongs to a keepalived.conf among the files',
+  hint: 'pass the files that it writes; or, if it is a check, pass it together with the keepalived.conf that runs it',
+};
+
+const MANUAL = /\.(md|rst|adoc|html?)$/i;
 /** Keywords outside of all blocks (keepalived.conf(5)). A line for one host only starts with @; nginx ends an include with a semicolon. */
 const KEEPALIVED =
   /^\s*(@\S+\s+)?((global_defs|vrrp_(instance|script|sync_group|track_process|track_file)|virtual_server(_group)?|static_(ipaddress|routes|rules)|bfd_instance|track_(process|file))\b(?!:)|include[rmwba]?\s[^;]*$)/;
 
-/** @param names of files and built-in topologies. @throws UsageError for a file that is invalid, or of no use */
-export function readClusterFiles(names: readonly string[]): ClusterFiles {
-  const files = [...new Set(names)].filter(isFile).map((file) => ({ file, text: readUserFile(file) }));
-  const { scripts = [], yaml = [], ...plain } = Object.fromEntries(groupedBy(files, syntaxOf));
-  const parsed = yaml.map((one) => ({ ...one, documents: documentsIn(one) }));
-  const embedded = (name: string): readonly TextFile[] =>
-    parsed.flatMap(({ file, documents }) =>
+/** @param given names of files, folders and built-in topologies. @throws UsageError for a named file that is invalid, and if no file is of use */
+export function readClusterFiles(given: readonly string[]): ClusterFiles {
+  const names = [
+    ...new Set(given.flatMap((name) => (isFile(name) && isFolder(name) ? filesIn(name) : name))),
+  ];
+  const { others, leaveOut, tolerant } = leftOutOf(given);
+  const files = names.filter(isFile).flatMap((file) =>
+    tolerant(file, () => {
+      const text = readUserFile(file);
+      return { file, text, syntax: syntaxOf({ file, text }) };
+    }),
+  );
+  const { scripts = [], yaml = [], ...plain } = Object.fromEntries(groupedBy(files, ({ syntax }) => syntax));
+  const parsed = yaml.flatMap((one) => tolerant(one.file, () => ({ ...one, documents: documentsIn(one) })));
+  const textsOf = (syntax: string, name: string): readonly TextFile[] => [
+    ...(plain[syntax] ?? []),
+    ...parsed.flatMap(({ file, documents }) =>
       documents.flatMap((one) => embeddedFiles(one, name)).map((text) => ({ file, text })),
-    );
-  const keepalived = [...(plain['keepalived'] ?? []), ...embedded('keepalived.conf')];
-  const haproxy = [...(plain['haproxy'] ?? []), ...embedded('haproxy.cfg')];
-  // Refuses a file that is too large while its name is known.
-  for (const { text, file } of haproxy) parseSections(text, file);
+    ),
+    ...scripts.flatMap(({ file, text }) => hereDocuments(text, name).map((inner) => ({ file, text: inner }))),
+  ];
+  const keepalived = textsOf('keepalived', 'keepalived.conf');
+  const balancers = [
+    ...textsOf('haproxy', 'haproxy.cfg').map(readHaproxyFile),
+    ...textsOf('nginx', 'nginx.conf').map(readNginxFile),
+  ];
   const { manifests: kubeVip, used } = kubeVipManifestsIn(parsed);
   const k0s = k0sConfigsIn(parsed);
-  const understood = [
+  const understood = new Set([
     ...used,
-    ...[...kubeVip, ...keepalived, ...haproxy].map(({ file }) => file),
+    ...[...kubeVip, ...keepalived, ...balancers].map(({ file }) => file),
     ...k0s.flatMap((one) => one.files),
+  ]);
+  const installers = [
+    ...parsed.flatMap(({ file, text, documents }) =>
+      understood.has(file) ? [] : (installerIn(file, text, valuesOf(documents)) ?? []),
+    ),
+    ...scripts.flatMap(({ file, text }) => etcdStartedBy(file, text) ?? []),
   ];
-  const rest = parsed.filter(({ file }) => !understood.includes(file));
-  const others = rest.flatMap(({ file, text, documents }) => {
-    const other = otherFile(
-      file,
-      text,
-      documents.map(({ value }) => value),
-    );
-    return other ? [{ ...other, file }] : [];
-  });
-  const useless = others.find(
-    ({ distribution }) => kubeVip.length + (distribution ? keepalived.length + haproxy.length : 0) === 0,
-  );
-  if (useless)
-    throw new UsageError(`${useless.file} is ${useless.what}, which holdfast does not judge`, useless);
-  if (scripts[0] && keepalived.length === 0)
-    throw new UsageError(`${scripts[0].file} is a script`, {
-      hint: 'pass it together with the keepalived.conf that runs it',
-    });
+  const isLeft = ({ file }: TextFile): boolean =>
+    !understood.has(file) && installers.every((one) => one.file !== file);
+  const checks = scripts
+    .filter(isLeft)
+    .flatMap((one) => (isCheck(one, keepalived, given) ? one : leaveOut(one.file, SCRIPT)));
   const topologies = names.flatMap((name) => {
     if (!isFile(name)) return [{ name, topology: loadTopology(name).topology }];
-    const own = rest.find(({ file }) => file === name && !others.some((other) => other.file === name));
-    return own ? [{ name, topology: topologyIn(own) }] : [];
+    const own = parsed.find((one) => one.file === name && isLeft(one));
+    if (!own) return [];
+    const other = otherFile(name, valuesOf(own.documents)) ?? (isTopology(own) ? undefined : UNKNOWN);
+    return other
+      ? leaveOut(name, other)
+      : tolerant(name, () => ({ name, topology: parseTopology(own.text, name).topology }));
   });
-  return { topologies, keepalived, scripts, haproxy, kubeVip, k0s, others };
+  if ([topologies, keepalived, balancers, kubeVip, k0s, installers].every(({ length }) => length === 0))
+    throw nothingKnown(given, others);
+  return { names, topologies, keepalived, scripts: checks, balancers, kubeVip, k0s, installers, others };
+}
+
+interface LeftOut {
+  readonly others: ClusterFiles['others'];
+  readonly leaveOut: (file: string, other: OtherFile) => [];
+  /** Leaves out a file that cannot be read, unless it was named: a folder may have anything in it. */
+  readonly tolerant: <T>(file: string, read: () => T) => T[];
+}
+
+function leftOutOf(given: readonly string[]): LeftOut {
+  const others: ClusterFiles['others'][number][] = [];
+  const leaveOut: LeftOut['leaveOut'] = (file, other) => {
+    others.push({ ...other, file, isNamed: given.includes(file) });
+    return [];
+  };
+  const tolerant: LeftOut['tolerant'] = (file, read) => {
+    try {
+      return [read()];
+    } catch (thrown) {
+      if (given.includes(file) || !(thrown instanceof UsageError)) throw thrown;
+      const [why = ''] = thrown.message.split('\n', 1);
+      return leaveOut(file, { what: `it could not be read (${why})`, hint: JUDGED_FILES });
+    }
+  };
+  return { others, leaveOut, tolerant };
+}
+
+function nothingKnown(given: readonly string[], others: ClusterFiles['others']): UsageError {
+  const named = others.find(({ isNamed }) => isNamed);
+  if (!named)
+    return new UsageError(`${given.join(', ')}: found no file that holdfast knows`, { hint: JUDGED_FILES });
+  const isKnown = named.what !== UNKNOWN.what && named.what !== SCRIPT.what;
+  return new UsageError(
+    `${named.file} is ${named.what}${isKnown ? ', which holdfast does not judge' : ''}`,
+    named,
+  );
+}
+
+/** In a folder, only a script that a keepalived.conf mentions. */
+function isCheck({ file }: TextFile, keepalived: readonly TextFile[], given: readonly string[]): boolean {
+  return keepalived.some(
+    ({ text }) => given.includes(file) || text.includes(withoutTemplateEnding(basename(file))),
+  );
+}
+
+function valuesOf(documents: readonly LocatedYaml[]): readonly unknown[] {
+  return documents.map(({ value }) => value);
 }
 
 /** A file with the name of a built-in topology wins, unless it is too large for a manifest, as the program kube-vip is. */
@@ -89,15 +172,18 @@ function isFile(name: string): boolean {
   return found?.isFile() === true && found.size < 1_000_000;
 }
 
-function syntaxOf({ file, text }: TextFile): 'keepalived' | 'haproxy' | 'scripts' | 'yaml' {
+function syntaxOf({ file, text }: TextFile): 'keepalived' | 'haproxy' | 'nginx' | 'scripts' | 'yaml' {
   const lines = text.split('\n').filter((line) => /^\s*[^\s#!]/.test(line));
   if (lines.length === 0) throw new UsageError(`${file} is empty`, { hint: JUDGED_FILES });
   if (/^#! ?\/\S*bin\//.test(text) || file.endsWith('.sh')) return 'scripts';
+  // Pages of a manual quote configurations.
+  if (MANUAL.test(file)) return 'yaml';
   // The first statement of an haproxy.cfg starts a section, except for conditions.
   const first = lines.find((line) => !/^\s*\./.test(line)) ?? '';
   if (/^(---|(- )?[\w-]+:(\s|$))/.test(first)) return 'yaml';
   if (lines.some((line) => KEEPALIVED.test(line))) return 'keepalived';
-  return isSectionKeyword(splitWords(first).words[0] ?? '') ? 'haproxy' : 'yaml';
+  if (isSectionKeyword(splitWords(first).words[0] ?? '')) return 'haproxy';
+  return isNginxConf(text) ? 'nginx' : 'yaml';
 }
 
 /** None if it was not meant to be YAML. */
@@ -108,6 +194,7 @@ function documentsIn({ file, text }: TextFile): readonly LocatedYaml[] {
       hint: 'correct these lines',
     });
   } catch (thrown) {
+    if (MANUAL.test(file)) return [];
     const line = controlLineIn(text);
     if (line !== undefined)
       throw new UsageError(`${file}:${line}: this is a template with conditions or loops`, {
@@ -119,29 +206,9 @@ function documentsIn({ file, text }: TextFile): readonly LocatedYaml[] {
 }
 
 /** Only a file whose keys are mostly those of a topology, or nearly so, gets the errors of one. */
-function topologyIn({ file, text, documents }: YamlFile): Plan {
+function isTopology({ documents }: YamlFile): boolean {
   const known = Object.keys(topologySchema.shape);
   const keys = documents.flatMap(({ value }) => (isMapping(value) ? Object.keys(value) : []));
   const own = keys.filter((key) => known.includes(key) || nearestName(key, known) !== undefined);
-  if (own.length > 0 && 2 * own.length >= keys.length) return parseTopology(text, file).topology;
-  throw new UsageError(`${file} is neither a topology nor another file that holdfast knows`, {
-    hint: `${JUDGED_FILES}; for a running cluster: holdfast lint --context <name>`,
-  });
-}
-
-/**
- * The files in a YAML file: keys of a ConfigMap, or path and content as in cloud-init and Ansible. Each has empty lines in front, so that
- * its lines keep their numbers.
- */
-function embeddedFiles(document: LocatedYaml, name: string): readonly string[] {
-  const visit = (value: unknown, path: readonly (string | number)[]): readonly string[] => {
-    if (Array.isArray(value)) return value.flatMap((one, index) => visit(one, [...path, index]));
-    if (!isMapping(value)) return [];
-    const key = String(value['path'] ?? value['dest']).endsWith(`/${name}`) ? 'content' : name;
-    const text = value[key];
-    if (typeof text === 'string' && text.includes('\n') && !value['encoding'])
-      return [`${'\n'.repeat(document.lineOf([...path, key]))}${text}`];
-    return Object.entries(value).flatMap(([inner, one]) => visit(one, [...path, inner]));
-  };
-  return visit(document.value, []);
+  return own.length > 0 && 2 * own.length >= keys.length;
 }

@@ -1,5 +1,6 @@
 // Reads what decides the availability of k0s from its configuration: a k0s.yaml, or a k0sctl.yaml that contains one.
 import { z } from 'zod';
+import type { K0sConfig, K0sKeepalived } from '../model/k0s.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
 import type { YamlFile } from './kube-vip/manifests.ts';
 import { isUnknown } from './placeholders.ts';
@@ -73,19 +74,6 @@ const ofK0sctl = z.object({
   }),
 });
 
-export interface K0sHost {
-  readonly isController: boolean;
-  readonly isWorker: boolean;
-  readonly addresses: readonly string[];
-}
-
-export interface K0sConfig {
-  readonly files: readonly string[];
-  readonly spec: z.infer<typeof spec>;
-  /** Only k0sctl lists them. It gives all controllers the same configuration. */
-  readonly hosts: readonly K0sHost[] | undefined;
-}
-
 /** Of the first VRRP instance; further ones count upwards. */
 const FIRST_ROUTER_ID = 51;
 
@@ -105,7 +93,7 @@ export function k0sConfigsIn(files: readonly YamlFile[]): readonly K0sConfig[] {
     const parts = own.filter((one) => isOnePair || one.file === file);
     return {
       files: [...new Set([file, ...parts.map((one) => one.file)])],
-      spec: parts.reduce(
+      spec: parts.reduce<K0sConfig['spec']>(
         (below, one) => overlay(below, one.document.parse(ofK0s).spec ?? {}) as K0sConfig['spec'],
         k0s?.config?.spec,
       ),
@@ -141,14 +129,8 @@ function programOf(document: unknown): string | undefined {
     : undefined;
 }
 
-type Keepalived = NonNullable<
-  NonNullable<
-    NonNullable<NonNullable<K0sConfig['spec']>['network']>['controlPlaneLoadBalancing']
-  >['keepalived']
->;
-
 /** Empty unless it is enabled. */
-export function keepalivedOf(config: K0sConfig): Keepalived {
+export function keepalivedOf(config: K0sConfig): K0sKeepalived {
   const balancing = config.spec?.network?.controlPlaneLoadBalancing;
   return (balancing?.enabled === true && balancing.keepalived) || {};
 }

@@ -5,11 +5,11 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import type { z } from 'zod';
-import { type SshSettings, vipHosts } from '../model/description.ts';
+import { hostsWithRole, type SshSettings, vipHosts } from '../model/description.ts';
 import { currentName } from '../model/former-names.ts';
 import { KUBE_VIP_IMAGE, KUBE_VIP_OF_PROGRAM, KUBE_VIP_TIMES } from '../model/kube-vip.ts';
-import { etcdFindings } from '../model/lint.ts';
 import { API_PORT } from '../model/ports.ts';
+import { weaknessOfSize } from '../model/quorum.ts';
 import { type Problem, problemsOf, type Purpose } from '../model/topology/rules.ts';
 import { type kubeVip, kubeVipTopologySchema, topologySchema } from '../model/topology/schema.ts';
 import { describePlan, type Plan, type Topology } from '../model/topology/topology.ts';
@@ -17,6 +17,7 @@ import { UsageError } from '../util/errors.ts';
 import { isStaticProgram } from '../util/processes/static-program.ts';
 import { nearestName } from '../util/suggest.ts';
 import { apiBalancerIn } from './haproxy/balancer.ts';
+import { parseHaproxyCfg } from './haproxy/haproxy-cfg.ts';
 import { LocatedYaml } from './located-yaml.ts';
 import { designIn } from './one-file.ts';
 import { readUserFile } from './user-file.ts';
@@ -77,7 +78,8 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
     ...(purpose === 'lab' ? programProblems(topology) : []),
   ];
   if (problems.length > 0) throw file.unusable(problems);
-  return { topology, warnings: etcdFindings(topology).map(({ what }) => what) };
+  const weakness = weaknessOfSize(hostsWithRole(topology, 'etcd').length);
+  return { topology, warnings: weakness === undefined ? [] : [weakness] };
 }
 
 /** The default name of a topology: its file name without the extension, in the characters that names may have. */
@@ -167,7 +169,8 @@ function balancerIn(
   const sharesHost = vipHosts({ hosts }).some(({ roles }) => roles.includes('master'));
   const { port = sharesHost ? ON_MASTERS_PORT : API_PORT, intervalS = 2, fall = 3 } = balancer ?? {};
   const server = `server one 127.0.0.1:${API_PORT} check check-ssl verify none inter ${intervalS}s fall ${fall}`;
-  const read = apiBalancerIn(`listen api\n  bind :${port}\n  option httpchk GET /readyz\n  ${server}\n`);
+  const cfg = `listen api\n  bind :${port}\n  option httpchk GET /readyz\n  ${server}\n`;
+  const read = apiBalancerIn(parseHaproxyCfg(cfg).backends);
   return read ? { balancer: read } : {};
 }
 

@@ -40,7 +40,7 @@ export async function requireRights(
   });
 }
 
-async function isAllowed(api: Api, { verb, resource: path, group = '' }: Right): Promise<boolean> {
+export async function isAllowed(api: Api, { verb, resource: path, group = '' }: Right): Promise<boolean> {
   const [resource = '', subresource] = path.split('/');
   // The right has to exist for all namespaces, because the new one does not exist yet.
   const body = {

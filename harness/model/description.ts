@@ -157,6 +157,8 @@ export interface ClusterDescription {
   readonly unknown: readonly string[];
   /** As they were found at the start of a run, without notes. Absent: not looked for. */
   readonly defects?: readonly Defect[];
+  /** Hosts that could not be read then, so that it is unknown whether they come back from a reboot. */
+  readonly uncheckedHosts?: readonly string[];
   /** What manages the VIP. "Talos": its built-in one. "other": a load balancer, whose failover holdfast cannot calculate. */
   readonly vip: {
     readonly by: 'keepalived' | 'kube-vip' | 'Talos' | 'other';
@@ -177,6 +179,8 @@ export interface ClusterDescription {
   readonly balancer?: BalancerTimes & {
     /** On which it listens, if the port of the VIP is redirected to it. */
     readonly port?: number;
+    /** The control-plane nodes to which it sends clients. Default: all. */
+    readonly servers?: readonly string[];
   };
   readonly runtime: 'containerd' | 'docker' | 'cri-o';
   /** Whether logapi is deployed; workload scenarios and series need it. */

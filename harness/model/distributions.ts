@@ -49,6 +49,8 @@ export interface Distribution {
   readonly schedulerLeases?: string;
   /** Time until the proxy behind its own VIP leaves out an apiserver on a silent host. */
   readonly proxyNoticeMs?: number;
+  /** Its datastore is not etcd, and runs on the control-plane nodes. Time until that has a new leader. */
+  readonly storeElectionMs?: number;
 }
 
 interface UnitContent {
@@ -102,8 +104,9 @@ export const DISTRIBUTIONS = {
     etcdConfig: '/var/lib/rancher/k3s/server/db/etcd/config',
     etcdTls: { ca: `${K3S_TLS}/server-ca.crt`, cert: `${K3S_TLS}/client.crt`, key: `${K3S_TLS}/client.key` },
   },
-  // Its database is dqlite instead of etcd.
   MicroK8s: {
+    // dqlite (MicroK8s's manual, "High Availability").
+    storeElectionMs: 5_000,
     marks: ['snap.microk8s.daemon-kubelite'],
     kubeconfig: '/var/snap/microk8s/current/credentials/client.config',
     kubectl: '/snap/microk8s/current/kubectl',

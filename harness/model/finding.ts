@@ -32,3 +32,47 @@ export interface Trigger {
   /** It is enough that this program takes over there, is lost, or restarts. */
   readonly program?: string | undefined;
 }
+
+const ORDER: readonly Severity[] = ['mistake', 'weakness', 'note'];
+
+/** Most severe first. Identical findings are merged into one that lists all places. */
+export function bySeverity<Finding extends LintFinding>(findings: readonly Finding[]): Finding[] {
+  const merged = new Map<string, Finding>();
+  for (const finding of findings) {
+    const key = `${finding.id} ${finding.what} ${finding.remedy}`;
+    const known = merged.get(key);
+    const where = known && known.where !== finding.where ? `${known.where}, ${finding.where}` : finding.where;
+    merged.set(key, { ...finding, where });
+  }
+  return [...merged.values()].toSorted(
+    (one, other) => ORDER.indexOf(one.severity) - ORDER.indexOf(other.severity),
+  );
+}
+
+/** An entry of `accept` in holdfast.yaml. */
+export interface Acceptance {
+  readonly id: string;
+  /** As lint prints it. `*` stands for any text, and the line of a file may be left out. */
+  readonly where: string;
+  readonly reason: string;
+}
+
+/** A finding at several places is accepted only if the entry covers all of them. */
+export function isAcceptedBy({ id, where }: LintFinding, entry: Acceptance): boolean {
+  if (id !== entry.id) return false;
+  const covers = (place: string): boolean =>
+    [entry.where, ...entry.where.split(', ')].some((pattern) =>
+      [place, place.replace(/:\d+$/, '')].some((one) => fits(one, pattern)),
+    );
+  return where === entry.where || where.split(', ').every(covers);
+}
+
+function fits(text: string, pattern: string): boolean {
+  const [first = '', ...rest] = pattern.split('*');
+  const last = rest.pop();
+  if (last === undefined) return text === pattern;
+  let at = text.startsWith(first) ? first.length : -1;
+  for (const part of rest)
+    if (at >= 0) at = text.includes(part, at) ? text.indexOf(part, at) + part.length : -1;
+  return at >= 0 && text.slice(at).endsWith(last);
+}

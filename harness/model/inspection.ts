@@ -20,32 +20,67 @@ export interface EtcdMemberState {
   readonly quotaBytes?: number;
 }
 
-export interface EtcdState {
+export interface EtcdStatus {
+  /** Those that answer. */
   readonly members: readonly EtcdMemberState[];
   /** NOSPACE or CORRUPT, with the host of the member that raised it, if it is known. */
   readonly alarms: readonly { readonly alarm: string; readonly host?: string | undefined }[];
-  /** Hosts whose member does not answer. */
-  readonly silent: readonly string[];
-  /** Names of members that do not vote. */
-  readonly learners: readonly string[];
-  /** Peer URLs of members that were added, but never started. */
-  readonly unstarted: readonly string[];
-  /** What could not be read, and why. The lists above then lack it. */
+  /** The database as the apiserver reports it, if the members cannot be asked. */
+  readonly database?: EtcdMemberState;
+  /** What could not be read, and why. */
   readonly unread?: readonly string[];
 }
 
-/** A webhook that must answer before the API accepts certain writes. */
+export interface NodeFacts {
+  readonly name: string;
+  readonly isReady: boolean;
+  readonly podNetwork?: string | undefined;
+  readonly zone?: string | undefined;
+  readonly addresses: readonly string[];
+  /** Where the network plugin of other nodes sends packets for its pods, if that is known. */
+  readonly tunnelAddress?: string | undefined;
+}
+
+export interface DnsPod {
+  /** Absent while it is not scheduled. */
+  readonly node?: string | undefined;
+  readonly isReady: boolean;
+}
+
+export interface Webhooks {
+  readonly total: number;
+  readonly required: readonly RequiredWebhook[];
+}
+
+/** A webhook that must answer before the API accepts new pods, or writes that a cluster needs to recover. */
 export interface RequiredWebhook {
+  /** "check.gatekeeper.sh" */
+  readonly name: string;
   /** "validatingwebhookconfigurations/gatekeeper (check.gatekeeper.sh)" */
   readonly where: string;
-  /** What cannot be written without it: "pods in kube-system", "nodes" … */
+  /** What a recovery cannot write without it: "pods in kube-system", "nodes" … Empty: only pods of applications need it. */
   readonly blocks: readonly string[];
-  /** "gatekeeper-system/gatekeeper-webhook"; undefined for a URL outside of the cluster. */
+  /** "gatekeeper-system/gatekeeper-webhook"; undefined for a server outside of the cluster. */
   readonly service: string | undefined;
-  /** Whether the service has a ready pod; undefined: unknown. */
-  readonly isReady: boolean | undefined;
+  /** The node of each ready endpoint of the service, or an empty name for one outside of the cluster. Absent: unknown. */
+  readonly readyOn?: readonly string[] | undefined;
   /** Whether it has matchConditions, which holdfast does not evaluate. */
   readonly isConditional: boolean;
+}
+
+export interface HeldLease {
+  /** <namespace>/<name> */
+  readonly name: string;
+  readonly durationS: number;
+}
+
+export interface DisruptionBudget {
+  readonly name: string;
+  readonly expectedPods: number;
+  readonly desiredHealthy: number;
+  readonly currentHealthy: number;
+  /** The operator that removes the budget or moves its pods during a drain. */
+  readonly operator?: string | undefined;
 }
 
 /** What clients ask of an apiserver. */

@@ -70,3 +70,27 @@ export function wrongTimeOf({
 export function releasedWithinS({ renewDeadlineS, retryPeriodS }: Omit<KubeVipTimes, 'durationS'>): number {
   return 2 * renewDeadlineS + retryPeriodS;
 }
+
+export interface KubeVipManifest {
+  readonly file: string;
+  readonly line: number;
+  readonly image: string;
+  /** Whether kubelet asks the registry at each start. */
+  readonly alwaysPulls?: boolean;
+  /** By the name of the variable. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** Sources of further settings that are not among the files. */
+  readonly unread: readonly string[];
+  /** Variables whose value is no string in YAML, so that Kubernetes rejects the pod. */
+  readonly unquoted: readonly string[];
+  /** Keys of the pod that are in its container. */
+  readonly misplaced?: readonly string[];
+  /** Path in the container → on the host; empty for other volumes. Undefined: unknown. */
+  readonly mounts: Readonly<Record<string, string>> | undefined;
+  /** Name → address. */
+  readonly aliases: Readonly<Record<string, string>>;
+  /** A pod without a service account, of which each host has its own file. */
+  readonly isStatic: boolean;
+  /** Nothing keeps it off workers. */
+  readonly isOnEveryNode: boolean;
+}

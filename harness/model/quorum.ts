@@ -1,4 +1,5 @@
 // etcd's quorum arithmetic. https://etcd.io/docs/v3.4/faq/ ("Why an odd number of cluster members?")
+import { count } from '../util/text.ts';
 
 /** A majority of all members, including those that are down. */
 export function quorumOf(members: number): number {
@@ -8,4 +9,14 @@ export function quorumOf(members: number): number {
 /** How many members can fail without losing quorum. */
 export function toleratedFailures(members: number): number {
   return Math.max(0, members - quorumOf(members));
+}
+
+/** undefined for an odd number of members that tolerates a failure, and for none. */
+export function weaknessOfSize(members: number): string | undefined {
+  const tolerated = toleratedFailures(members);
+  const isEven = members % 2 === 0;
+  if (members === 0 || (tolerated > 0 && !isEven)) return undefined;
+  const tolerates = tolerated === 0 ? 'tolerates no failure' : `tolerates ${count(tolerated, 'failure')}`;
+  const even = isEven ? `, the same as with ${count(members - 1, 'member')}` : '';
+  return `etcd with ${count(members, 'member')} (quorum ${quorumOf(members)}) ${tolerates}${even}`;
 }

@@ -1,5 +1,6 @@
 // VRRP elections and timers as keepalived implements them (RFC 3768 and 5798, section 6.1).
 import ipaddr from 'ipaddr.js';
+import type { LintFinding } from './finding.ts';
 
 /** A VRRP instance from a host's current keepalived.conf. Times are in seconds, as in the file. */
 export interface VrrpInstance {
@@ -38,6 +39,15 @@ export interface VrrpInstance {
   readonly placeholders?: readonly string[];
   /** Whether keepalived balances the VIP over servers that it checks itself (virtual_server). */
   readonly balances?: boolean;
+}
+
+/** A keepalived.conf as one host reads it. Its instances are in the section `vrrp` of the snapshot. */
+export interface KeepalivedFile {
+  readonly host: string;
+  /** "vrrp_instance VI_1" and "vrrp_script chk" → file:line */
+  readonly places: Readonly<Record<string, string>>;
+  /** What the reader has noticed about single lines. */
+  readonly remarks: readonly LintFinding[];
 }
 
 /** What keepalived tracks for an instance. Without a weight, a failed check releases the VIP. */

@@ -1,6 +1,6 @@
 // The events in the life of a fault.
 import type { ProcessName } from '../model/description.ts';
-import type { Snapshot } from '../model/snapshot.ts';
+import type { ClusterState } from '../model/snapshot.ts';
 
 export type FaultEvent =
   SnapshotTaken | FaultRefused | FaultPrepared | FaultInjected | FaultEvidence | FaultHealed | HealingFailed;
@@ -9,7 +9,7 @@ export type FaultEvent =
 export interface SnapshotTaken {
   readonly type: 'snapshot';
   readonly atMs: number;
-  readonly snapshot: Snapshot;
+  readonly snapshot: ClusterState;
 }
 
 /** Written before the injection, so that any process can undo it. */

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
-import { takeSnapshot } from '../cluster/snapshot/snapshot.ts';
+import { readState } from '../cluster/snapshot/state.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
@@ -106,7 +106,7 @@ async function requireInjectable(
 ): Promise<void> {
   const { descriptor } = testbed;
   const attached = needsConsent(descriptor) ? cluster : undefined;
-  const snapshot = attached && (await takeSnapshot(attached));
+  const snapshot = attached && (await readState(attached));
   const circumstances = { policy, snapshot, standing: [], losesQuorum: true, isUnjudged: true };
   requireAllowed(planned, { ...circumstances, clusterRecord: descriptor });
   if (!attached) return;

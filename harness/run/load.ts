@@ -1,7 +1,7 @@
 // The load of --load: clients beside the scenarios of a run, in a namespace of their own.
-import { readEtcdState } from '../cluster/inspection/etcd-state.ts';
+import { readEtcdStatus } from '../cluster/inspection/etcd-status.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { databaseSize, lintSize, mebibytes } from '../judge/lint/lint-etcd.ts';
+import { databaseSize, lintSize, mebibytes } from '../judge/rules/cluster/etcd.ts';
 import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import { requireRights, type Right } from '../kube/rights.ts';
 import { type Load, LOAD_LEVELS, type LoadReport } from '../measure/load/levels.ts';
@@ -107,7 +107,7 @@ export async function startLoad(loaded: LoadedRun): Promise<() => Promise<void>>
 
 /** A full etcd refuses the writes of all clients. */
 async function requireSpace(testbed: Testbed, objects: number): Promise<void> {
-  const { members } = await readEtcdState(testbed);
+  const { members } = await readEtcdStatus(testbed);
   const addedBytes = objects * OBJECT_BYTES;
   // The levels themselves take a few megabytes.
   if (members.length === 0 && objects > LOAD_LEVELS.heavy.objects) {

@@ -1,7 +1,7 @@
 // What a preview finds out about a running cluster, so that it refuses what a run would refuse now.
 import { type Cluster, publicCluster } from '../cluster/cluster.ts';
 import { whoUses } from '../cluster/lock/cluster-lock.ts';
-import { takeSnapshot } from '../cluster/snapshot/snapshot.ts';
+import { readState } from '../cluster/snapshot/state.ts';
 import { whyUnhealthy } from '../scenario/safeguard.ts';
 import { needsConsent } from '../scenario/safety/policy.ts';
 import type { Present } from './scenario-preview.ts';
@@ -10,7 +10,7 @@ import type { Present } from './scenario-preview.ts';
 export async function presentOf(cluster: Cluster): Promise<Present> {
   const { testbed } = cluster;
   const [snapshot, inUse, unhealthy] = await Promise.all([
-    takeSnapshot(cluster),
+    readState(cluster),
     needsConsent(testbed.descriptor) ? whoUses(testbed) : undefined,
     whyUnhealthy(cluster),
   ]);

@@ -6,7 +6,7 @@ import { completeParams } from '../faults/parameters.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import { missingRequirement } from '../model/facts.ts';
-import type { Snapshot } from '../model/snapshot.ts';
+import type { ClusterState } from '../model/snapshot.ts';
 import { type DeclaredFault, describeFault, describeTarget, withHosts } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { faultLimitMs } from '../scenario/execute.ts';
@@ -48,7 +48,7 @@ export interface PreviewRequest {
 
 /** What a preview has found on the running cluster. */
 export interface Present {
-  readonly snapshot: Snapshot;
+  readonly snapshot: ClusterState;
   /** Against every scenario: the cluster is not healthy, or another run uses it. */
   readonly refusals: readonly Refusal[];
   /** Absent if it does not answer. */

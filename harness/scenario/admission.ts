@@ -1,9 +1,9 @@
 // Decides just before a fault or a step of maintenance whether the cluster can take it now, and keeps track of those in force.
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireLock } from '../cluster/lock/cluster-lock.ts';
-import { takeSnapshot } from '../cluster/snapshot/snapshot.ts';
+import { readState } from '../cluster/snapshot/state.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { type Snapshot, unreadSnapshot } from '../model/snapshot.ts';
+import { type ClusterState, unreadState } from '../model/snapshot.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';
@@ -100,14 +100,14 @@ export class Admission {
   }
 
   /** No rule for labs needs the snapshot, so a second fault does not wait for hosts that the first has silenced. */
-  async #look(id: string): Promise<Snapshot | undefined> {
+  async #look(id: string): Promise<ClusterState | undefined> {
     const { cluster } = this.#safety;
     const others = this.#others(id);
     const isAttached = needsConsent(this.#testbed.descriptor);
-    if (!cluster) return isAttached ? unreadSnapshot('holdfast is not connected to the API') : undefined;
+    if (!cluster) return isAttached ? unreadState('holdfast is not connected to the API') : undefined;
     if (!isAttached && others.length > 0) return undefined;
     const away = others.flatMap(({ effect }) => [...(effect.hostsDown ?? []), ...(effect.hostsFrozen ?? [])]);
-    return takeSnapshot(cluster, away);
+    return readState(cluster, away);
   }
 
   #others(id: string): readonly PlannedFault[] {

@@ -1,5 +1,5 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
-import { expectationsOf } from '../judge/expectations/expectations.ts';
+import { impact } from '../judge/expectations/impact.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
 import { etcdElectionMs, schedulingReturnsMs } from '../judge/expectations/timers.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
@@ -43,9 +43,7 @@ export async function outlastOutage(
   const { injectedMs, injectionMs = 0, holder } = faults.at(-1) ?? {};
   if (injectedMs === undefined) return;
   const effects = faults.flatMap(({ effect }) => effect ?? []);
-  const writes = expectationsOf(topology, live.instances, effects, holder).find(
-    ({ capability }) => capability === 'api-write',
-  );
+  const [writes] = impact({ design: topology, vrrp: live.instances, holder }, effects, ['api-write']);
   const limitMs = (writes && limitOf(writes)) ?? 0;
   const timeoutMs = injectedMs + injectionMs + limitMs + NOTICE_MS - now();
   if (limitMs === 0 || timeoutMs <= 0) return;

@@ -133,3 +133,15 @@ export function shortened(text: string, characters: number): string {
 export function lastLine(text: string): string {
   return text.trim().split('\n').at(-1) ?? '';
 }
+
+const MAX_NAMES = 4;
+
+/** "a, b and c"; each once, and of many only the first. */
+export function named(all: readonly string[]): string {
+  const names = [...new Set(all)];
+  const shown =
+    names.length > MAX_NAMES
+      ? [...names.slice(0, MAX_NAMES - 1), `${names.length - MAX_NAMES + 1} more`]
+      : names;
+  return new Intl.ListFormat('en-GB').format(shown);
+}

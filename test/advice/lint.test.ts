@@ -70,18 +70,12 @@ test.each(EXPECTED.flatMap(([patterns, ...ids]) => patterns.split(' ').map((one)
 );
 
 test.each([
-  ['g3b', 'RKE2', 'lint --context'],
-  ['g3c', 'Talos', 'lint --context'],
-  ['g3d', 'nginx', 'holdfast watch'],
-  ['g3e', 'kubeadm', 'lint --context'],
-])('%s is named as a file of %s', (pattern, name, command) => {
-  expect(() => lint(cases(pattern))).toThrow(
-    expect.objectContaining({
-      exitCode: 3,
-      message: expect.stringContaining(`configuration of ${name}`),
-      hint: expect.stringContaining(command),
-    }),
-  );
+  ['g3b', 'RKE2'],
+  ['g3c', 'Talos'],
+  ['g3d', 'nginx'],
+  ['g3e', 'kubeadm'],
+])('%s is read as a file of %s', (pattern, name) => {
+  expect(lint(cases(pattern))).toMatchObject([{ checked: [expect.stringContaining(name)] }]);
 });
 
 test('a remedy that depends on the cluster names its condition', () => {

@@ -4,13 +4,23 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { betterLease } from '../../harness/judge/causes/vip/kube-vip-settings.ts';
-import { lintVersion } from '../../harness/judge/lint/etcd-defects.ts';
+import { lintVersion } from '../../harness/judge/rules/cluster/etcd-versions.ts';
+import { RULES } from '../../harness/judge/rules/index.ts';
 import { DAEMON_SET, edited, findingsIn, times } from './files.ts';
 import { ROOT } from '../support/manual.ts';
+import { OF_INSTALLERS, OF_NGINX } from './installer-remedies.ts';
 import { OF_HAPROXY, OF_KEEPALIVED, WITHOUT_ANONYMOUS } from './remedies.ts';
 import { OF_CLUSTERS, OF_KUBE_VIP } from './yaml-remedies.ts';
 
-const REMEDIES = [...OF_HAPROXY, ...WITHOUT_ANONYMOUS, ...OF_KEEPALIVED, ...OF_KUBE_VIP, ...OF_CLUSTERS];
+const REMEDIES = [
+  ...OF_HAPROXY,
+  ...WITHOUT_ANONYMOUS,
+  ...OF_KEEPALIVED,
+  ...OF_KUBE_VIP,
+  ...OF_CLUSTERS,
+  ...OF_NGINX,
+  ...OF_INSTALLERS,
+];
 
 test.each(REMEDIES)('$id: $says', ({ id, says, before, after }) => {
   expect(findingsIn(before)).toContainEqual(
@@ -19,17 +29,14 @@ test.each(REMEDIES)('$id: $says', ({ id, says, before, after }) => {
   expect(findingsIn(after)).toEqual([]);
 });
 
+test.each(REMEDIES)('$id is at most as severe as its rule says', ({ before }) => {
+  const order = ['note', 'weakness', 'mistake'];
+  for (const { id, severity } of findingsIn(before))
+    expect(order.indexOf(severity), id).toBeLessThanOrEqual(order.indexOf(RULES.get(id)?.severity ?? ''));
+});
+
 test('every finding in files has such a test, unless its remedy changes no file', () => {
-  const rules = ['harness/judge/lint', 'harness/config/keepalived'].flatMap((folder) =>
-    readdirSync(join(ROOT, folder)).map((name) => join(folder, name)),
-  );
-  const ofFiles = ['harness/model/lint.ts', ...rules].filter(
-    (path) => !/\.test\.|etcd|certificates|webhooks|workloads/.test(path),
-  );
-  const texts = ofFiles.map((path) => readFileSync(join(ROOT, path), 'utf8')).join();
-  const ids = [...texts.matchAll(/(?:\bid(?::| =)|(?:found|differ|alwaysFails)\()\s*'([\w-]+)'/g)].map(
-    ([, id]) => id,
-  );
+  const ids = [...RULES.values()].filter(({ needs }) => needs.includes('files')).map(({ id }) => id);
   expect(new Set(ids.filter((id) => !REMEDIES.some((one) => one.id === id)))).toEqual(
     new Set(['etcd-on-masters', 'not-read']),
   );

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { recorded, recordedWithLimit } from '../../fixtures/runs/recorded/read.ts';
 import { judgeRun } from '../../harness/judge/results/judge.ts';
+import { RULES } from '../../harness/judge/rules/index.ts';
 import { CATALOGUE } from '../defects/catalogue.ts';
 import { ROOT } from '../support/manual.ts';
 import { OF_HAPROXY, OF_KEEPALIVED } from './remedies.ts';
@@ -11,10 +12,10 @@ import { CAUSE_REMEDIES } from './running/causes.ts';
 import { NOT_HERE, REMEDY_ROUNDS } from './running/findings.ts';
 import { OF_CLUSTERS, OF_KUBE_VIP } from './yaml-remedies.ts';
 
-function rulesIn(folder: string, names = /\.ts$/): readonly string[] {
+function rulesIn(folder: string): readonly string[] {
   const path = join(ROOT, 'harness/judge', folder);
   return readdirSync(path, { recursive: true, encoding: 'utf8' })
-    .filter((name) => names.test(name) && !name.includes('.test.'))
+    .filter((name) => name.endsWith('.ts') && !name.includes('.test.'))
     .map((name) => readFileSync(join(path, name), 'utf8'));
 }
 
@@ -25,13 +26,9 @@ const TRIED = [
 ];
 
 test('the remedy of every finding on a running cluster is followed, or the reason is known', () => {
-  const rules = [
-    ...rulesIn('defects'),
-    ...rulesIn('lint', /lint-(etcd|certificates|webhooks|workloads)/),
-  ].join();
-  const ids = (rules.match(/\bid: [^,\n]*/g) ?? []).flatMap(
-    (value) => value.match(/(?<=')\w+-[\w-]+/g) ?? [],
-  );
+  const ids = [...RULES.values()]
+    .filter(({ needs, summary }) => !needs.includes('files') && !summary.includes('published defect'))
+    .map(({ id }) => id);
   expect(new Set(ids.filter((id) => !TRIED.includes(id)))).toEqual(new Set(Object.keys(NOT_HERE)));
 });
 

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { LintReport } from '../../harness/advise/lint-files.ts';
+import type { LintReport } from '../../harness/advise/lint-report.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';

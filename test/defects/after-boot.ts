@@ -164,4 +164,11 @@ export const AFTER_BOOT: Readonly<Record<string, CatalogueEntry>> = {
     },
     finding: ['two-manifests', /cp-c/],
   },
+  'ephemeral-ports': {
+    what: 'the ephemeral ports of cp-b cover those of the control plane',
+    put: {
+      'cp-b': `range=/proc/sys/net/ipv4/ip_local_port_range; undo "echo $(xargs < $range) > $range"; echo 1024 65535 > $range`,
+    },
+    finding: ['ports-may-be-taken', /^outgoing connections of cp-b/],
+  },
 };

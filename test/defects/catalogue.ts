@@ -204,7 +204,7 @@ const TOGETHER = [
   'tied-add-on pinned-secret etcd-proxy',
   'environment-file static-pods network-plugin',
   'other-key hidden-folder writable-check peer-certificate',
-  'volatile-file other-user saved-firewall changed-unit',
+  'volatile-file other-user saved-firewall changed-unit ephemeral-ports',
 ].map((names) => names.split(' '));
 
 export const ROUNDS: readonly (readonly string[])[] = [

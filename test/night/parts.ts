@@ -1,5 +1,6 @@
 // The parts of the night: everything that `npm test` leaves out.
 import { BUGS } from '../bugs/bugs.ts';
+import { HALVES } from '../degraded/states.ts';
 import { SUBJECTS } from '../distributions/clusters.ts';
 import { SCENARIOS_PER_CLUSTER } from '../drawn/designs.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
@@ -95,7 +96,7 @@ const OTHERS: readonly NightPart[] = [
     name: 'remedies',
     minutes: 3,
     argv: program('test/night/isolated.ts', 'remedies'),
-    packages: ['haproxy', 'keepalived', 'curl', 'openssl', 'iproute2'],
+    packages: ['haproxy', 'keepalived', 'nginx', 'libnginx-mod-stream', 'curl', 'openssl', 'iproute2'],
   },
   {
     name: 'watch',
@@ -114,6 +115,11 @@ const OTHERS: readonly NightPart[] = [
   { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
   { name: 'remedies-on-cluster', minutes: 14, argv: program('test/advice/running/main.ts') },
   { name: 'defects', minutes: 45, argv: program('test/defects/main.ts') },
+  ...Object.entries(HALVES).map(([half, states]) => ({
+    name: `degraded/${half}`,
+    minutes: 22,
+    argv: program('test/degraded/main.ts', ...states),
+  })),
   ...BUGS.map(({ name, minutes }) => ({
     name: `bugs/${name}`,
     minutes,

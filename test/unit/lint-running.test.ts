@@ -4,7 +4,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import { lintCluster } from '../../harness/advise/lint-cluster.ts';
+import { lintSnapshot } from '../../harness/advise/lint-report.ts';
+import { snapshotOfTestbed } from '../../harness/advise/through-testbed.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { hostsWithRole } from '../../harness/model/description.ts';
 import type { LintFinding } from '../../harness/model/finding.ts';
@@ -41,6 +42,7 @@ function lint(...words: readonly string[]): Promise<Linted> {
 }
 
 const WEBHOOKS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
+const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
 const NO_SYSTEM = {
   key: 'kubernetes.io/metadata.name',
   operator: 'NotIn',
@@ -64,12 +66,26 @@ test('a kubeconfig shows certificate, size of etcd and webhooks', LIMIT, async (
   api.put('/api/v1/namespaces/kube-system/pods', {
     metadata: { name: 'etcd-cp-1', labels: { component: 'etcd' } },
     spec: { nodeName: 'cp-1', containers: [{ image: 'registry.k8s.io/etcd:3.5.16-0', command: ['etcd'] }] },
+    status: READY,
   });
+  for (const nodeName of ['w-1', 'w-2']) {
+    const metadata = { name: `dns-${nodeName}`, labels: { 'k8s-app': 'kube-dns' } };
+    api.put('/api/v1/namespaces/kube-system/pods', {
+      metadata,
+      spec: { nodeName, containers: [] },
+      status: READY,
+    });
+  }
   api.texts.set('/metrics', () => 'apiserver_storage_size_bytes{storage_cluster_id="etcd-0"} 1.9e+09\n');
   addWebhook(api, 'blocks', {});
   addWebhook(api, 'ignored', { failurePolicy: 'Ignore' });
   addWebhook(api, 'elsewhere', { namespaceSelector: { matchExpressions: [NO_SYSTEM] } });
   addWebhook(api, 'chosen-pods', { objectSelector: { matchLabels: { inject: 'yes' } } });
+  addWebhook(api, 'namespaced', {
+    rules: [
+      { apiGroups: [''], apiVersions: ['v1'], operations: ['*'], resources: ['nodes'], scope: 'Namespaced' },
+    ],
+  });
   addWebhook(api, 'services', {
     rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['*'], resources: ['services'] }],
   });
@@ -83,10 +99,12 @@ test('a kubeconfig shows certificate, size of etcd and webhooks', LIMIT, async (
   const [report] = reports;
   expect(report?.notChecked).toEqual([]);
   expect(report?.subject).toBe('prod');
-  expect(report?.checked).toContain('5 admission webhooks');
+  expect(report?.checked).toContain('6 admission webhooks');
   const found = report?.findings.filter(({ id }) => !id.startsWith('certificate'));
   expect(found?.map(({ id, where }) => `${id} ${where}`)).toEqual([
     'webhook-without-backend validatingwebhookconfigurations/blocks (blocks.example.com)',
+    'etcd-tolerates-nothing hosts',
+    'one-master hosts',
     'etcd-nearly-full etcd',
     'etcd-watch-misses-delete cp-1',
     'etcd-snapshot-in-defragmentation cp-1',
@@ -96,7 +114,7 @@ test('a kubeconfig shows certificate, size of etcd and webhooks', LIMIT, async (
   expect(found?.[0]?.consequence).toContain('pods in kube-system; pods in policy, its own namespace');
   expect(code).toBe(1);
 
-  expect(report?.needsAccess.join()).toMatch(/control plane is managed.*holdfast attach/);
+  expect(report?.needsAccess.join()).toMatch(/holdfast attach/);
   expect(readFileSync(join(folder, 'lint.xml'), 'utf8')).toMatch(
     /name="etcd-nearly-full \(etcd\)">\s<failure.*<skipped/s,
   );
@@ -111,13 +129,8 @@ test('what cannot be read is named, and the result is not a pass', LIMIT, async 
   const kubeconfig = await writeKubeconfig(folder, api.url, certificate);
   await api.close();
   const { code, reports } = await lint('--kubeconfig', kubeconfig);
-  expect(reports[0]?.notChecked.map((text) => text.split(':')[0])).toEqual([
-    'certificates',
-    'etcd',
-    'hidden defects',
-    'webhooks',
-    'workloads',
-  ]);
+  expect(reports[0]?.notChecked.map((text) => text.split(':')[0])).toEqual(['certificates', 'the API']);
+  expect(reports[0]).toMatchObject({ answer: 'cannot tell' });
   expect(code).toBe(2);
 });
 
@@ -145,34 +158,25 @@ describe('on the hosts of a cluster', () => {
         isDown ? { exitCode: 255 } : { stdout: `@@ /etc/kubernetes/pki/apiserver.crt\n${cert}` },
       );
       const alarms = '{"header": {}, "alarms": [{"memberID": "4", "alarm": "NOSPACE"}]}';
-      const members =
-        '{"header": {}, "members": [{"name": "etcd01"}, {"peerURLs": ["http://10.0.0.9:2380"]}]}';
       const answers = {
         '/status': status(index),
         '/alarm': alarms,
-        '/list': members,
         '/metrics': '2.147483648e+09',
       };
       host.when('sh -c', ({ argv }) => ({
         stdout: Object.entries(answers).find(([path]) => argv.join().includes(path))?.[1] ?? '',
       }));
     });
-    const { checked, notChecked, findings } = await lintCluster(lab);
-    expect(checked.join('\n')).toContain(
-      'etcd 3.5.30 with 2 members; largest database: 2048 MiB of 2048 MiB',
-    );
+    const { checked, notChecked, findings } = lintSnapshot(await snapshotOfTestbed(lab));
+    expect(checked.join('\n')).toContain('etcd 3.5.30 with 1 member; largest database: 2048 MiB of 2048 MiB');
     expect(notChecked.map((text) => text.split(':')[0])).toEqual([
       `certificates of ${NODE}`,
       'hidden defects',
-      'keepalived',
-      'webhooks',
-      'workloads',
       'whether timers and etcd servers have changed since they were stored',
     ]);
     const found = findings.map(({ id, where }) => `${id} ${where}`);
     expect(found).toContain(`etcd-alarm ${OTHER}`);
-    expect(found).toContain('etcd-member-missing http://10.0.0.9:2380');
-    expect(found).toContain(`etcd-nearly-full ${NODE}, ${OTHER}`);
+    expect(found).toContain(`etcd-nearly-full ${OTHER}`);
   });
 
   test('private keys stay on the host', () => {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseRun } from '../../fixtures/runs/record-of.ts';
-import { asExpectation, expectationsOf } from '../../harness/judge/expectations/expectations.ts';
+import { asExpectation } from '../../harness/judge/expectations/prediction.ts';
 import { descriptorOf } from '../../harness/lab/providers/containers/labels.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
 import { type TestbedDescriptor, vipHosts } from '../../harness/model/description.ts';
@@ -20,6 +20,7 @@ import { attachedCluster, findTestbeds, isAttached, pickCluster } from '../../ha
 import { rolesByDesign } from '../../harness/scenario/by-design.ts';
 import { scenarioNames } from '../../harness/scenario/files.ts';
 import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
+import { expectationsOf } from '../support/expectations.ts';
 import { fakeLab } from '../support/hosts/fake-lab.ts';
 
 const FIXTURES = fileURLToPath(new URL('../../fixtures', import.meta.url));

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { lintWorkloads } from '../../harness/advise/lint-workloads.ts';
+import { readLeasesAndBudgets } from '../../harness/cluster/inspection/workloads.ts';
+import { lintDisruptionBudgets, lintHeldLeases } from '../../harness/judge/rules/cluster/workloads.ts';
 import { longestOf } from '../../harness/judge/timelines/series.ts';
 import { sendTo } from '../../harness/kube/calls.ts';
 import { openAccess } from '../../harness/kube/login/access.ts';
@@ -167,7 +168,8 @@ test('lint names a short lease and a budget that blocks a drain', async () => {
     ...budget,
     status: { expectedPods: 1, desiredHealthy: 1, currentHealthy: 1 },
   });
-  const { findings } = await lintWorkloads(client, 20_000);
+  const read = await readLeasesAndBudgets(client);
+  const findings = [...lintHeldLeases(read.leases, 20_000), ...lintDisruptionBudgets(read.budgets)];
   expect(findings.map(({ where }) => where)).toEqual(['Lease team/hasty', 'PodDisruptionBudget team/db']);
 });
 

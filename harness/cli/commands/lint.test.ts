@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { lint } from '../../advise/lint-files.ts';
+import type { LintReport } from '../../advise/lint-report.ts';
 import { UsageError } from '../../util/errors.ts';
 import { renderLint } from '../views/lint.ts';
 import { defineCommand } from './lint.ts';
@@ -133,24 +134,86 @@ describe('holdfast lint', () => {
     expect(renderLint(lint([path]))).toContain(`no backend in ${path} serves the Kubernetes API`);
   });
 
+  test('judges the known files of a mix, and lists the others', async () => {
+    const folder = folderWith({ 'keepalived.conf': CONF(100), 'notes.txt': 'Nothing.\n', 'logo.png': '\0' });
+    const [conf = '', notes = ''] = ['keepalived.conf', 'notes.txt'].map((name) => join(folder, name));
+    const unknown = expect.stringContaining(`${notes}: neither a topology`) as unknown;
+    expect(await run(folder)).toMatchObject({
+      code: undefined,
+      reports: [
+        { subject: conf, notChecked: expect.arrayContaining([unknown, expect.stringContaining('logo.png')]) },
+      ],
+    });
+    vi.restoreAllMocks();
+    expect(await run(conf, notes)).toMatchObject({
+      code: 2,
+      reports: [{ subject: conf, unrelated: [notes] }],
+    });
+  });
+
+  describe('with accepted findings', () => {
+    const lintWith = (...entries: readonly string[]): ReturnType<typeof run> => {
+      const accept = `accept:\n${entries.map((one) => `  - { ${one} }\n`).join('')}`;
+      const bad = CONF(100).replace('-fsk', '-sk');
+      const folder = folderWith({
+        'holdfast.yaml': `notify: [{ url: '\${NOT_SET}' }]\n${accept}`,
+        'a/keepalived.conf': bad,
+        'b/keepalived.conf': bad.replace('100', '90'),
+      });
+      return run(join(folder, 'a'), join(folder, 'b'), '--settings', join(folder, 'holdfast.yaml'));
+    };
+
+    test('they stay visible, and leave the exit code alone', async () => {
+      const { code, reports } = await lintWith(
+        "id: check-ignores-errors, where: '*/keepalived.conf', reason: until March",
+      );
+      expect(code).toBeUndefined();
+      expect(reports).toMatchObject([
+        { findings: [{ id: 'check-ignores-errors', accepted: 'until March' }] },
+      ]);
+      expect(renderLint(reports as LintReport[])).toMatch(
+        /\nAccepted\n {2}check-ignores-errors [^]*accepted: until March/,
+      );
+    });
+
+    test('the same finding at another place still fails, and an entry without a finding is reported', async () => {
+      const { code, reports } = await lintWith(
+        "id: check-ignores-errors, where: '*/a/keepalived.conf', reason: until March",
+        'id: no-check, where: elsewhere, reason: gone',
+      );
+      expect(code).toBe(1);
+      expect(reports).toMatchObject([
+        {
+          findings: [
+            { where: expect.stringMatching(/b.keepalived.conf:1$/) as unknown },
+            { accepted: 'until March' },
+          ],
+          unmatchedAcceptances: [{ id: 'no-check' }],
+        },
+      ]);
+      expect(renderLint(reports as LintReport[])).toContain('Accepted, but not found: no-check (elsewhere)');
+    });
+
+    test.each([
+      ['id: no-chek, where: a, reason: b', /holdfast.yaml:3:\d+: .*did you mean no-check/],
+      ['id: no-check, where: a', /holdfast.yaml:3:\d+: .*reason/],
+    ])('{ %s } is refused', async (entry, message) => {
+      await expect(lintWith(entry)).rejects.toThrow(message);
+    });
+  });
+
   test('recognises a keepalived.conf that only includes others', () => {
     const folder = folderWith({ 'keepalived.conf': 'include instances.d/*.conf\n' });
     expect(() => lint([join(folder, 'keepalived.conf')])).not.toThrow();
   });
 
   test.each([
-    ['nginx-site.conf', 'include /etc/nginx/modules/*.conf;\n', /configuration of nginx/],
     ['empty.conf', '', /is empty/],
     ['comments.cfg', '# haproxy\n\n', /is empty/],
     ['empty.yaml', '---\n', /neither a topology nor/],
-    ['nginx.conf', 'worker_processes auto;\nevents {\n}\n', /configuration of nginx/],
-    [
-      'kubeadm.yaml',
-      'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n',
-      /ClusterConfiguration/,
-    ],
+    ['kubeconfig', 'contexts: []\n', /is a kubeconfig/],
     ['binary.conf', 'global\0\u0001\n', /not a text file/],
-    ['folder.d/haproxy.cfg', CFG, /is a directory/],
+    ['folder.d/notes.txt', 'Nothing.\n', /found no file that holdfast knows/],
     ['unclosed.yaml', 'hosts: [\n', /invalid YAML/],
   ])('refuses %s with exit code 3', (name, text, message) => {
     const path = join(folderWith({ [name]: text }), name.split('/')[0] ?? '');
@@ -166,7 +229,8 @@ test('the process ends with the right exit code for every kind of file', { timeo
     ['haproxy.conf', CFG, 0],
     ['haproxy.cfg', CFG.replace(' check ', ' '), 1],
     ['topology.yaml', 'name: my-cluster\n', 1],
-    ['kubeadm.yaml', 'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n', 3],
+    ['kubeadm.yaml', 'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n', 0],
+    ['nginx.conf', 'worker_processes auto;\nevents {\n}\n', 2],
     ['empty.cfg', '', 3],
     ['binary.cfg', 'global\0', 3],
     ['resolv.conf', 'nameserver 10.0.0.1\n', 3],
@@ -174,7 +238,7 @@ test('the process ends with the right exit code for every kind of file', { timeo
   const folder = folderWith(Object.fromEntries(kinds.map(([name, content]) => [name, content])));
   const paths = [...kinds.map(([name]) => join(folder, name)), folder, join(folder, 'missing.cfg')];
   const ended = await Promise.all(paths.map(exitCodeOf));
-  expect(ended).toEqual([...kinds.map(([, , code]) => code), 3, 3]);
+  expect(ended).toEqual([...kinds.map(([, , code]) => code), 1, 3]);
 });
 
 function exitCodeOf(path: string): Promise<number | null> {

@@ -5,6 +5,7 @@ import { listTopologies, loadTopology } from '../../config/read-topology.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS } from '../../faults/index.ts';
 import { CHECKS } from '../../judge/checks/index.ts';
+import { type Rule, RULES } from '../../judge/rules/index.ts';
 import { PROFILES, RELEASE } from '../../lab/images/profiles/index.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
 import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
@@ -17,7 +18,7 @@ import { oneOf } from '../../util/suggest.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { type OutputFormat, aligned, print } from '../terminal/outputs.ts';
 
-interface Entry {
+interface Entry extends Partial<Pick<Rule, 'severity' | 'remedy' | 'needs'>> {
   readonly name: string;
   readonly summary: string;
   /** Of a fault. */
@@ -32,12 +33,13 @@ const HELP = `
 Examples:
   holdfast list
   holdfast list faults
+  holdfast list rules
   holdfast list scenarios suites
   holdfast list --json | jq -r ".scenarios[].name"`;
 
 export function defineCommand(command: Command): void {
   command
-    .argument('[kind...]', 'scenarios, suites, faults, targets, … (default: an overview)')
+    .argument('[kind...]', 'scenarios, suites, faults, targets, rules, … (default: an overview)')
     .addOption(jsonFlag('print JSON: one list of {name, summary} for each kind'))
     .addHelpText('after', HELP)
     .action(async (kinds: readonly string[], { output }: { output?: OutputFormat }) => {
@@ -75,6 +77,13 @@ export async function readCatalogue(): Promise<Readonly<Record<string, readonly 
     checks: [...CHECKS].map(([name, check]) => ({
       name,
       summary: name === check.name ? check.question : `former name of ${check.name}`,
+    })),
+    rules: [...RULES.values()].map(({ id, severity, summary, remedy, needs }) => ({
+      name: id,
+      summary,
+      severity,
+      remedy,
+      needs,
     })),
     reporters: REPORTERS.map(({ name, summary }) => ({ name, summary })),
     topologies: listTopologies().map((name) => ({ name, summary: topologySummary(name) })),
@@ -130,11 +139,17 @@ export function renderCatalogue(catalogue: Catalogue, columns: number): string {
   const indent = '      ';
   return Object.entries(catalogue)
     .map(([kind, entries]) => {
-      const lines = entries.flatMap(({ name, summary, parameters = {}, faults = [] }) => {
-        const text =
-          [summary, ...faults.map((fault) => `[${fault}]`)].join(' ') + describeParameters(parameters);
-        return [`  ${name}`, ...wrapped(text, columns - indent.length).map((line) => indent + line)];
-      });
+      const lines = entries.flatMap(
+        ({ name, summary, parameters = {}, faults = [], severity, remedy, needs = [] }) => {
+          const ofRule = severity
+            ? [`Remedy: ${remedy ?? ''}`, `[${severity}; needs ${needs.join(' or ')}]`]
+            : [];
+          const text =
+            [summary, ...ofRule, ...faults.map((fault) => `[${fault}]`)].join(' ') +
+            describeParameters(parameters);
+          return [`  ${name}`, ...wrapped(text, columns - indent.length).map((line) => indent + line)];
+        },
+      );
       return `${kind}\n${lines.join('\n')}\n`;
     })
     .join('\n');

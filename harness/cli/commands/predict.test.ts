@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { foundWithRoles } from '../../../fixtures/runs/found-topology.ts';
 import { predict, predictChanges } from '../../advise/predict.ts';
-import { designOfTopology } from './predict-design.ts';
+import { designOfTopology } from '../../advise/designs.ts';
 import { renderChanges, renderPredictions } from './predict.ts';
 
 it('the prediction shows what a third etcd member improves', async () => {

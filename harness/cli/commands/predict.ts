@@ -4,7 +4,7 @@ import { type ClusterPrediction, designOfCluster, predict, predictChanges } from
 import { UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { aligned, noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
-import { designsOf } from './predict-design.ts';
+import { designsOf } from '../../advise/designs.ts';
 
 const HELP = `
 Each value is the longest outage that the design allows when a scenario injects its faults. "may fail" means that the design sets no
@@ -19,7 +19,7 @@ Examples:
   holdfast predict                          predict for the default topology
   holdfast predict reference three-etcd     see what a third etcd member improves
   holdfast predict prod.yaml cp-*/keepalived.conf haproxy.cfg
-  holdfast predict --cluster prod           predict for an attached cluster, with its current keepalived configuration
+  holdfast predict --cluster prod           predict for an attached cluster, as it is now
   holdfast predict --cluster prod --changes see what one change of its configuration would improve`;
 
 /** The capabilities shown, and their headings. */
@@ -46,7 +46,7 @@ export function defineCommand(command: Command): void {
       }
       const designs =
         cluster === undefined
-          ? designsOf(names.length > 0 ? names : ['reference'])
+          ? designsOf(names.length > 0 ? names : ['reference'], noteUnless(quiet))
           : [await designOfCluster(cluster, noteUnless(quiet))];
       if (changes) {
         const predicted = await Promise.all(designs.map(predictChanges));

@@ -8,7 +8,7 @@ import {
 import { TOPOLOGY, VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
 import { type ChangePlan, changePlan } from '../../advise/change-plan.ts';
 import { parseChanges } from '../../model/topology/settings.ts';
-import { designOfTopology } from '../commands/predict-design.ts';
+import { designOfTopology } from '../../advise/designs.ts';
 import { renderChangePlan } from './change-plan.ts';
 
 const withPassword = STACKED_INSTANCES.map((one) => ({ ...one, authentication: 'PASS 1' }));

@@ -56,7 +56,11 @@ export async function askApiservers(
       if (serverName === undefined) return [];
       const client = access.clientOf(server, { serverName });
       const question = await coverage.part(`tokens from ${server.host}`, () =>
-        tokenQuestion(server.host, client),
+        tokenQuestion(server.host, client).catch(async (thrown: unknown) => {
+          // That it is not ready is a finding, and explains the missing token.
+          if ((await ask(client, READY)).outcome !== 'failed') throw thrown;
+          return undefined;
+        }),
       );
       client.close();
       return question ?? [];
@@ -92,7 +96,7 @@ async function secretQuestions(api: Api, coverage: Coverage): Promise<readonly Q
     async () => {
       const question = await secretQuestion(api);
       if (!question)
-        coverage.needsAccess.push(`${part}: needs Kubernetes v1.15, which can leave out their values`);
+        coverage.of(undefined).needs(`${part}: needs Kubernetes v1.15, which can leave out their values`);
       return question ? [question] : [];
     },
     'get /version',

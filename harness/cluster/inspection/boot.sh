@@ -124,9 +124,9 @@ data_folder() {
   done
 }
 
-# As in sysctl.d(5): ordered by name, and /etc hides a file of the same name.
+# As in sysctl.d(5): ordered by name, and /etc hides a file of the same name. systemd reads /etc/sysctl.conf only through a link there.
 sysctls() {
-  files=$(printf '%s\n' /etc/sysctl.d/*.conf /usr/lib/sysctl.d/*.conf /etc/sysctl.conf | awk -F / '!seen[$NF]++ { print $NF, $0 }' | LC_ALL=C sort | cut -d ' ' -f 2)
+  files=$(printf '%s\n' /etc/sysctl.d/*.conf /usr/lib/sysctl.d/*.conf | awk -F / '!seen[$NF]++ { print $NF, $0 }' | LC_ALL=C sort | cut -d ' ' -f 2)
   for key; do
     [ "$(cat "/proc/sys/$(echo "$key" | tr . /)")" = 1 ] || continue
     # shellcheck disable=SC2086 # several files
@@ -138,6 +138,18 @@ sysctls() {
       fact unset "$key" /etc/sysctl.d
     fi
   done
+}
+
+# ports PORT…: those that an outgoing connection may take while their program restarts.
+ports() {
+  range=$(xargs < /proc/sys/net/ipv4/ip_local_port_range) && reserved=$(cat /proc/sys/net/ipv4/ip_local_reserved_ports) || return 0
+  free=$(printf '%s\n' "$@" | awk -v range="$range" -v reserved="$reserved" '
+    BEGIN { split(range, ends, " "); parts = split(reserved, part, ",") }
+    $1 >= ends[1] && $1 <= ends[2] {
+      for (at = 1; at <= parts; at++) if ($1 >= part[at] + 0 && $1 <= substr(part[at], index(part[at], "-") + 1) + 0) next
+      print
+    }' | paste -s -d , -)
+  [ -z "$free" ] || fact ports "$range" "$free"
 }
 
 modules() {

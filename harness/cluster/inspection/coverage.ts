@@ -1,29 +1,56 @@
 // Keeps track of how far a running cluster could be checked. Each part is checked on its own, because half of a cluster may be down.
 import { StatusError } from '../../kube/calls.ts';
+import { type Gap, ifRead, type SectionName, type Unread } from '../../model/snapshot.ts';
 import { explainError } from '../../util/errors.ts';
 import { count } from '../../util/text.ts';
 
 export class Coverage {
-  readonly checked: string[] = [];
-  /** Parts that failed, each with the reason. */
-  readonly notChecked: string[] = [];
-  /** Parts that need more access, each with that access. */
-  readonly needsAccess: string[] = [];
+  readonly checked: string[];
+  readonly gaps: Gap[];
+  readonly #place: Pick<Gap, 'section' | 'host'>;
 
-  /**
-   * @param right without which the API refuses it: "list nodes"
-   * @returns undefined if it fails
-   */
-  async part<T>(name: string, work: () => Promise<T>, right?: string): Promise<T | undefined> {
+  constructor(whole?: Coverage, place: Pick<Gap, 'section' | 'host'> = {}) {
+    this.checked = whole?.checked ?? [];
+    this.gaps = whole?.gaps ?? [];
+    this.#place = place;
+  }
+
+  /** The same lists, for gaps in one section, or in none. */
+  of(section: SectionName | undefined, host?: string): Coverage {
+    return new Coverage(this, { ...(section && { section }), ...(host !== undefined && { host }) });
+  }
+
+  /** @param text a part, and the access that it needs */
+  needs(text: string): Unread {
+    this.gaps.push({ text, needsAccess: true, ...this.#place });
+    return { unread: text };
+  }
+
+  /** @param text a part, and why it could not be read */
+  failed(text: string): Unread {
+    this.gaps.push({ text, needsAccess: false, ...this.#place });
+    return { unread: text };
+  }
+
+  /** @param right without which the API refuses it: "list nodes" */
+  async read<T>(name: string, work: () => Promise<T>, right?: string): Promise<T | Unread> {
     try {
       return await work();
     } catch (thrown) {
       const status = thrown instanceof StatusError ? thrown.answer.status : undefined;
-      if (status === 403 && right !== undefined)
-        this.needsAccess.push(`${name}: needs the right to ${right}`);
-      else this.notChecked.push(`${name}: ${explainError(thrown).split('\n', 1)[0] ?? ''}`);
-      return undefined;
+      return status === 403 && right !== undefined
+        ? this.needs(`${name}: needs the right to ${right}`)
+        : this.failed(`${name}: ${explainError(thrown).split('\n', 1)[0] ?? ''}`);
     }
+  }
+
+  /** Like `read`, for a part that the rest of its section can do without. @returns undefined if it fails */
+  async part<T extends object>(
+    name: string,
+    work: () => Promise<T | undefined>,
+    right?: string,
+  ): Promise<T | undefined> {
+    return ifRead(await this.read(name, work, right));
   }
 }
 

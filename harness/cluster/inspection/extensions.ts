@@ -2,6 +2,7 @@
 import type * as k8s from '@kubernetes/client-node';
 import { call, reasonOf, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
+import { isAllowed, type Right } from '../../kube/rights.ts';
 import { type Coverage, sampleInWords, sampleOf } from './coverage.ts';
 import type { Question } from './questions.ts';
 import { matches } from './selectors.ts';
@@ -65,12 +66,16 @@ async function webhookQuestions(api: Api, coverage: Coverage): Promise<readonly 
   const listed = await call(api, ({ core }) => core.listNamespace({ limit: 250 })).catch(unless(403));
   const questions = sampleOf(all, MOST).map(async ({ webhook }): Promise<Question[]> => {
     const { service } = webhook.clientConfig;
-    const way = dryRun(webhook, listed?.items ?? []) ?? (service && throughProxy(service));
+    const dry = dryRun(webhook, listed?.items ?? []);
+    const isUsable = dry && (!service || (await isAllowed(api, dry.right)));
+    const way = isUsable ? dry.way : service && throughProxy(service);
     if (way)
       return [
         { kind: 'webhook', about: webhook.name, nodes: service ? await nodesOf(api, service) : [], ...way },
       ];
-    coverage.needsAccess.push(`the way to the webhook ${webhook.name}: needs a request that it applies to`);
+    coverage
+      .of(undefined)
+      .needs(`the way to the webhook ${webhook.name}: needs a request that it applies to`);
     return [];
   });
   return (await Promise.all(questions)).flat();
@@ -79,7 +84,10 @@ async function webhookQuestions(api: Api, coverage: Coverage): Promise<readonly 
 type Way = Pick<Question, 'path' | 'body' | 'problem'>;
 
 /** A denial is an answer too. undefined if no dry run would show that the webhook is out of reach. */
-function dryRun(webhook: Webhook, namespaces: readonly k8s.V1Namespace[]): Way | undefined {
+function dryRun(
+  webhook: Webhook,
+  namespaces: readonly k8s.V1Namespace[],
+): { readonly way: Way; readonly right: Right } | undefined {
   const labels = webhook.objectSelector?.matchLabels ?? {};
   const object = CREATABLE.find((one) => hasRule(webhook, { ...one, operations: ['CREATE'] }));
   const namespace = namespaces.find(({ metadata }) =>
@@ -88,11 +96,12 @@ function dryRun(webhook: Webhook, namespaces: readonly k8s.V1Namespace[]): Way |
   const isCalled = matches(webhook.objectSelector, labels) && !webhook.matchConditions?.length;
   if (!object || !namespace || !isCalled || webhook.failurePolicy === 'Ignore') return undefined;
   const { group, resource, spec } = object;
-  return {
+  const way: Way = {
     path: `${group ? `/apis/${group}` : '/api'}/v1/namespaces/${namespace.metadata?.name ?? ''}/${resource}?dryRun=All`,
     body: { metadata: { generateName: 'holdfast-', labels }, spec },
     problem: (answer) => (answer.body.includes('failed calling webhook') ? reasonOf(answer) : undefined),
   };
+  return { way, right: { verb: 'create', group, resource } };
 }
 
 type Service = k8s.ApiregistrationV1ServiceReference;

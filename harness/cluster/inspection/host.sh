@@ -11,6 +11,9 @@ content() { sed -e 's/[[:space:]]*$//' -e '/^[[:space:]]*#/d' -e '/^$/d' "$@"; }
 property() { systemctl show -p "$2" "$1" | cut -d = -f 2-; }
 in_container() { [ -e /run/systemd/container ]; }
 
+# needs PROGRAM…: without them, checks find nothing.
+needs() { for tool; do has "$tool" || fact lacks "$tool"; done; }
+
 # program NAME PID: the one that the following calls are about.
 program() {
   name=$1 pid=$2 root='' started=''

@@ -8,7 +8,9 @@ import { ADMIN_CONF } from '../../model/distributions.ts';
 import type { FileFacts, HostFact, InspectedHost, ProgramFacts } from '../../model/inspection.ts';
 import { type Description, type ProcessName, vipHosts } from '../../model/description.ts';
 import { endpointPort, hasVipHolder, keepalivedConf, rowOf } from '../../model/facts.ts';
+import { ETCD_PEER_PORT, ETCD_PORT } from '../../model/ports.ts';
 import type { VrrpInstance } from '../../model/vrrp.ts';
+import { EnvironmentError } from '../../util/errors.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { type HostSurvey, MAIN_PROCESS } from '../survey/host-survey.ts';
 import { flagsOf, onHost, podRunning, type StaticPod } from '../survey/manifests.ts';
@@ -31,7 +33,10 @@ const KEY_FLAGS = {
   'peer-cert-file': 'peer-key-file',
 };
 const SYSCTLS = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables', 'net.ipv4.ip_nonlocal_bind'];
-const HAPROXY = '/etc/haproxy/haproxy.cfg';
+/** Of kubelet, controller-manager and scheduler. */
+const CONTROLLER_PORTS = [10_250, 10_257, 10_259];
+export const HAPROXY = '/etc/haproxy/haproxy.cfg';
+export const NGINX = '/etc/nginx/nginx.conf';
 
 interface Subject {
   readonly host: Host;
@@ -50,6 +55,8 @@ export async function inspectHost(subject: Subject): Promise<InspectedHost> {
     ...found.flatMap(({ name, flags }) => programCalls(subject, name, flags)),
     ...helperCalls(subject),
     ...bootCalls(subject, JSON.stringify(found)),
+    shellQuote(['needs', ...toolsFor(subject.topology, found)]),
+    'fact end',
   ];
   // In one block, so that no command reads the rest of the script.
   const stdin = [
@@ -62,6 +69,8 @@ export async function inspectHost(subject: Subject): Promise<InspectedHost> {
   ].join('\n');
   const { stdout } = await host.run(['sh', '-s'], { stdin });
   const facts = stdout.split('\n').map((line) => line.split('\t') as unknown as HostFact);
+  if (!facts.some(([kind]) => kind === 'end'))
+    throw new EnvironmentError('the script that reads them ended early');
   const programs = found.map(({ name, flags }): ProgramFacts => {
     const pod = podRunning(survey.pods, name);
     const files = filesIn(facts.filter(([kind, program]) => kind === 'file' && program === name));
@@ -76,6 +85,18 @@ export async function inspectHost(subject: Subject): Promise<InspectedHost> {
   });
   const more = [...doubleManifests(survey), ...(await kubeletFacts(subject, programs, facts))];
   return { host: host.name, programs, facts: [...facts.filter(([kind]) => kind !== 'file'), ...more] };
+}
+
+function toolsFor(topology: Description, found: readonly Pick<ProgramFacts, 'flags'>[]): readonly string[] {
+  const hasKeys = found.some(({ flags }) => Object.keys(KEY_FLAGS).some((flag) => flag in flags));
+  return [
+    'curl',
+    'ip',
+    'pgrep',
+    'sha256sum',
+    ...(hasKeys ? ['openssl'] : []),
+    ...(rowOf(topology).configuresEachBoot ? [] : ['systemctl']),
+  ];
 }
 
 /** With the settings that are variables, or in etcd's file. */
@@ -152,7 +173,7 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
       : '',
     // A reload starts a new process.
     `program haproxy "$(pgrep -nx haproxy)"; proxy_servers ${HAPROXY}; own_file ${HAPROXY} haproxy -c -f ${HAPROXY}`,
-    'program nginx "$(pgrep -nx nginx)"; proxy_servers /etc/nginx/nginx.conf',
+    `program nginx "$(pgrep -nx nginx)"; proxy_servers ${NGINX}`,
     survey.units.includes('containerd')
       ? `${about('containerd')}; own_file /etc/containerd/config.toml containerd config dump`
       : '',
@@ -177,7 +198,11 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
   const used = survey.addresses
     .map((one) => one.replace(/\/.*/, ''))
     .filter((one) => one !== vip && named.has(one));
-  const data = topology.hosts.find(({ name }) => name === host.name)?.etcdDataDir;
+  const { etcdDataDir: data, roles = [] } = topology.hosts.find(({ name }) => name === host.name) ?? {};
+  const ports = [
+    ...(roles.includes('etcd') ? [topology.cluster.etcd.port ?? ETCD_PORT, ETCD_PEER_PORT] : []),
+    ...(roles.includes('master') ? [topology.cluster.apiPort, ...CONTROLLER_PORTS] : []),
+  ];
   return [
     ...survey.units.map((unit) => ['unit', unit]),
     ['other_units', ...survey.units],
@@ -195,6 +220,7 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
       : []),
     ['sysctls', ...SYSCTLS],
     ['modules'],
+    ...(ports.length > 0 ? [['ports', ...ports.map(String)]] : []),
     ['addresses', hasVipHolder(topology) ? vip : '', ...used],
     ...(data === undefined ? [] : [['data_folder', data]]),
   ].map(shellQuote);

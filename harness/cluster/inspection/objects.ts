@@ -4,11 +4,14 @@ import { call, listPods, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
 import { inUrl } from '../../model/facts.ts';
-import type { Apiserver, ApiUser, ProgramFacts } from '../../model/inspection.ts';
+import type { Apiserver, ApiUser, DnsPod, ProgramFacts } from '../../model/inspection.ts';
+import { EnvironmentError } from '../../util/errors.ts';
 import { count } from '../../util/text.ts';
 import { isPodReady } from '../state/readiness.ts';
 import { flagsOf } from '../survey/manifests.ts';
 import { type Coverage, sampleInWords } from './coverage.ts';
+import type { Workload } from './selectors.ts';
+import { endpointsOf } from './webhooks.ts';
 
 const SYSTEM = 'kube-system';
 /** Objects of each kind. */
@@ -19,18 +22,12 @@ const MOST_REFERRED = 24;
 const KNOWN_MAPS = ['kube-public/cluster-info', 'kube-system/kube-proxy', 'kube-system/kubeadm-config'];
 
 /** Those that the Service kubernetes leads to. */
-export async function listedApiservers(
-  api: Api,
-  nodes: readonly k8s.V1Node[],
-): Promise<readonly Apiserver[]> {
+export async function listedApiservers(api: Api): Promise<readonly Omit<Apiserver, 'host'>[]> {
   const found = await call(api, ({ core }) =>
     core.readNamespacedEndpoints({ namespace: 'default', name: 'kubernetes' }),
   ).catch(unless(404));
   return (found?.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
-    addresses.map(({ ip }) => {
-      const node = nodes.find(({ status }) => status?.addresses?.some(({ address }) => address === ip));
-      return { host: node?.metadata?.name ?? ip, address: ip, port: ports[0]?.port ?? 443 };
-    }),
+    addresses.map(({ ip }) => ({ address: ip, port: ports[0]?.port ?? 443 })),
   );
 }
 
@@ -57,22 +54,31 @@ export function versionIn(image = ''): string | undefined {
   return /:(v?\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
 }
 
-/** The node of each pod of the cluster's DNS that is ready. */
-export async function dnsNodes(api: Api): Promise<readonly string[]> {
+/** undefined if the cluster has neither pods nor a Service for DNS. */
+export async function dnsPods(api: Api): Promise<readonly DnsPod[] | undefined> {
   const lists = ['kube-dns', 'coredns'].map((name) =>
     listPods(api, { namespace: SYSTEM, labelSelector: `k8s-app=${name}` }),
   );
-  return (await Promise.all(lists))
-    .flat()
-    .filter(isPodReady)
-    .flatMap(({ spec }) => spec?.nodeName ?? []);
+  const pods = (await Promise.all(lists)).flat().filter((pod) => !hasEnded(pod));
+  if (pods.length > 0)
+    return pods.map((pod) => ({
+      node: pod.spec?.nodeName,
+      isReady: isPodReady(pod) && !pod.metadata?.deletionTimestamp,
+    }));
+  const service = await call(api, ({ core }) =>
+    core.readNamespacedService({ namespace: SYSTEM, name: 'kube-dns' }),
+  ).catch(unless(404));
+  if (!service) return undefined;
+  const endpoints = await endpointsOf(api, { namespace: SYSTEM, name: 'kube-dns' });
+  if (!endpoints) throw new EnvironmentError('the endpoints of the Service kube-dns could not be read');
+  return endpoints.map(({ nodeName = '', conditions }) => ({
+    node: nodeName,
+    isReady: conditions?.ready !== false,
+  }));
 }
 
-export interface Workload {
-  readonly kind: string;
-  readonly replicas?: number | undefined;
-  readonly metadata?: k8s.V1ObjectMeta | undefined;
-  readonly pod: k8s.V1PodSpec | undefined;
+function hasEnded({ status }: k8s.V1Pod): boolean {
+  return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
 export async function apiUsers(
@@ -141,8 +147,10 @@ export async function readWorkloads(api: Api, coverage: Coverage): Promise<reado
   const pods = await call(api, ({ core }) => core.listNamespacedPod({ namespace: SYSTEM, ...page })).catch(
     unless(403),
   );
-  const single = (pods?.items ?? []).filter(({ metadata }) =>
-    (metadata?.ownerReferences ?? []).every(({ kind }) => kind === 'Node' || kind === 'Job'),
+  const single = (pods?.items ?? []).filter(
+    (pod) =>
+      !hasEnded(pod) &&
+      (pod.metadata?.ownerReferences ?? []).every(({ kind }) => kind === 'Node' || kind === 'Job'),
   );
   return [
     ...(await Promise.all(read)).flat(),

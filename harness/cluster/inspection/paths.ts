@@ -1,12 +1,8 @@
 // Tries the connections between hosts that only a failure uses.
 import type { Host } from '../../hosts/host.ts';
-import type { Testbed } from '../../hosts/provider.ts';
-import { askEtcd } from '../../kube/etcd.ts';
 import type { NetworkPath } from '../../model/inspection.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
 import { etcdMembersOf, etcdUrl, inUrl } from '../../model/facts.ts';
-import { EnvironmentError } from '../../util/errors.ts';
-import { hostOf } from '../../util/host-of-url.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 
 type Wanted = Omit<NetworkPath, 'isOpen'>;
@@ -34,28 +30,7 @@ done)
 [ -n "$inside" ] && $inside true || { echo none && exit; }
 ${CLOSED_PATHS}`;
 
-/** Host → address and port at which the other members of etcd reach it. */
-export async function etcdPeers(testbed: Testbed): Promise<ReadonlyMap<string, string>> {
-  const plans = hostsWithRole(testbed.descriptor.topology, 'etcd');
-  for (const { name: asked } of plans) {
-    const { members } = await askEtcd<{ members: { name?: string; peerURLs: string[] }[] }>(
-      testbed,
-      asked,
-      'cluster/member/list',
-    );
-    if (!members) continue;
-    return new Map(
-      members.flatMap(({ name, peerURLs: [peer = ''] }) => {
-        const url = new URL(peer);
-        const plan = plans.find(({ address, etcdName }) => address === hostOf(url) || etcdName === name);
-        return plan ? [[plan.name, url.host] as const] : [];
-      }),
-    );
-  }
-  if (plans.length > 0) throw new EnvironmentError('no member lists the others');
-  return new Map();
-}
-
+/** @param peers host → address and port at which the other members of etcd reach it */
 export async function tryPaths(
   host: Host,
   topology: Description,

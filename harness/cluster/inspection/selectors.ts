@@ -1,7 +1,13 @@
 // Selectors of labels and nodes, evaluated as Kubernetes does.
 import type * as k8s from '@kubernetes/client-node';
 import type { TiedWorkload } from '../../model/inspection.ts';
-import type { Workload } from './objects.ts';
+
+export interface Workload {
+  readonly kind: string;
+  readonly replicas?: number | undefined;
+  readonly metadata?: k8s.V1ObjectMeta | undefined;
+  readonly pod: k8s.V1PodSpec | undefined;
+}
 
 /** An empty selector matches everything. */
 export function matches(

@@ -2,17 +2,12 @@
 import type * as k8s from '@kubernetes/client-node';
 import { call, listAll, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import type { RequiredWebhook } from '../../model/inspection.ts';
+import type { RequiredWebhook, Webhooks } from '../../model/inspection.ts';
 import { matches } from './selectors.ts';
 
 export type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
 
 const SYSTEM = 'kube-system';
-
-export interface Webhooks {
-  readonly total: number;
-  readonly required: readonly RequiredWebhook[];
-}
 
 /** @throws HoldfastError if the user may not list them */
 export async function listWebhooks(api: Api): Promise<readonly { webhook: Webhook; where: string }[]> {
@@ -32,14 +27,18 @@ export async function listWebhooks(api: Api): Promise<readonly { webhook: Webhoo
 
 export async function readWebhooks(api: Api): Promise<Webhooks> {
   const all = await listWebhooks(api);
-  const required = await Promise.all(all.map(({ webhook, where }) => requiredWebhook(api, webhook, where)));
+  const namespaces = all.some(({ webhook }) => takesPods(webhook))
+    ? await listAll(api, ({ core }, page) => core.listNamespace(page)).catch(unless(403))
+    : [];
+  const required = await Promise.all(all.map((one) => requiredWebhook(api, one, namespaces)));
   return { total: all.length, required: required.filter((one) => one !== undefined) };
 }
 
+/** @param namespaces undefined: unknown */
 async function requiredWebhook(
   api: Api,
-  webhook: Webhook,
-  where: string,
+  { webhook, where }: { readonly webhook: Webhook; readonly where: string },
+  namespaces: readonly k8s.V1Namespace[] | undefined,
 ): Promise<RequiredWebhook | undefined> {
   // Fail is the default of admissionregistration.k8s.io/v1.
   if (webhook.failurePolicy === 'Ignore' || !matches(webhook.objectSelector, {})) return undefined;
@@ -52,16 +51,33 @@ async function requiredWebhook(
       : []),
     ...(takesLeases(webhook) && (await selects(api, webhook, SYSTEM)) ? [`leases in ${SYSTEM}`] : []),
   ];
-  if (blocks.length === 0) return undefined;
+  const hasNamespace = namespaces?.some(({ metadata }) =>
+    matches(webhook.namespaceSelector, metadata?.labels ?? {}),
+  );
+  if (blocks.length === 0 && !(takesPods(webhook) && hasNamespace !== false)) return undefined;
   return {
+    name: webhook.name,
     where,
     blocks,
-    service: service && `${service.namespace}/${service.name}`,
-    // A missing condition means ready (EndpointConditions).
-    isReady:
-      service && (await endpointsOf(api, service))?.some(({ conditions }) => conditions?.ready !== false),
+    ...(await backendOf(api, service)),
     isConditional: (webhook.matchConditions ?? []).length > 0,
   };
+}
+
+async function backendOf(
+  api: Api,
+  service: k8s.AdmissionregistrationV1ServiceReference | undefined,
+): Promise<Pick<RequiredWebhook, 'service' | 'readyOn'>> {
+  if (!service) return { service };
+  const { namespace, name } = service;
+  // A missing condition means ready (EndpointConditions).
+  const ready = (await endpointsOf(api, service))?.filter(({ conditions }) => conditions?.ready !== false);
+  const found =
+    ready?.length === 0
+      ? await call(api, ({ core }) => core.readNamespacedService({ namespace, name })).catch(unless(403, 404))
+      : undefined;
+  if (found?.spec?.type === 'ExternalName') return { service: undefined };
+  return { service: `${namespace}/${name}`, readyOn: ready?.map(({ nodeName = '' }) => nodeName) };
 }
 
 /** Network, DNS and the control plane run in kube-system. In its own namespace, a webhook keeps itself from starting again. */
@@ -88,8 +104,10 @@ export function hasRule(
 ): boolean {
   const has = (values: readonly string[] = [], ...wanted: readonly string[]): boolean =>
     values.some((value) => wanted.includes(value));
+  const otherScope = resource === 'nodes' ? 'Namespaced' : 'Cluster';
   return rules.some(
     (rule) =>
+      rule.scope !== otherScope &&
       has(rule.apiGroups, '*', group) &&
       has(rule.resources, '*', '*/*', resource) &&
       has(rule.operations, '*', ...operations),

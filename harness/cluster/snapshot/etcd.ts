@@ -31,6 +31,8 @@ interface Answer {
   readonly id?: string | undefined;
   readonly members?: readonly Listed[] | undefined;
   readonly health: Health;
+  /** No command could be run on the host that asked. */
+  readonly isHostSilent?: true;
 }
 
 export async function readEtcdMembers(hosts: Hosts): Promise<Section<readonly EtcdMember[]>> {
@@ -52,24 +54,18 @@ export async function readEtcdMembers(hosts: Hosts): Promise<Section<readonly Et
         name: member.name || (member.peerURLs?.join(', ') ?? member.ID),
         ...(host !== undefined && { host }),
         isVoter: !member.isLearner,
+        peer: (member.peerURLs?.[0] ?? '').replace(/^\w+:\/\//, ''),
         health: answer ? healthOf(answer, listed) : { broken: 'was added to etcd, but has never started' },
       };
     }),
   );
-  return withPaths(hosts, members, listed);
+  return withPaths(hosts, members);
 }
 
 /** Followers that cannot reach each other are healthy as long as they have their leader. */
-async function withPaths(
-  hosts: Hosts,
-  members: readonly EtcdMember[],
-  listed: readonly Listed[],
-): Promise<readonly EtcdMember[]> {
+async function withPaths(hosts: Hosts, members: readonly EtcdMember[]): Promise<readonly EtcdMember[]> {
   const healthy = members.filter(({ health, isVoter }) => health === 'healthy' && isVoter);
-  const peerOf = ({ id }: EtcdMember): string => {
-    const [url = ''] = listed.find(({ ID }) => ID === id)?.peerURLs ?? [];
-    return url.replace(/^\w+:\/\//, '');
-  };
+  const peerOf = ({ peer = '' }: EtcdMember): string => peer;
   const tried = members.map(async (member) => {
     // Of two members, one is the leader.
     if (member.host === undefined || !healthy.includes(member) || healthy.length < 3) return member;
@@ -107,7 +103,9 @@ async function askKnownHosts(hosts: Hosts): Promise<{ answers: readonly Answer[]
       for (const asker of askers) {
         const remote = await ask(hosts, asker, url);
         if (remote.id !== undefined) return { ...remote, host: answer.host };
-        if (isSilent(remote)) break;
+        if (!isSilent(remote)) continue;
+        // Its own host cannot be asked, and to others it does not answer.
+        return answer.isHostSilent ? { ...remote, host: answer.host } : answer;
       }
       return answer;
     }),
@@ -153,7 +151,7 @@ case $code in 0 | 7 | 28) ;; *) echo '@@ metrics'; ${withoutLogin ?? ':'}; echo 
 [ $code = 0 ] || exit 0
 echo '@@ members'; ${curl(`${url}/v3/cluster/member/list`)} -f -d '{}' || ${asPeer ?? ':'}`,
   );
-  if (isUnread(sections)) return { from, health: sections };
+  if (isUnread(sections)) return { from, health: sections, isHostSilent: true };
   const address = sections.get('address')?.trim();
   return {
     from,
@@ -219,7 +217,7 @@ function hostnameOf(url: string): string {
 }
 
 function whyNoList(topology: Description, answers: readonly Answer[]): string {
-  if (hostsWithRole(topology, 'etcd').length === 0) return 'no host in the topology runs etcd';
+  if (hostsWithRole(topology, 'etcd').length === 0) return 'no host in the topology runs etcd; add its hosts';
   const reasons = answers.map(
     ({ from, host = from, health }) => problemOf(host, health) ?? `${host} does not list the members`,
   );

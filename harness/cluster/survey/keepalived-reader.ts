@@ -1,6 +1,11 @@
 // Reads a host's keepalived.conf together with what only the host knows: the files it includes, and which "@ID" lines apply there.
 
+import { readKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../../hosts/host.ts';
+import type { Description } from '../../model/description.ts';
+import { keepalivedConf } from '../../model/facts.ts';
+import { type KeepalivedFile, type VrrpInstance, withoutPasswords } from '../../model/vrrp.ts';
+import { withScriptContents } from './check-scripts.ts';
 
 /**
  * `keepalived_conf <file>` for POSIX sh prints the file with the included ones in place. "@ID" lines are compared with keepalived's
@@ -29,6 +34,39 @@ keepalived_conf() (
       printf '%s\\n' "$line"
     done
 )`;
+
+/**
+ * The instances that have the VIP, without their passwords.
+ * @param known returns the text of a file that was read already
+ */
+export async function readKeepalived(
+  hosts: readonly Host[],
+  topology: Description,
+  known: (host: string) => string | undefined = () => undefined,
+): Promise<{ readonly vrrp: readonly VrrpInstance[]; readonly keepalivedFiles: readonly KeepalivedFile[] }> {
+  const file = keepalivedConf(topology);
+  const reading = hosts.map(async (host) => {
+    const text = known(host.name) || (await downloadKeepalivedConf(host, file));
+    const { instances, findings } = readKeepalivedConf(text, {
+      host: host.name,
+      address: host.address,
+      file,
+    });
+    // Included files shift the lines.
+    const remarks = findings.map((one) => ({ ...one, where: `${host.name}:${file}` }));
+    return {
+      instances: await withScriptContents(host, instances),
+      file: { host: host.name, places: {}, remarks },
+    };
+  });
+  const read = await Promise.all(reading);
+  const carriesVip = ({ virtualAddresses }: VrrpInstance): boolean =>
+    virtualAddresses.some((address) => address.split('/')[0] === topology.vip.address);
+  return {
+    vrrp: withoutPasswords(read.flatMap(({ instances }) => instances).filter(carriesVip)),
+    keepalivedFiles: read.map((one) => one.file),
+  };
+}
 
 export async function downloadKeepalivedConf(host: Host, file: string): Promise<string> {
   const stdin = `${KEEPALIVED_CONF}\nkeepalived_conf "$1"`;

@@ -41,6 +41,8 @@ export interface Subject {
   readonly serverName?: string | undefined;
   /** The same behind the endpoint, from an earlier survey. */
   readonly knownName?: string | undefined;
+  /** Default: surveyHost. */
+  readonly surveyOf?: typeof surveyHost | undefined;
 }
 
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -53,8 +55,9 @@ export async function inspectCluster({
   endpoint = '',
   serverName,
   knownName,
+  surveyOf = surveyHost,
 }: Subject): Promise<Findings> {
-  const surveys = await Promise.all(hosts.map(surveyHost));
+  const surveys = await Promise.all(hosts.map((host) => surveyOf(host)));
   const survey = surveys.find((one) => hasProgram(one, 'kube-apiserver'));
   const master = hosts.find(({ name }) => name === survey?.name);
   if (!survey || !master) {
@@ -130,7 +133,10 @@ export async function describeCluster(
 }
 
 /** The cluster of a lab, or an attached one, as it is now. */
-export async function surveyCluster(testbed: Testbed): Promise<ClusterDescription> {
+export async function surveyCluster(
+  testbed: Testbed,
+  surveyOf?: typeof surveyHost,
+): Promise<ClusterDescription> {
   const { hosts, observer, descriptor } = testbed;
   const { topology } = descriptor;
   const endpoint = `${inUrl(topology.vip.address)}:${endpointPort(topology)}`;
@@ -141,6 +147,7 @@ export async function surveyCluster(testbed: Testbed): Promise<ClusterDescriptio
     endpoint,
     serverName,
     knownName: topology.cluster.endpointName,
+    surveyOf,
   });
   return { isLab: topology.cluster.isLab, ...(await describeCluster(findings, topology.hosts, hosts)) };
 }

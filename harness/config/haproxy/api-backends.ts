@@ -1,7 +1,7 @@
 // Recognises the backends of an haproxy.cfg that serve the Kubernetes API (docs/measuring.md).
+import type { Backend, BalancerFile } from '../../model/balancer.ts';
 import type { DistributionName } from '../../model/description.ts';
 import { distributionNamedIn } from '../../model/distributions.ts';
-import type { Backend } from './haproxy-cfg.ts';
 
 /** Of kubeadm and nearly all distributions, and of MicroK8s. */
 const API_PORTS: ReadonlySet<number> = new Set([6443, 16443]);
@@ -21,6 +21,17 @@ export function servesApi({ name, frontends, servers, check }: Backend): boolean
   const checksTls = check.connect?.tls ?? servers.some((server) => server.checksTls);
   if (checksTls && /^\/(livez|readyz)\b/.test(check.request?.path ?? '')) return true;
   return [name, ...frontends.map((frontend) => frontend.name)].some(isApiName);
+}
+
+/** Each with its file, and its place as file:line. */
+export function apiBackendsIn(
+  files: readonly BalancerFile[],
+): readonly { readonly backend: Backend; readonly balancer: BalancerFile; readonly where: string }[] {
+  return files.flatMap((balancer) =>
+    balancer.backends
+      .filter(servesApi)
+      .map((backend) => ({ backend, balancer, where: `${balancer.file}:${backend.line}` })),
+  );
 }
 
 /** Such as apiserverbackend, k8s-masters or atomic-openshift-api, but not k8s-dashboard-api. */

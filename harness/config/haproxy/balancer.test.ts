@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { apiBalancerIn } from './balancer.ts';
+import { parseHaproxyCfg } from './haproxy-cfg.ts';
 
 const cfg = (checks: string, options = ''): string => `defaults
   timeout connect 1s
@@ -16,10 +17,17 @@ test.each<[string, string, string, number | 'never']>([
   ['a TLS hello', 'option ssl-hello-chk', '', 21_000],
   ['a connection', '', '', 'never'],
 ])('a check by %s notices a hung apiserver', (_, checks, options, hungMs) => {
-  expect(apiBalancerIn(cfg(checks, options))).toEqual({ port: 8443, noticeMs: 9_000, hungMs });
+  expect(apiBalancerIn(parseHaproxyCfg(cfg(checks, options)).backends)).toEqual({
+    port: 8443,
+    noticeMs: 9_000,
+    hungMs,
+  });
 });
 
 test('a server without a check is never noticed', () => {
   const unchecked = cfg('').replace('check inter', 'inter');
-  expect(apiBalancerIn(unchecked)).toMatchObject({ noticeMs: 'never', hungMs: 'never' });
+  expect(apiBalancerIn(parseHaproxyCfg(unchecked).backends)).toMatchObject({
+    noticeMs: 'never',
+    hungMs: 'never',
+  });
 });

@@ -1,11 +1,13 @@
 // The HAProxy through which clients reach the apiservers.
+import type { Backend } from '../../model/balancer.ts';
 import type { BalancerTimes } from '../../model/description.ts';
 import { servesApi } from './api-backends.ts';
-import { type Backend, parseHaproxyCfg } from './haproxy-cfg.ts';
 
-/** @returns undefined if no backend of this haproxy.cfg serves the Kubernetes API */
-export function apiBalancerIn(cfg: string): (BalancerTimes & { readonly port: number }) | undefined {
-  const [backend] = parseHaproxyCfg(cfg).backends.filter(servesApi);
+/** @returns undefined if no backend serves the Kubernetes API */
+export function apiBalancerIn(
+  backends: readonly Backend[],
+): (BalancerTimes & { readonly port: number }) | undefined {
+  const [backend] = backends.filter(servesApi);
   const [port] = backend?.frontends.flatMap(({ ports }) => ports) ?? [];
   if (!backend || port === undefined) return undefined;
   return { port, ...balancerTimes([backend]) };

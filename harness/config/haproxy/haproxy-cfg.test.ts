@@ -102,8 +102,8 @@ listen b :6999
   bind :7000-7002
   server a :1
 `;
-  expect(only(text)?.frontends).toEqual([
-    { name: 'f', ports: [8443, 9443] },
+  expect(only(text)?.frontends).toMatchObject([
+    { name: 'f', ports: [8443, 9443], binds: [{ address: '10.0.0.1' }, { address: '' }] },
     { name: 'b', ports: [6999, 7000] },
   ]);
 });
@@ -162,7 +162,7 @@ describe('HTTP checks', () => {
   ])('expect %s: %j', (expected, accepted) => {
     const rule = expected === '' ? '' : `http-check expect ${expected}`;
     const check = only(`backend b\n server a :1 check\n option httpchk\n ${rule}\n`)?.check;
-    expect([200, 301, 403, 500].filter((status) => check?.accepts(status))).toEqual(accepted);
+    expect([200, 301, 403, 500].filter((status) => check?.accepts.includes(status))).toEqual(accepted);
   });
 });
 

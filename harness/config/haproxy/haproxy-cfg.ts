@@ -1,37 +1,22 @@
 // Reads what matters to clients of the API from an haproxy.cfg (HAProxy Configuration Manual, chapters 4 and 5).
-import { type HealthCheck, healthCheckOf } from './haproxy-checks.ts';
-import { milliseconds, type Server, serversIn } from './haproxy-servers.ts';
+import type { Backend, Frontend, Server } from '../../model/balancer.ts';
+import { healthCheckOf } from './haproxy-checks.ts';
+import { milliseconds, serversIn } from './haproxy-servers.ts';
 import { type CfgGap, type CfgSection, type CfgStatement, parseSections } from './haproxy-syntax.ts';
-
-export interface Backend {
-  /** The name of the backend or listen section. */
-  readonly name: string;
-  readonly line: number;
-  readonly mode: string;
-  readonly servers: readonly Server[];
-  readonly check: HealthCheck;
-  /** The listen section itself, or the frontends that use this backend. */
-  readonly frontends: readonly Frontend[];
-  /** After this time without data a connection is closed; Infinity without timeouts. */
-  readonly idleMs: number;
-}
-
-export interface Frontend {
-  readonly name: string;
-  /** Where clients connect. */
-  readonly ports: readonly number[];
-}
 
 export interface HaproxyCfg {
   /** Those with servers. */
   readonly backends: readonly Backend[];
+  /** Of all frontends. */
+  readonly ports: readonly number[];
+  readonly proxies: readonly Proxy[];
   readonly gaps: readonly CfgGap[];
   /** Whether the certificates of servers are verified by default: none or required. */
   readonly verify: string;
 }
 
 /** A frontend, backend or listen section with the settings of its defaults sections. */
-interface Proxy {
+export interface Proxy {
   readonly kind: string;
   readonly name: string;
   /** Before HAProxy 2.3, the address could follow the name: "listen api :6443". */
@@ -42,8 +27,7 @@ interface Proxy {
 }
 
 /** @throws UsageError if the file is too large */
-export function parseHaproxyCfg(text: string): HaproxyCfg {
-  const { sections, gaps } = parseSections(text);
+export function parseHaproxyCfg(text: string, { sections, gaps } = parseSections(text)): HaproxyCfg {
   const defaults: CfgSection[] = [];
   const proxies = sections.flatMap((section): Proxy[] => {
     const [kind = '', name = '', ...addresses] = section.words;
@@ -55,15 +39,23 @@ export function parseHaproxyCfg(text: string): HaproxyCfg {
     .filter(({ kind }) => kind !== 'backend')
     .map((proxy) => ({ proxy, uses: new Set(usedBy(proxy)) }));
   const balancing = proxies.filter((proxy) => proxy.kind !== 'frontend' && !isDisabled(proxy));
+  const global = sections.flatMap(({ words, statements }) => (words[0] === 'global' ? statements : []));
   const backends = balancing.map((proxy) =>
     backendOf(
       proxy,
       listening.filter((one) => one.proxy === proxy || one.uses.has(proxy.name)).map((one) => one.proxy),
+      Number(global.findLast(({ words }) => words[0] === 'maxconn')?.words[1]) || undefined,
     ),
   );
   const statements = sections.flatMap((section) => section.statements);
   const verify = statements.findLast(({ words }) => words[0] === 'ssl-server-verify')?.words[1] ?? 'required';
-  return { verify, backends: withTracked(backends).filter(({ servers }) => servers.length > 0), gaps };
+  return {
+    backends: withTracked(backends).filter(({ servers }) => servers.length > 0),
+    ports: listening.flatMap(({ proxy }) => frontendOf(proxy, undefined).ports),
+    proxies,
+    verify,
+    gaps,
+  };
 }
 
 /** A server that tracks another one is checked if that one is. */
@@ -103,7 +95,8 @@ function levelsOf(
   return defaults ? [...levelsOf(defaults, before.slice(0, index)), statements] : [statements];
 }
 
-function backendOf(proxy: Proxy, frontends: readonly Proxy[]): Backend {
+/** @param maxConnections of the whole process */
+function backendOf(proxy: Proxy, frontends: readonly Proxy[], maxConnections: number | undefined): Backend {
   const { name, line, levels } = proxy;
   const timeouts = { connectMs: timeout(proxy, 'connect'), checkMs: timeout(proxy, 'check') };
   const mode = setting(proxy, 'mode')?.[1] ?? 'tcp';
@@ -115,13 +108,13 @@ function backendOf(proxy: Proxy, frontends: readonly Proxy[]): Backend {
     mode,
     servers: serversIn(levels.flat(), timeouts).filter((server) => !server.isDisabled),
     check: healthCheckOf(levels),
-    frontends: frontends.map((one) => ({ name: one.name, ports: portsOf(one) })),
+    frontends: frontends.map((one) => frontendOf(one, maxConnections)),
     idleMs: tunnelMs ?? Math.min(timeout(proxy, 'server') ?? Infinity, ...clientMs),
   };
 }
 
 /** The last statement that starts with these words. */
-function setting({ levels }: Proxy, ...start: readonly string[]): readonly string[] | undefined {
+export function setting({ levels }: Proxy, ...start: readonly string[]): readonly string[] | undefined {
   return levels.flat().findLast(({ words }) => start.every((word, at) => words[at] === word))?.words;
 }
 
@@ -130,7 +123,7 @@ function timeout(proxy: Proxy, name: string): number | undefined {
   return milliseconds(setting(proxy, 'timeout', name)?.[2]) || undefined;
 }
 
-function isDisabled(proxy: Proxy): boolean {
+export function isDisabled(proxy: Proxy): boolean {
   const last = proxy.levels.flat().findLast(({ words: [word = ''] }) => /^(dis|en)abled$/.test(word));
   return last?.words[0] === 'disabled';
 }
@@ -141,11 +134,21 @@ function usedBy({ levels }: Proxy): readonly string[] {
 }
 
 /** "bind <address>:<port>[-<port>][, …]" */
-function portsOf({ levels, addresses: own }: Proxy): readonly number[] {
-  const binds = levels.flat().filter(({ words: [word] }) => word === 'bind');
-  const addresses = [...own, ...binds.map(({ words }) => words[1] ?? '')].flatMap((one) => one.split(','));
-  return addresses.flatMap((address) => {
-    const port = /:(\d+)(?:-\d+)?$/.exec(address)?.[1];
-    return port === undefined ? [] : [Number(port)];
-  });
+function frontendOf(proxy: Proxy, ofProcess: number | undefined): Frontend {
+  const lines = proxy.levels.flat().filter(({ words: [word] }) => word === 'bind');
+  const binds = [...proxy.addresses, ...lines.map(({ words }) => words[1] ?? '')]
+    .flatMap((one) => one.split(','))
+    .flatMap((text) => {
+      const [, address = '', port] = /^(.*):(\d+)(?:-\d+)?$/.exec(text) ?? [];
+      return port === undefined
+        ? []
+        : { address: address.replace(/^(\*|0\.0\.0\.0|\[?::\]?)$/, ''), port: Number(port) };
+    });
+  const maxConnections = Math.min(Number(setting(proxy, 'maxconn')?.[1]) || Infinity, ofProcess ?? Infinity);
+  return {
+    name: proxy.name,
+    ports: binds.map(({ port }) => port),
+    binds,
+    ...(maxConnections < Infinity && { maxConnections }),
+  };
 }

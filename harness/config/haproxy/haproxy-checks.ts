@@ -1,24 +1,6 @@
 // What the health checks of an HAProxy backend do (HAProxy Configuration Manual: "option httpchk", "http-check", "tcp-check").
+import { API_STATUSES, type CheckRequest, type HealthCheck } from '../../model/balancer.ts';
 import type { CfgStatement } from './haproxy-syntax.ts';
-
-export interface CheckRequest {
-  readonly method: string;
-  readonly path: string;
-  readonly version: string;
-  /** Names in lower case. */
-  readonly headers: readonly string[];
-}
-
-export interface HealthCheck {
-  /** connection: only opens one. hello: sends a TLS hello itself. http: sends a request. other: another protocol or a program. */
-  readonly kind: 'connection' | 'hello' | 'http' | 'other';
-  /** Of kind http; undefined if no request is sent, so that every check fails. */
-  readonly request?: CheckRequest;
-  /** HTTP statuses for which the check succeeds. */
-  readonly accepts: (status: number) => boolean;
-  /** An explicit connect rule, which replaces the settings of the server. */
-  readonly connect?: { readonly tls: boolean; readonly port?: string };
-}
 
 type Words = readonly string[];
 
@@ -30,6 +12,7 @@ const OPTIONS: ReadonlySet<string> = new Set(
 );
 const MATCHES: ReadonlySet<string> = new Set(['status', 'rstatus', 'string', 'rstring', 'hdr', 'fhdr']);
 const isOk = (status: number): boolean => status >= 200 && status < 400;
+const ONLY_OK = API_STATUSES.filter(isOk);
 
 /**
  * @param levels the statements of the defaults sections that apply, and of the backend. Rules of a later level replace those of
@@ -58,7 +41,7 @@ export function healthCheckOf(levels: readonly (readonly CfgStatement[])[]): Hea
   if (option === 'httpchk') return httpCheck(rules);
   if (option === 'tcp-check') return tcpCheck(rules);
   const kind = option === '' ? 'connection' : option === 'ssl-hello-chk' ? 'hello' : 'other';
-  return { kind, accepts: isOk };
+  return { kind, accepts: ONLY_OK };
 }
 
 function httpCheck(rules: readonly Words[]): HealthCheck {
@@ -67,11 +50,11 @@ function httpCheck(rules: readonly Words[]): HealthCheck {
   const connect = connectOf(rules);
   // Over TLS, HAProxy 2.6 waits for an answer even if no rule expects one.
   if (!request && !expected && !connect.connect?.tls)
-    return { kind: 'connection', accepts: isOk, ...connect };
+    return { kind: 'connection', accepts: ONLY_OK, ...connect };
   return {
     kind: 'http',
     ...(request && { request: { method: 'OPTIONS', path: '/', version: 'HTTP/1.0', ...request } }),
-    accepts: expected ? acceptedBy(expected) : isOk,
+    accepts: expected ? API_STATUSES.filter(acceptedBy(expected)) : ONLY_OK,
     ...connect,
   };
 }
@@ -157,12 +140,12 @@ function tcpCheck(rules: readonly Words[]): HealthCheck {
   const sent = rules.map(([action = '', text = '']) => (/^send(-lf)?$/.test(action) ? text : '')).join('');
   const isAnswerRead = rules.some(([action]) => action === 'expect');
   const [, method, path, version] = /^([A-Z]+) (\S+) (HTTP\/[\d.]+)/.exec(sent) ?? [];
-  if (!isAnswerRead) return { kind: 'connection', accepts: isOk, ...connect };
+  if (!isAnswerRead) return { kind: 'connection', accepts: ONLY_OK, ...connect };
   if (method === undefined || path === undefined || version === undefined) {
-    return { kind: 'other', accepts: isOk, ...connect };
+    return { kind: 'other', accepts: ONLY_OK, ...connect };
   }
   const request = { method, path, version, headers: headersAfter(sent) };
-  return { kind: 'http', request, accepts: isOk, ...connect };
+  return { kind: 'http', request, accepts: ONLY_OK, ...connect };
 }
 
 function connectOf(rules: readonly Words[]): Pick<HealthCheck, 'connect'> {

@@ -1,40 +1,11 @@
 // The servers of an HAProxy backend (HAProxy Configuration Manual, section 5.2).
+import type { Server } from '../../model/balancer.ts';
 import type { CfgStatement } from './haproxy-syntax.ts';
-
-export interface Server {
-  readonly name: string;
-  readonly line: number;
-  /** undefined: the port that the client connected to, or one that the file does not contain. */
-  readonly port?: number;
-  readonly isChecked: boolean;
-  /** The server whose state it shares: "backend/server", or "server" in the same backend. */
-  readonly tracks?: string;
-  readonly isDisabled: boolean;
-  /** Clients' data is encrypted by HAProxy. */
-  readonly usesTls: boolean;
-  /** Health checks use TLS, unless a connect rule decides. */
-  readonly checksTls: boolean;
-  /** Health checks go to another address or port than clients. */
-  readonly isCheckedElsewhere: boolean;
-  /** HAProxy has a client certificate. */
-  readonly hasCertificate: boolean;
-  /** Its option verify, unless it has a CA file. Empty: the global default. */
-  readonly verifyWithoutCa?: string;
-  /** A template, a placeholder, or the apiserver of each host that has this file. */
-  readonly mayBeSeveral: boolean;
-  readonly sendsProxyHeader: boolean;
-  /** Connections are closed when the server is marked down. */
-  readonly endsSessions: boolean;
-  /** Longest time until a server that does not answer at all is marked down. */
-  readonly silentMs: number;
-  /** The same for a server that accepts connections and does not answer. */
-  readonly hungMs: number;
-}
 
 type Options = Map<string, string>;
 
 /** Options with a value, so that a value such as "cookie check" is not taken for an option. */
-const WITH_VALUE: ReadonlySet<string> = new Set(
+export const WITH_VALUE: ReadonlySet<string> = new Set(
   (
     'addr agent-addr agent-inter agent-port agent-send alpn ca-file check-alpn check-proto check-sni check-pool-conn-name ciphers ' +
     'ciphersuites client-sigalgs cookie crl-file crt curves downinter error-limit fall fastinter guid hash-key id idle-ping ' +
@@ -80,6 +51,8 @@ export function serversIn(statements: readonly CfgStatement[], timeouts: CheckTi
     servers.push({
       name,
       line,
+      address: address.replace(/:\d+$/, ''),
+      ...(Number(own.get('maxconn')) > 0 && { maxConnections: Number(own.get('maxconn')) }),
       ...(port !== undefined && { port: Number(port) }),
       ...(tracks !== undefined && { tracks }),
       ...checkOf(own, timeouts),

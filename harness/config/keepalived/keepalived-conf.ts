@@ -3,6 +3,7 @@
 import type { LintFinding } from '../../model/finding.ts';
 import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
 import { readChecks } from './keepalived-checks.ts';
+import { remarkOnKeywords } from './keepalived-keywords.ts';
 import type { ReadInclude } from './keepalived-lines.ts';
 import { markedLine, WHOLE_LINES, withoutPlaceholders } from './keepalived-placeholders.ts';
 import { fail, type Remark, Settings, valueOf } from './keepalived-settings.ts';
@@ -65,6 +66,7 @@ export function readKeepalivedConf(text: string, source: ConfSource): Keepalived
     findings.push({ ...finding, where: `${at}:${line}` });
   };
   remarkOnBlocks(blocks, remark);
+  if (blocks.strayBraces.length === 0 && !open.has(WHOLE_LINES)) remarkOnKeywords(nodes, remark);
   remarkOnScriptUser(nodes, remark);
   remarkOnRealServers(nodes, remark);
   const isIncomplete = blocks.unread.length > 0 || open.has(WHOLE_LINES);

@@ -1,12 +1,18 @@
 // Finds the script files that the checks of a keepalived.conf run. Their content decides what a check means.
 import { existsSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, extname, join } from 'node:path';
 import { readUserFile } from '../user-file.ts';
 import type { ConfSource } from './keepalived-conf.ts';
 import { includesOf } from './keepalived-includes.ts';
 
 /** Larger files are programs, not scripts. */
 export const MOST_SCRIPT_BYTES = 20_000;
+
+const TEMPLATE_ENDINGS = ['j2', 'tpl', 'tmpl', 'template', 'erb'];
+
+export function withoutTemplateEnding(name: string): string {
+  return TEMPLATE_ENDINGS.includes(extname(name).slice(1)) ? name.slice(0, -extname(name).length) : name;
+}
 
 /** "/usr/bin/timeout 1.9 bash /etc/keepalived/check.sh 6443" runs /etc/keepalived/check.sh. */
 export function programOf(command: string): string {
@@ -34,10 +40,9 @@ export function scriptFileOf(command: string, conf: string, given: readonly stri
   const beside = [program.replace(/^.*\/keepalived\//, ''), basename(program)].map((path) =>
     join(dirname(conf), path),
   );
-  const named = given.filter(
-    (file) => basename(file).replace(/\.(j2|tm?pl|template|erb)$/, '') === basename(program),
-  );
-  return [...beside, ...named].find(
+  const templates = beside.flatMap((path) => TEMPLATE_ENDINGS.map((ending) => `${path}.${ending}`));
+  const named = given.filter((file) => withoutTemplateEnding(basename(file)) === basename(program));
+  return [...beside, ...templates, ...named].find(
     (path) => existsSync(path) && statSync(path).isFile() && statSync(path).size < MOST_SCRIPT_BYTES,
   );
 }

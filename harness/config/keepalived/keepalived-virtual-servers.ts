@@ -1,7 +1,7 @@
 // The load balancer in keepalived.conf: virtual_server, and the checks of each real_server.
 import { API_PORT } from '../../model/ports.ts';
 import { isOfK0s } from '../../model/vrrp.ts';
-import type { Remark } from './keepalived-settings.ts';
+import { type Remark, Settings } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 
 /** Whether a virtual_server with health checks uses one of the addresses, or firewall marks or a group. */
@@ -22,6 +22,7 @@ function isHealthCheck({ keyword }: ConfNode): boolean {
 export function remarkOnRealServers(nodes: readonly ConfNode[], remark: Remark): void {
   if (nodes.some(({ words: [name = ''] }) => isOfK0s(name))) return;
   for (const node of nodes.filter(({ keyword }) => keyword === 'virtual_server')) {
+    remarkOnForwarding(node, nodes, remark);
     const checks = node.children
       .filter(({ keyword, words: [, port] }) => keyword === 'real_server' && Number(port) === API_PORT)
       .flatMap(({ children }) => children.filter(isHealthCheck));
@@ -35,4 +36,51 @@ export function remarkOnRealServers(nodes: readonly ConfNode[], remark: Remark):
         'if the apiservers answer /readyz without credentials, replace TCP_CHECK by SSL_GET with a url of path /readyz and status_code 200',
     });
   }
+}
+
+/** Those of IPVS that keepalived accepts. */
+const SCHEDULERS = [
+  'rr',
+  'wrr',
+  'lc',
+  'wlc',
+  'lblc',
+  'lblcr',
+  'sh',
+  'mh',
+  'dh',
+  'fo',
+  'ovf',
+  'sed',
+  'nq',
+  'twos',
+];
+
+function remarkOnForwarding(server: ConfNode, nodes: readonly ConfNode[], remark: Remark): void {
+  const settings = new Settings(server.children, remark);
+  for (const setting of server.children.filter(({ keyword }) => /^(lb_algo|lvs_sched)$/.test(keyword))) {
+    if (!SCHEDULERS.includes(setting.words[0] ?? ''))
+      settings.ignored(setting, `the schedulers are ${SCHEDULERS.join(', ')}`);
+  }
+  const instances = nodes
+    .filter(({ keyword }) => keyword === 'vrrp_instance')
+    .flatMap(({ children }) => children);
+  const own = instances.flatMap(({ keyword, words }) =>
+    /^(unicast|mcast)_src_ip$/.test(keyword) ? words : [],
+  );
+  const isRealServer = server.children.some(
+    ({ keyword, words: [address = ''] }) => keyword === 'real_server' && own.includes(address),
+  );
+  const method = settings.text('lb_kind') ?? settings.text('lvs_method');
+  if (!isRealServer || method !== 'DR' || server.words[0] === 'fwmark') return;
+  remark(server, {
+    id: 'directors-loop',
+    severity: 'weakness',
+    what: `this host both balances virtual_server ${server.words.join(' ')} by direct routing, and is one of its real servers`,
+    consequence:
+      'if the standbys have the same rules, they pass packets back and forth, and some clients hang',
+    remedy:
+      'balance by fwmark, and mark only packets that do not come from the other hosts; or use HAProxy instead',
+    seenIn: ['https://github.com/k0sproject/k0s/issues/5178'],
+  });
 }

@@ -1,8 +1,8 @@
 // Through which apiserver kube-vip renews its lease (kube-vip, pkg/manager/manager.go). Only that of its own host is right.
 import type { DistributionName } from '../../model/description.ts';
 import { ADMIN_CONF, distributionNamedIn } from '../../model/distributions.ts';
-import { isKubeVipFrom, kubeVipVersion } from '../../model/kube-vip.ts';
-import { type KubeVipManifest, OWN_HOST } from './manifests.ts';
+import { isKubeVipFrom, type KubeVipManifest, kubeVipVersion } from '../../model/kube-vip.ts';
+import { OWN_HOST } from './manifests.ts';
 import { isOn, type KubeVipSettings, vipIn } from './settings.ts';
 
 export interface ApiWay {

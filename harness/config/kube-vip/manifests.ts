@@ -2,32 +2,12 @@
 // contain, as in Cluster API.
 import { posix } from 'node:path';
 import { ADMIN_CONF } from '../../model/distributions.ts';
+import type { KubeVipManifest } from '../../model/kube-vip.ts';
 import { type LocatedYaml, valueAt } from '../located-yaml.ts';
 import { unknownValue } from '../placeholders.ts';
 import { isMapping } from '../yaml-documents.ts';
 import { type Found, fromBase64, type Mapping, mappingsIn, mappingsOf, textOf, textsOf } from './mappings.ts';
 import { type KubeVipSettings, kubeVipSettings } from './settings.ts';
-
-export interface KubeVipManifest {
-  readonly file: string;
-  readonly line: number;
-  readonly image: string;
-  readonly settings: KubeVipSettings;
-  /** Sources of further settings that are not among the files. */
-  readonly unread: readonly string[];
-  /** Variables whose value is no string in YAML, so that Kubernetes rejects the pod. */
-  readonly unquoted: readonly string[];
-  /** Keys of the pod that are in its container. */
-  readonly misplaced?: readonly string[];
-  /** Path in the container → on the host; empty for other volumes. Undefined: unknown. */
-  readonly mounts: Readonly<Record<string, string>> | undefined;
-  /** Name → address. */
-  readonly aliases: Readonly<Record<string, string>>;
-  /** A pod without a service account, of which each host has its own file. */
-  readonly isStatic: boolean;
-  /** Nothing keeps it off workers. */
-  readonly isOnEveryNode: boolean;
-}
 
 /** Stands for the address or name of the pod's own host. */
 export const OWN_HOST = '(its host)';
@@ -198,6 +178,7 @@ function described(pod: Mapping, container: Mapping, dataOf: DataOf): Described 
     settings['config_file'] ?? (words.includes('start') ? 'the configuration of "kube-vip start"' : []);
   return {
     ...{ image: textOf(container['image']), settings, unquoted: [], isStatic: false },
+    alwaysPulls: container['imagePullPolicy'] === 'Always',
     isOnEveryNode: ['nodeSelector', 'affinity', 'nodeName'].every(
       (key) => Object.keys(pod[key] ?? {}).length === 0,
     ),

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { STACKED } from '../../../fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import { readEtcdState } from '../../cluster/inspection/etcd-state.ts';
+import { readEtcdStatus } from '../../cluster/inspection/etcd-status.ts';
 import { UNDO_FOLDER } from '../undo/own-undo.ts';
 import { etcdFull } from './etcd-full.ts';
 
@@ -39,5 +39,5 @@ test.each(ERRORS)('the answer %j does not mean that etcd has no alarm', async (s
       stdout: argv.join().includes('maintenance/alarm') ? stdout : `{${HEADER}, "version":"3.6.5"}`,
     }));
   expect(await etcdFull.unavailable?.({ ...PLAN, testbed: lab })).toContain('etcd does not answer');
-  expect((await readEtcdState(lab)).unread).toEqual([expect.stringContaining('the alarms of etcd')]);
+  expect((await readEtcdStatus(lab)).unread).toEqual([expect.stringContaining('the alarms of etcd')]);
 });

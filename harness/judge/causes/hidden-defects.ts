@@ -1,8 +1,8 @@
 // Defects that were found before the run, and that a scenario has brought out. Each is a cause, named like its finding.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import { cameTrue } from '../defects/came-true.ts';
-import { named } from '../defects/inspected.ts';
+import { named } from '../../util/text.ts';
+import { triggeredDefects } from '../triggered-defects.ts';
 import { eventsOfType, recordEndMs } from '../scenario-view.ts';
 import { type Cause, injection } from './cause.ts';
 
@@ -10,32 +10,34 @@ import { type Cause, injection } from './cause.ts';
 const MEASURABLE = /^(path-|certificate-|pinned-|apiserver-|vip-|standby-|login-|dns-)/;
 
 export function hiddenDefects(record: ScenarioRecord): readonly Cause[] {
-  return [...groupedBy(cameTrue(record), ({ defect }) => defect.id)].flatMap(([name, same]): Cause[] => {
-    const [first] = same;
-    if (!first) return [];
-    const { defect, fault, untilMs } = first;
-    const isBoot = defect.shows?.when === 'boot';
-    const asked = eventsOfType(record.events, 'survivor.asked').find(
-      ({ fromMs }) => fromMs >= fault.beganMs && fromMs <= untilMs,
-    );
-    const atMs = isBoot || MEASURABLE.test(name) ? fault.injected.fromMs : (asked?.fromMs ?? untilMs - 1);
-    const proof = {
-      steps: same.map((one) => ({
-        atMs,
-        text: `${injection(one.fault, one.how).text}; found beforehand: ${one.defect.proof}`,
-      })),
-      remedy: same.map(({ defect: { where, remedy } }) => `${where}: ${remedy}.`).join(' '),
-      effectMs: (isBoot ? recordEndMs(record) : untilMs) - fault.injected.fromMs,
-    };
-    const explanation = `This shows only after a failure: ${named(same.map((one) => one.defect.consequence))}.`;
-    return [
-      {
-        name,
-        title: same.map((one) => one.defect.what).join('; '),
-        explanation,
-        wasThereBefore: true,
-        prove: () => proof,
-      },
-    ];
-  });
+  return [...groupedBy(triggeredDefects(record), ({ defect }) => defect.id)].flatMap(
+    ([name, same]): Cause[] => {
+      const [first] = same;
+      if (!first) return [];
+      const { defect, fault, untilMs } = first;
+      const isBoot = defect.shows?.when === 'boot';
+      const asked = eventsOfType(record.events, 'survivor.asked').find(
+        ({ fromMs }) => fromMs >= fault.beganMs && fromMs <= untilMs,
+      );
+      const atMs = isBoot || MEASURABLE.test(name) ? fault.injected.fromMs : (asked?.fromMs ?? untilMs - 1);
+      const proof = {
+        steps: same.map((one) => ({
+          atMs,
+          text: `${injection(one.fault, one.how).text}; found beforehand: ${one.defect.proof}`,
+        })),
+        remedy: same.map(({ defect: { where, remedy } }) => `${where}: ${remedy}.`).join(' '),
+        effectMs: (isBoot ? recordEndMs(record) : untilMs) - fault.injected.fromMs,
+      };
+      const explanation = `This shows only after a failure: ${named(same.map((one) => one.defect.consequence))}.`;
+      return [
+        {
+          name,
+          title: same.map((one) => one.defect.what).join('; '),
+          explanation,
+          wasThereBefore: true,
+          prove: () => proof,
+        },
+      ];
+    },
+  );
 }

@@ -1,10 +1,9 @@
 // A failover is survived only if the host that takes over does everything that the lost one did.
 import { groupedBy } from '../../util/grouped.ts';
+import { count, named, sentences } from '../../util/text.ts';
 import { type Check, pass } from '../check.ts';
-import { MEANINGS } from '../defects/answers.ts';
-import { cameTrue } from '../defects/came-true.ts';
-import { named } from '../defects/inspected.ts';
-import { count, sentences } from '../../util/text.ts';
+import { MEANINGS } from '../rules/defects/questions.ts';
+import { triggeredDefects } from '../triggered-defects.ts';
 import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { worstVerdict } from '../verdict.ts';
@@ -32,7 +31,7 @@ export const survivorDidItsJob = {
         }));
       }),
       // At the end of the fault, so that what was measured counts as the first thing that went wrong.
-      ...cameTrue(record).map(({ defect, how, untilMs }) => ({
+      ...triggeredDefects(record).map(({ defect, how, untilMs }) => ({
         moment: { fromMs: untilMs - 1, toMs: untilMs },
         verdict: 'fail' as const,
         text: `${how}, so ${defect.consequence}. Found beforehand: ${defect.what}`,

@@ -5,8 +5,8 @@ import { goodRun } from '../../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
 import type { ClusterTimers } from '../../model/description.ts';
 import { compareScheduling, compareVip, type Comparison } from './comparison-of-states.ts';
-import type { Prediction } from './expectations.ts';
 import type { FaultSpan } from './fault-spans.ts';
+import type { Prediction } from './prediction.ts';
 
 const SPAN: FaultSpan = {
   fromMs: 64_310,

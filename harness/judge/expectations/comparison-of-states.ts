@@ -2,7 +2,6 @@
 import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
-import type { Prediction } from '../expectations/expectations.ts';
 import { leaseTimes } from '../expectations/timers.ts';
 import { unlessStarved } from '../measurement/machine.ts';
 import type { Moment } from '../result.ts';
@@ -12,6 +11,7 @@ import type { VipStretch } from '../timelines/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-view.ts';
 import type { Verdict } from '../verdict.ts';
 import type { FaultSpan } from './fault-spans.ts';
+import type { Prediction } from './prediction.ts';
 
 export interface Comparison {
   /** undefined: the expectation was not tested. */

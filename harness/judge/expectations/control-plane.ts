@@ -1,14 +1,14 @@
 // Predicts the state of the control plane under a fault: which apiservers serve, and which hosts hold the VIP. Answers are
 // true, false or undefined (uncertain).
 import { noticedWithinMs } from '../../config/haproxy/balancer.ts';
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf } from '../../model/facts.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf, rowOf } from '../../model/facts.ts';
 import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
 import type { Damage } from './damage.ts';
 import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
 import { guardedDamage } from './guard.ts';
 import { leaseOutcomes } from './lease-election.ts';
-import { etcdQuorum, type Quorum } from './quorum.ts';
+import { etcdQuorum, type Quorum, quorumInWords } from './quorum.ts';
 import { reroutedMs, routedAnswers } from './routers.ts';
 import { etcdElectionMs } from './timers.ts';
 
@@ -25,6 +25,10 @@ export interface Outcome {
   readonly transitionMs: number;
   /** The reason, as a clause without a full stop. */
   readonly because: string;
+  /** The hosts that still provide the capability, if it lives on redundancy (redundancy.ts). */
+  readonly left?: readonly string[];
+  /** What could not be read, if the answer depends on it. */
+  readonly unread?: readonly string[];
 }
 
 export function outcome(works: Answer, because: string, transitionMs = 0): Outcome {
@@ -50,20 +54,21 @@ export interface ControlPlane {
   readonly checkSucceeds: ScriptOutcome;
 }
 
+/** @param quorum default: that of the topology's members */
 export function controlPlaneOf(
   topology: Description,
   instances: readonly VrrpInstance[],
   damage: Damage,
   knownHolder: string | undefined,
+  quorum = etcdQuorum(
+    hostsWithRole(topology, 'etcd').map(({ name }) => name),
+    damage,
+  ),
 ): ControlPlane {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   const isLeased = ['kube-vip', 'Talos'].includes(topology.cluster.vip.by);
   // Any control-plane node may be the first to hold the lease.
   const holder = knownHolder ?? (isLeased ? masters[0] : undefined);
-  const quorum = etcdQuorum(
-    hostsWithRole(topology, 'etcd').map(({ name }) => name),
-    damage,
-  );
   const serves = (master: string): Answer => apiserverServes(master, topology, quorum, damage);
   const checkSucceeds: ScriptOutcome = ({ host }, script) => {
     if (looksForHaproxy(script)) return true;
@@ -71,10 +76,14 @@ export function controlPlaneOf(
       ? scriptSucceeds(script, throughBalancer(topology, damage, host, serves), true)
       : scriptSucceeds(script, serves(host), damage.runsProcess(host, 'kube-apiserver'));
   };
+  const renews = (host: string): Answer => {
+    if (damage.refusesWrites) return false;
+    if (!topology.cluster.vip.lease?.isThroughService) return serves(host);
+    return anyOf(masters.map((master) => damage.linked(host, master) && serves(master)));
+  };
   const outcomes = (left: Damage): readonly VipOutcome[] =>
     isLeased && holder !== undefined
-      ? // The holder has to renew its lease.
-        leaseOutcomes(masters, holder, left, (host) => (damage.refusesWrites ? false : serves(host)))
+      ? leaseOutcomes(masters, holder, left, renews)
       : vipOutcomes(instances, left, holder, checkSucceeds);
   const vip = outcomes(guardedDamage(topology, damage));
   return {
@@ -131,10 +140,15 @@ function throughBalancer(
   host: string,
   answers: (master: string) => Answer,
 ): Answer {
-  const reached = hostsWithRole(topology, 'master').filter(({ name }) => damage.linked(host, name));
+  const reached = balancedMasters(topology).filter(({ name }) => damage.linked(host, name));
   const isKept = reached.some(({ name }) => answers(name) !== true && acceptsConnections(name, damage));
   const answer = anyOf(reached.map(({ name }) => answers(name)));
   return answer === true && isKept && topology.cluster.balancer?.hungMs === 'never' ? undefined : answer;
+}
+
+function balancedMasters(topology: Description): readonly HostPlan[] {
+  const servers = topology.cluster.balancer?.servers;
+  return hostsWithRole(topology, 'master').filter(({ name }) => servers?.includes(name) ?? true);
 }
 
 /** The kernel accepts connections for a paused process and for a frozen host. */
@@ -145,15 +159,31 @@ function acceptsConnections(master: string, damage: Damage): boolean {
 }
 
 /** How long etcd may be without a leader: any member that is lost may have been it. */
-export function electionWithin({ quorum, topology }: ControlPlane): number {
+export function electionWithin(plane: ControlPlane): number {
+  const { quorum, topology } = plane;
+  if (quorum.members.length === 0) return ownStoreElectionMs(plane);
   return quorum.serving.length === quorum.members.length ? 0 : etcdElectionMs(topology);
+}
+
+/** Of a datastore on the control-plane nodes that is not etcd (fixtures/runs/cases/dqlite-elects-a-leader.jsonl.gz). */
+function ownStoreElectionMs({ topology, damage }: ControlPlane): number {
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
+  const isWhole = masters.every(
+    (one) => damage.runs(one) && masters.every((other) => damage.linked(one, other)),
+  );
+  return isWhole ? 0 : (rowOf(topology).storeElectionMs ?? 0);
+}
+
+export function storeInWords(plane: ControlPlane): string {
+  const elects = plane.quorum.members.length === 0 && ownStoreElectionMs(plane) > 0;
+  return elects ? 'the datastore on the control-plane nodes may elect a leader' : quorumInWords(plane.quorum);
 }
 
 /** How long clients may still be sent to an apiserver that does not serve. */
 export function balancerMs({ topology, damage, vip, serves }: ControlPlane): number {
   if (isRouted(topology)) return reroutedMs({ topology, damage }, serves);
   const balancer = topology.cluster.balancer;
-  const useless = hostsWithRole(topology, 'master').filter(({ name }) => serves(name) !== true);
+  const useless = balancedMasters(topology).filter(({ name }) => serves(name) !== true);
   if (!balancer || useless.length === 0) return 0;
   const noticeMs = noticedWithinMs(balancer);
   const { hungMs = noticeMs } = balancer;

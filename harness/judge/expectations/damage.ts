@@ -5,6 +5,8 @@ import type { FaultEffect } from '../../record/events.ts';
 type ProcessDown = NonNullable<FaultEffect['processesDown']>[number];
 
 export interface Damage {
+  /** The same, with this effect as well. */
+  with(effect: FaultEffect): Damage;
   /** The same, with these processes stopped as well. */
   stopped(process: ProcessName, hosts: readonly string[]): Damage;
   /** The host has power and is not frozen. */
@@ -49,6 +51,7 @@ export function damageOf(effects: readonly FaultEffect[], unheard: readonly stri
     to === from ||
     (!isCut(to, from, traffic) && !(traffic === 'vrrp' && (unheard.includes(to) || unheard.includes(from))));
   return {
+    with: (effect) => damageOf([...effects, effect], unheard),
     stopped: (process, hosts) => {
       const processesDown = hosts.map((host) => ({ host, process, how: 'stopped' as const }));
       return damageOf([...effects, { processesDown }], unheard);

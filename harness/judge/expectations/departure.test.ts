@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { HOLDER, SUCCESSOR, THIRD, TOPOLOGY, VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
+import { expectationsOf } from '../../../test/support/expectations.ts';
 import {
   masterDownMs,
   skewMs,
@@ -19,7 +20,6 @@ import {
   giveBackBudget,
   latestTimerMs,
 } from './departure.ts';
-import { expectationsOf } from './expectations.ts';
 
 const [, successor] = VRRP_INSTANCES as [VrrpInstance, VrrpInstance, VrrpInstance];
 

@@ -7,10 +7,11 @@ import {
   TOPOLOGY,
   VRRP_INSTANCES,
 } from '../../../fixtures/runs/good-run-plan.ts';
+import { expectationsOf } from '../../../test/support/expectations.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { subsetsOf } from './damage.ts';
-import { expectationsOf, type Prediction } from './expectations.ts';
+import type { Prediction } from './prediction.ts';
 
 const THIRD_ETCD = '10-10-103-98.etcd';
 const THREE_ETCD: Plan = {

@@ -4,8 +4,8 @@ import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR } from '../../../fixtures/ru
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
 import type { ProcessName } from '../../model/description.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import type { Prediction } from './expectations.ts';
 import { expectationsFor, type FaultSpan, faultSpans } from './fault-spans.ts';
+import type { Prediction } from './prediction.ts';
 
 describe('the span of a fault', () => {
   test('ends when healing starts, which is estimated for older records', () => {

@@ -7,12 +7,13 @@ import {
   STACKED_INSTANCES,
   STACKED_MASTERS,
 } from '../../../fixtures/runs/found-topology.ts';
+import { expectationsOf } from '../../../test/support/expectations.ts';
 import type { BalancerTimes, ClusterTimers, SourcedMs } from '../../model/description.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { subsetsOf } from './damage.ts';
 import { scriptSucceeds } from './election.ts';
-import { expectationsOf, type Prediction } from './expectations.ts';
+import type { Prediction } from './prediction.ts';
 
 const API = ['api', 'api-read', 'api-write', 'api-watch'];
 

@@ -9,14 +9,15 @@ import {
   TOPOLOGY,
   VRRP_INSTANCES,
 } from '../../../fixtures/runs/good-run-plan.ts';
+import { expectationsOf } from '../../../test/support/expectations.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { controlPlaneOf } from './control-plane.ts';
 import { damageOf } from './damage.ts';
 import { type Departure, departureBudget, departureOf, giveBackBudget } from './departure.ts';
-import { expectationsOf, type Prediction } from './expectations.ts';
 import { GUARD_NOTICE_MS, GUARD_RETURN_MS, guardStops } from './guard.ts';
+import type { Prediction } from './prediction.ts';
 
 const GUARDED: Plan = { ...TOPOLOGY, guard: 'on' };
 const [, successor] = VRRP_INSTANCES;

@@ -2,9 +2,9 @@
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
-import { capabilityOf } from '../expectations/expectations.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { otherNodes, silenceShowsMs } from '../expectations/other-nodes.ts';
+import { capabilityOf } from '../expectations/prediction.ts';
 import { parseLimit } from '../limits.ts';
 import type { CheckResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';

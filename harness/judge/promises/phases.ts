@@ -1,7 +1,6 @@
 // Divides a whole record into phases, without gaps: the baseline, each fault, and the return from each.
 import type { VrrpInstance } from '../../model/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import type { Prediction } from '../expectations/expectations.ts';
 import {
   effectsOf,
   faultsInOrder,
@@ -10,6 +9,7 @@ import {
   isRecovering,
   predictorAt,
 } from '../expectations/fault-spans.ts';
+import type { Prediction } from '../expectations/prediction.ts';
 import {
   eventsOfType,
   type InjectedFault,

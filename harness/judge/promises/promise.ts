@@ -1,6 +1,6 @@
 // What the design promises the clients of one series in one phase.
 import type { ScenarioRecord } from '../../record/events.ts';
-import type { Prediction } from '../expectations/expectations.ts';
+import type { Prediction } from '../expectations/prediction.ts';
 import type { Series } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import type { Phase } from './phases.ts';

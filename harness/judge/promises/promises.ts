@@ -1,7 +1,7 @@
 // Makes a promise for every phase of a series, so that no moment of the record is without a limit or a reason.
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { capabilityOf, type Prediction } from '../expectations/expectations.ts';
+import { capabilityOf, type Prediction } from '../expectations/prediction.ts';
 import { noticeMs, type Series } from '../scenario-view.ts';
 import { MERGE_GAP_MS } from '../timelines/series.ts';
 import { deadlineOfReturn } from './coming-back.ts';

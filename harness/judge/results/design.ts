@@ -2,7 +2,7 @@
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import { hasVipHolder, hasVrrp } from '../../model/facts.ts';
 import { electMaster, type VrrpInstance } from '../../model/vrrp.ts';
-import { expectationsOf } from '../expectations/expectations.ts';
+import { impact } from '../expectations/impact.ts';
 import type { Designed } from '../result.ts';
 
 /** Without losses whose outcome is uncertain. undefined if keepalived's configuration was not read. */
@@ -23,9 +23,7 @@ export function designResult(
       lost === 'host'
         ? { hostsDown: [host] }
         : ({ processesDown: [{ host, process: 'kube-apiserver' }] } as const);
-    const writes = expectationsOf(topology, instances, [effect]).find(
-      ({ capability }) => capability === 'api-write',
-    );
+    const [writes] = impact({ design: topology, vrrp: instances }, [effect], ['api-write']);
     if (writes?.works === undefined) return [];
     return { lost, host, withinMs: writes.works ? writes.transitionMs : undefined, reason: writes.because };
   });

@@ -191,7 +191,7 @@ async function apiserversOf(api: Api): Promise<Apiservers | undefined> {
 }
 
 /** Nothing is known of its hosts, except the addresses of apiservers that answer. */
-function describeThroughApi(
+export function describeThroughApi(
   { context, url }: ApiServer,
   version: string,
   apiservers?: Apiservers,

@@ -7,6 +7,7 @@ import { type ClusterDescription, type Description, hostsWithRole } from '../des
 import { etcdMembers, withEtcdMembers, withPredictedMembers } from '../etcd-members.ts';
 import { hasVrrp, timerOf } from '../facts.ts';
 import { type KubeVipTimes, wrongTimeOf } from '../kube-vip.ts';
+import type { ClusterState } from '../snapshot.ts';
 import { needsVersion3, type TrackScript, type VrrpInstance } from '../vrrp.ts';
 import { etcd, keepalived, kubeVip } from './schema.ts';
 import { describePlan, type EtcdPlan, type KeepalivedPlan, planIn, type Topology } from './topology.ts';
@@ -16,6 +17,8 @@ export interface Design {
   readonly topology: Description;
   /** From the keepalived.conf of each host, or as `up` would write them. */
   readonly instances: readonly VrrpInstance[];
+  /** Of a running cluster. Absent: everything works. */
+  readonly state?: ClusterState | undefined;
 }
 
 interface Setting {

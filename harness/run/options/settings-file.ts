@@ -87,6 +87,18 @@ const notification = z.strictObject(
   { error: 'a mapping, such as { url: "${SLACK_WEBHOOK}", format: slack }' },
 );
 
+export const acceptSchema = z.array(
+  z.strictObject(
+    {
+      id: text.describe('the id of a rule, from holdfast list rules'),
+      where: text.describe('the place that lint prints behind the id; * stands for any text'),
+      reason: text.describe('why this is acceptable; lint prints it'),
+    },
+    { error: 'a mapping with id, where and reason' },
+  ),
+  { error: 'a list' },
+);
+
 const schema = z.strictObject(
   {
     clusters: z
@@ -113,6 +125,9 @@ const schema = z.strictObject(
       .exactOptional()
       .describe('queries that must return a result before, during and after each fault'),
     notify: z.array(notification, { error: 'a list' }).exactOptional(),
+    accept: acceptSchema
+      .exactOptional()
+      .describe('findings that do not change the exit code of holdfast lint'),
   },
   { error: 'a mapping with keys such as probes and limits' },
 );

@@ -31,9 +31,13 @@ export async function surveyed(
     note(`cannot survey the cluster, so limits depend on ${instead}: ${problem}`);
   }
   if (built.isPlanned) return testbed;
-  const defects = inspected?.cluster.defects;
+  const { defects, uncheckedHosts = [] } = inspected?.cluster ?? {};
   for (const { what } of defects ?? []) note(`hidden defect: ${what}`);
-  const cluster = { ...built, ...(defects && { defects }) };
+  const cluster = {
+    ...built,
+    ...(defects && { defects }),
+    ...(uncheckedHosts.length > 0 && { uncheckedHosts }),
+  };
   journal.append({ type: 'cluster.surveyed', atMs: clock.now(), cluster });
   testbed.close?.();
   return provider.attach({ ...descriptor, topology: { ...descriptor.topology, cluster } });

@@ -11,8 +11,8 @@ import {
   type EtcdMember,
   type Health,
   type Holder,
-  type Snapshot,
-  unreadSnapshot,
+  type ClusterState,
+  unreadState,
 } from '../../model/snapshot.ts';
 import { type Circumstances, type PlannedFault, plannedFault, refusalsOf } from './refusals.ts';
 
@@ -39,7 +39,7 @@ const member = (host: string, more: Partial<EtcdMember> = {}): EtcdMember => ({
 const unlisted = (name: string, health: Health): EtcdMember => ({ id: name, name, isVoter: true, health });
 const THREE = MASTERS.map((host) => member(host));
 
-function snapshotOf(more: Partial<Snapshot> = {}): Snapshot {
+function snapshotOf(more: Partial<ClusterState> = {}): ClusterState {
   return {
     etcd: THREE,
     apiservers: MASTERS.map((host) => ({ host, health: 'healthy' })),
@@ -62,7 +62,7 @@ function fault(kind: string, target: string, given: FaultParams = {}): PlannedFa
 
 function answer(
   intended: PlannedFault,
-  snapshot: Snapshot,
+  snapshot: ClusterState,
   { topology = STACKED, ...more }: Partial<Circumstances> & { topology?: Description } = {},
 ): string {
   const clusterRecord = { provider: 'inventory', topology };
@@ -205,14 +205,14 @@ describe('a step of maintenance', () => {
   it("may repair what the scenario's own fault has broken", () => {
     const standing = MASTERS.map((host) => fault('kill-process', host, { process: 'etcd', stays: true }));
     for (const repair of [restore, step('etcd')])
-      expect(answer(repair, unreadSnapshot('no answer'), { ...forAll, standing })).toBe('');
+      expect(answer(repair, unreadState('no answer'), { ...forAll, standing })).toBe('');
   });
 });
 
 describe('the API', () => {
   const noProxy = { health: { broken: 'has no proxy on port 8443' } };
   const out = { isCandidate: false, health: { broken: 'does not run keepalived' } };
-  const readyOn = (...hosts: readonly string[]): Snapshot['apiservers'] =>
+  const readyOn = (...hosts: readonly string[]): ClusterState['apiservers'] =>
     MASTERS.map((host) => ({ host, health: hosts.includes(host) ? 'healthy' : DOWN }));
 
   it('does not lose its last apiserver', () => {
@@ -258,7 +258,7 @@ describe('the API', () => {
   });
 
   it('is not touched if its state is unknown', () => {
-    const snapshot = { ...unreadSnapshot('no answer'), etcd: THREE };
+    const snapshot = { ...unreadState('no answer'), etcd: THREE };
     expect(answer(POWER_OFF, snapshot)).toBe(
       'holdfast cannot tell whether an apiserver would be left: no answer',
     );

@@ -1,19 +1,12 @@
 // Rules for faults that must not be injected. They are pure, so --dry-run gives the same answers as a run.
 import type { Fault, FaultCall, FaultPlan, HostAction } from '../../faults/fault.ts';
-import { restarts } from '../../judge/defects/came-true.ts';
-import { quorumInWords } from '../../judge/expectations/quorum.ts';
-import type { Snapshot } from '../../model/snapshot.ts';
+import { restarts } from '../../judge/triggered-defects.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import type { ClusterState } from '../../model/snapshot.ts';
 import type { Operation } from '../../maintenance/operation.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { hostLimit, needsConsent, type ClusterRecord, type SafetyPolicy } from './policy.ts';
-import {
-  apiserverRisk,
-  designedQuorum,
-  type Intent,
-  membershipRisk,
-  quorumRisk,
-  takeoverRisk,
-} from './redundancy.ts';
+import { apiRisk, designedQuorumLoss, type Intent, membershipRisk, quorumRisk } from './redundancy.ts';
 
 /** A fault to be injected, or in force. */
 export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
@@ -45,7 +38,7 @@ export interface Circumstances {
   /** Whether the scenario declares `lastingChanges`. Default: no. */
   readonly hasLastingChanges?: boolean;
   /** The cluster as it is now. Without it, the rules answer for the topology, before the cluster is asked. */
-  readonly snapshot?: Snapshot | undefined;
+  readonly snapshot?: ClusterState | undefined;
   /** Set for `holdfast inject`, which gives no verdict. */
   readonly isUnjudged?: boolean | undefined;
 }
@@ -74,6 +67,7 @@ const RULES: readonly Rule[] = [
   hasNoWayBack,
   isLasting,
   wouldNotComeBack,
+  mayNotComeBack,
   losesQuorum,
   changesBrokenEtcd,
   losesApi,
@@ -173,6 +167,20 @@ function wouldNotComeBack(
   );
 }
 
+function mayNotComeBack(
+  { effect }: PlannedFault,
+  { clusterRecord, policy }: Circumstances,
+): Refusal | undefined {
+  const host = clusterRecord.topology.cluster.uncheckedHosts?.find((one) => effect.hostsDown?.includes(one));
+  const refusal = host === undefined ? undefined : lastingRefusal(clusterRecord, policy);
+  if (host === undefined || !refusal) return undefined;
+  return {
+    ...refusal,
+    host,
+    reason: `holdfast could not read ${host}, and cannot tell whether it would come back`,
+  };
+}
+
 /** Against everything that cannot be undone on this cluster. */
 export function lastingRefusal(
   clusterRecord: ClusterRecord,
@@ -191,14 +199,15 @@ function losesQuorum(intended: PlannedFault, circumstances: Circumstances): Refu
   // For clients this is worse: no majority can write either.
   if (intended.effect.etcdRefusesWrites) return byDesign('etcd would refuse every write');
   const intent = intentOf(intended, circumstances);
-  const designed = designedQuorum(intent);
+  const designed = designedQuorumLoss(intent);
   const risk = snapshot && quorumRisk(intent, snapshot);
-  if (designed.state === 'kept')
+  if (designed === undefined)
     return risk === undefined ? undefined : { reason: risk, ...flag, isOfState: true };
-  if (!snapshot || risk !== undefined)
-    return byDesign(risk ?? `etcd would lose its quorum: ${quorumInWords(designed)}`);
-  // The promises of a scenario follow from the topology, so a healthy cluster would fail for keeping its quorum.
-  const listed = designed.members.join(' and ');
+  if (!snapshot || risk !== undefined) return byDesign(risk ?? designed);
+  // A scenario measures only the members of the topology, so it could not tell whether the others keep the quorum.
+  const listed = hostsWithRole(intent.topology, 'etcd')
+    .map(({ name }) => name)
+    .join(' and ');
   return isUnjudged
     ? undefined
     : { reason: `etcd has more members than ${listed}: add their hosts to the topology` };
@@ -218,7 +227,7 @@ function losesApi(intended: PlannedFault, circumstances: Circumstances): Refusal
   const intent = intentOf(intended, circumstances);
   // While etcd refuses writes, which was allowed, no apiserver is ready.
   if (intent.standing.some(({ etcdRefusesWrites }) => etcdRefusesWrites)) return undefined;
-  const reason = apiserverRisk(intent, snapshot) ?? takeoverRisk(intent, snapshot);
+  const reason = apiRisk(intent, snapshot);
   return reason === undefined ? undefined : { reason, isOfState: true };
 }
 

@@ -168,5 +168,10 @@ export const NOT_HERE = {
   'versions-too-far-apart': 'as upgrade-running',
   'etcd-versions-differ': 'as upgrade-running',
   'fails-everywhere': 'as secrets-unreadable, or it advises no change',
+  'host-down': 'the parts `degraded` switch a host on again',
+  'node-not-ready': 'as host-down',
+  'dns-down': 'it advises no change',
+  'webhook-on-one-node': 'as dns-on-one-node',
+  'pod-network-uses-vip': 'no cluster of the tests runs flannel',
   'pinned-kubeconfig': 'the part `defects` lints with a kubeconfig that has the VIP',
 };

@@ -2,7 +2,7 @@
 import { STACKED } from '../../../fixtures/runs/found-topology.ts';
 import type { Cluster } from '../../../harness/cluster/cluster.ts';
 import { certificatesOn } from '../../../harness/cluster/inspection/certificates.ts';
-import { readEtcdState } from '../../../harness/cluster/inspection/etcd-state.ts';
+import { readEtcdStatus } from '../../../harness/cluster/inspection/etcd-status.ts';
 import { compareEtcdMembers } from '../../../harness/cluster/state/etcd-hashes.ts';
 import { inspectHosts } from '../../../harness/cluster/state/host-state.ts';
 import { readLinkAddresses } from '../../../harness/cluster/state/link-addresses.ts';
@@ -79,7 +79,7 @@ function ofCluster(lab: FakeLab): readonly (() => unknown)[] {
     () => inspectHosts(lab),
     () => surveyHost(host),
     () => certificatesOn(host),
-    () => readEtcdState(lab),
+    () => readEtcdStatus(lab),
     () => compareEtcdMembers(lab),
     () => readLinkAddresses([host]),
     () => readProgramLogs(host, topology, { from: 60, to: 0 }),

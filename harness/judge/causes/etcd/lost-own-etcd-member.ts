@@ -6,7 +6,7 @@ import { asksOwnMemberOnly } from '../../../model/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
-import { expectationsOf } from '../../expectations/expectations.ts';
+import { impact } from '../../expectations/impact.ts';
 import { etcdQuorum } from '../../expectations/quorum.ts';
 import type { OutageResult, ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
@@ -69,8 +69,11 @@ function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | unde
   const { topology } = record.run;
   const instances = vrrpInstancesAt(record, fault.injected.fromMs) ?? [];
   const waitMs = (some: Description): number => {
-    const predictions = expectationsOf(some, instances, fault.effect ? [fault.effect] : [], host);
-    const api = predictions.find(({ capability }) => capability === 'api');
+    const [api] = impact(
+      { design: some, vrrp: instances, holder: host },
+      fault.effect ? [fault.effect] : [],
+      ['api'],
+    );
     return api?.works === true ? api.transitionMs : Infinity;
   };
   const [beforeMs, afterMs] = [waitMs(topology), waitMs(withAllEtcdServers(topology))];

@@ -14,7 +14,7 @@ import { effectivePriority } from '../../../model/vrrp.ts';
 import type { ScenarioRecord, VrrpAdvert } from '../../../record/events.ts';
 import { isApiClient } from '../../../record/live-state.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { expectationsOf } from '../../expectations/expectations.ts';
+import { impact } from '../../expectations/impact.ts';
 import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
 import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
 import { type Cause, hasFailedDuring } from '../cause.ts';
@@ -88,8 +88,8 @@ type How = 'killed' | 'paused';
 /** How long the design lets clients wait when the apiserver on the host with the VIP fails. */
 function longestWaitMs({ topology, instances }: Design, holder: string, how: How): number {
   const effect = { processesDown: [{ host: holder, process: 'kube-apiserver', how }] } as const;
-  const predictions = expectationsOf(topology, instances, [effect], holder);
-  return predictions.find(({ capability }) => capability === 'api')?.transitionMs ?? 0;
+  const [api] = impact({ design: topology, vrrp: instances, holder }, [effect], ['api']);
+  return api?.transitionMs ?? 0;
 }
 
 const FASTER = {

@@ -1,0 +1,241 @@
+// What holdfast predict needs to know about a cluster: from a topology, and from its configuration files if they are given.
+import { isIPv4 } from 'node:net';
+import { snapshotOfFiles } from './from-files.ts';
+import { designOf } from './predict.ts';
+import { type ClusterFiles, readClusterFiles, type TextFile } from '../config/cluster-files.ts';
+import { servesApi } from '../config/haproxy/api-backends.ts';
+import { apiBalancerIn, noticedWithinMs } from '../config/haproxy/balancer.ts';
+import { hasK0sProxy, k0sInstances, keepalivedOf } from '../config/k0s-config.ts';
+import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
+import { filesAround } from '../config/keepalived/keepalived-scripts.ts';
+import { apiWayOf } from '../config/kube-vip/api-way.ts';
+import { isOn, leaseIn } from '../config/kube-vip/settings.ts';
+import { loadTopology } from '../config/read-topology.ts';
+import { applyRules, RULES } from '../judge/rules/index.ts';
+import type { BalancerFile } from '../model/balancer.ts';
+import { type HostPlan, hostsWithRole, vipHosts } from '../model/description.ts';
+import { DISTRIBUTIONS } from '../model/distributions.ts';
+import type { K0sConfig } from '../model/k0s.ts';
+import { KUBE_VIP_IMAGE, type KubeVipManifest } from '../model/kube-vip.ts';
+import type { Design } from '../model/topology/settings.ts';
+import { describePlan, type Plan } from '../model/topology/topology.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
+import { UsageError } from '../util/errors.ts';
+
+type ConfFile = TextFile & ReturnType<typeof filesAround>;
+
+/**
+ * @param names of topologies; one topology can be followed by the keepalived.conf of each host and an haproxy.cfg
+ * @param note gets what is assumed or left out
+ * @throws UsageError when a subject cannot be read or the files do not fit the topology
+ */
+export function designsOf(
+  names: readonly string[],
+  note: (text: string) => void = () => undefined,
+): readonly Design[] {
+  const files = readClusterFiles(names);
+  const { keepalived, balancers, kubeVip, k0s } = files;
+  requireWorking(files);
+  const topologies = files.topologies.map((one) => one.topology);
+  if (topologies.length + keepalived.length + balancers.length + kubeVip.length + k0s.length === 0)
+    throw new UsageError(`${names.join(', ')}: found nothing to predict from`, {
+      hint: 'pass a topology, which lists the hosts (docs/topology.md); holdfast lint checks this file by itself',
+    });
+  for (const { file, what } of files.others) note(`left out ${file}: ${what}`);
+  if (topologies.length === 0 && kubeVip.length > 0)
+    note(
+      'assuming the hosts of the lab kube-vip: three control-plane nodes, and etcd on two workers. Pass a topology to use your own',
+    );
+  if (keepalived.length + balancers.length + kubeVip.length === 0)
+    return [...topologies.map(designOf), ...k0s.map(designOfK0s)];
+  if ([keepalived, kubeVip, k0s].filter(({ length }) => length > 0).length > 1 || k0s.length > 0)
+    throw new UsageError('these files describe several ways to the API', {
+      hint: 'pass either those of keepalived, of kube-vip, or of k0s',
+    });
+  const [topology = kubeVip.length > 0 ? loadTopology('kube-vip').topology : undefined, another] = topologies;
+  if (!topology || another) {
+    throw new UsageError('the files of hosts need one topology, which lists the hosts', {
+      hint: 'example: holdfast predict prod.yaml cp-1/keepalived.conf cp-2/keepalived.conf cp-3/keepalived.conf haproxy.cfg',
+    });
+  }
+  return [configured(topology, files)];
+}
+
+export function designOfTopology(name: string): Design {
+  return designOf(loadTopology(name).topology);
+}
+
+function configured(planned: Plan, { keepalived, scripts, balancers, kubeVip }: ClusterFiles): Design {
+  const confs = keepalived.map((one) => ({ ...one, ...filesAround(one.file, scripts) }));
+  const topology =
+    balancers.length === 0 ? planned : describePlan({ ...planned, ...balancedBy(balancers, planned) });
+  if (kubeVip.length > 0) return withKubeVip(topology, kubeVip);
+  if (confs.length === 0) return designOf(topology);
+  const instances = hostsOf(confs, vipHosts(topology)).map(([conf, host]) =>
+    instanceIn(conf, host, topology),
+  );
+  return { topology, instances };
+}
+
+/** The slowest counts if hosts differ. */
+function balancedBy(files: readonly BalancerFile[], topology: Plan): Pick<Plan, 'balancer'> {
+  const masters = hostsWithRole(topology, 'master');
+  const found = files.map(({ file, backends }) => {
+    const balancer = apiBalancerIn(backends);
+    const listed = backends.find(servesApi)?.servers ?? [];
+    const servers = masters.filter((host) =>
+      listed.some(({ address }) => [host.address, host.name].includes(address)),
+    );
+    // Other addresses may be further names of the same hosts, unless there are too few of them.
+    const isKnown = listed.every(({ address }) =>
+      servers.some((host) => [host.address, host.name].includes(address)),
+    );
+    const isShort = listed.length < masters.length && !listed.some(({ mayBeSeveral }) => mayBeSeveral);
+    const used = isKnown ? servers : isShort ? masters.slice(0, listed.length) : masters;
+    if (balancer)
+      return { ...balancer, ...(used.length < masters.length && { servers: used.map(({ name }) => name) }) };
+    throw new UsageError(`${file}: no backend serves the Kubernetes API`, {
+      hint: 'pass the haproxy.cfg of the hosts behind the VIP, or omit the file if clients reach the apiservers directly',
+    });
+  });
+  const [slowest] = found.toSorted((one, other) => noticedWithinMs(other) - noticedWithinMs(one));
+  const fewest = found.toSorted(
+    (one, other) => (one.servers?.length ?? masters.length) - (other.servers?.length ?? masters.length),
+  )[0]?.servers;
+  return slowest ? { balancer: { ...slowest, ...(fewest && { servers: fewest }) } } : {};
+}
+
+/** By the host's name in the path, else in the order of the hosts. One file can be for all hosts if it has conditions ("@cp-1"). */
+function hostsOf(
+  confs: readonly ConfFile[],
+  hosts: readonly HostPlan[],
+): readonly (readonly [ConfFile, HostPlan])[] {
+  const [only] = confs;
+  if (confs.length === 1 && only && /^\s*@/m.test(only.text)) return hosts.map((host) => [only, host]);
+  const named = confs.map(({ file }) => hosts.find(({ name }) => wordsIn(file).includes(name)));
+  const isNamed = new Set(named).size === confs.length && !named.includes(undefined);
+  const pairs = hosts.flatMap((host, index) => {
+    const conf = confs[isNamed ? named.indexOf(host) : index];
+    return conf ? [[conf, host] as const] : [];
+  });
+  if (confs.length === hosts.length && pairs.length === hosts.length) return pairs;
+  const expected = hosts.map(({ name }) => name).join(', ');
+  throw new UsageError(
+    `found ${confs.length} keepalived.conf for ${hosts.length} hosts, expected one for each of ${expected}`,
+    { hint: 'pass them in the order of the hosts, or with the name of the host in the path' },
+  );
+}
+
+/** "confs/cp-1/keepalived.conf" and "keepalived-cp-1.conf" name cp-1, but not cp-11. */
+function wordsIn(file: string): readonly string[] {
+  const parts = file.split('/').flatMap((part) => [part, part.replace(/\.conf$/, '')]);
+  return parts.flatMap((part) => [
+    part,
+    part.replace(/^keepalived[-_.]/, ''),
+    part.replace(/[-_.]keepalived$/, ''),
+  ]);
+}
+
+function instanceIn(
+  { file, text, ...around }: ConfFile,
+  { name, address }: HostPlan,
+  { vip }: Plan,
+): VrrpInstance {
+  const instances = parseKeepalivedConf(text, { host: name, address, file, ...around });
+  const found = instances.find(({ virtualAddresses }) =>
+    virtualAddresses.some((one) => one.split('/')[0] === vip.address),
+  );
+  if (found) return found;
+  const others = instances.flatMap(({ virtualAddresses }) => virtualAddresses).join(', ') || 'none';
+  throw new UsageError(`${file}: expected the VIP ${vip.address} of the topology, found ${others}`, {
+    hint: 'set vip in the topology to the address of the API',
+  });
+}
+
+/** The longest lease counts if hosts differ. */
+function withKubeVip(topology: Plan, manifests: readonly KubeVipManifest[]): Design {
+  const leases = manifests.flatMap((manifest) => {
+    const { file, line, settings, image, unread } = manifest;
+    if (!isOn(settings['cp_enable']) || !isOn(settings['vip_arp'])) return [];
+    const lease = leaseIn(settings, unread.length > 0 ? '' : image, `${file}:${line}`);
+    return lease.isGuess
+      ? []
+      : [{ ...lease, ...(apiWayOf(manifest).through === 'service' && { isThroughService: true as const }) }];
+  });
+  const [lease] = leases.toSorted((one, other) => other.durationS - one.durationS);
+  if (!lease) {
+    throw new UsageError(
+      `${manifests[0]?.file ?? ''}: found no kube-vip for the API in ARP mode whose times are known`,
+      {
+        hint: 'describe it in a topology, with vip: { by: kube-vip, leaseDurationS: 15 }, or use holdfast predict --cluster',
+      },
+    );
+  }
+  const { durationS, retryPeriodS, renewDeadlineS = durationS - 1 } = lease;
+  const plan = describePlan({
+    ...topology,
+    kubeVip: { image: KUBE_VIP_IMAGE, durationS, renewDeadlineS, retryPeriodS },
+  });
+  return designOf({
+    ...plan,
+    name: `${topology.name} with ${manifests[0]?.file ?? ''}`,
+    cluster: { ...plan.cluster, vip: { by: 'kube-vip', lease } },
+  });
+}
+
+function designOfK0s(config: K0sConfig): Design {
+  const [name = ''] = config.files;
+  const { storage } = config.spec ?? {};
+  const hosts = (config.hosts ?? []).map(({ isController, isWorker, addresses }, index): HostPlan => ({
+    name: `host-${index + 1}`,
+    // Only to decide between equal priorities.
+    address: addresses.find((one) => isIPv4(one)) ?? `0.0.0.${index % 256}`,
+    roles: isController ? ['master', 'etcd'] : ['node'],
+    ...(!isWorker && { isNode: false }),
+  }));
+  const instances = vipHosts({ hosts }).flatMap((host) =>
+    k0sInstances(config, host.name, host.address).slice(0, 1),
+  );
+  const [address] = instances[0]?.virtualAddresses[0]?.split('/') ?? [];
+  if (address === undefined || storage?.type === 'kine' || storage?.etcd?.externalCluster) {
+    throw new UsageError(
+      `${name}: predict needs the hosts of a k0sctl.yaml, with their own etcd and a VIP (controlPlaneLoadBalancing)`,
+      {
+        hint: 'describe the cluster in a topology (docs/topology.md), or attach it and use holdfast predict --cluster',
+      },
+    );
+  }
+  const plan = describePlan({
+    ...loadTopology().topology,
+    name,
+    hosts,
+    vip: { address, prefixLength: 32 },
+    etcdServers: 'local',
+  });
+  const balancer = { noticeMs: DISTRIBUTIONS.k0s.proxyNoticeMs, from: 'the source of k0s' };
+  const isBalanced = !keepalivedOf(config).disableLoadBalancer;
+  const cluster = {
+    ...plan.cluster,
+    isLab: false,
+    distribution: 'k0s' as const,
+    ...(isBalanced && { balancer }),
+  };
+  // The times of virtualServers are unknown, as those of any other load balancer.
+  const isKnown = hasK0sProxy(config) || !isBalanced;
+  return isKnown
+    ? { topology: { ...plan, cluster }, instances }
+    : {
+        topology: { ...plan, cluster: { ...plan.cluster, isLab: false, vip: { by: 'other' } } },
+        instances: [],
+      };
+}
+
+/** A prediction would be about a program that does not work. */
+function requireWorking(files: ClusterFiles): void {
+  const { findings } = applyRules(snapshotOfFiles(files));
+  const mistake = findings.find(({ id, severity }) => severity === 'mistake' && RULES.get(id)?.isFatal);
+  if (mistake)
+    throw new UsageError(`${mistake.where}: ${mistake.what}`, {
+      hint: `holdfast lint ${files.names.join(' ')} shows the remedy`,
+    });
+}

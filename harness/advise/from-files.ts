@@ -1,0 +1,68 @@
+// The snapshot that the files of a cluster make together. lint and predict both start from it.
+import { basename } from 'node:path';
+import type { ClusterFiles } from '../config/cluster-files.ts';
+import { distributionBehind } from '../config/haproxy/api-backends.ts';
+import { type ConfFile, readConfFiles } from '../config/keepalived/keepalived-files.ts';
+import { filesAround } from '../config/keepalived/keepalived-scripts.ts';
+import { vipIn } from '../config/kube-vip/settings.ts';
+import { isUnknown } from '../config/placeholders.ts';
+import { knownOf } from '../judge/rules/known.ts';
+import { vipHosts } from '../model/description.ts';
+import type { Known } from '../model/snapshot.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
+
+/** keepalived.conf does not contain the host's address; it only matters for equal priorities. */
+const UNKNOWN_ADDRESS = '0.0.0.0';
+
+type OfFiles = Pick<ClusterFiles, 'balancers' | 'kubeVip' | 'k0s' | 'installers'> &
+  ReturnType<typeof readConfFiles>;
+
+/** @throws UsageError for a keepalived.conf that cannot be parsed */
+export function snapshotOfFiles(files: ClusterFiles): OfFiles & { readonly known: Known } {
+  const { balancers, kubeVip, k0s, installers } = files;
+  const ofKeepalived = readConfFiles(confsOf(files));
+  return { known: knownIn(files, ofKeepalived.vrrp), ...ofKeepalived, balancers, kubeVip, k0s, installers };
+}
+
+function knownIn(
+  { topologies, balancers, kubeVip, k0s, installers }: ClusterFiles,
+  vrrp: readonly VrrpInstance[],
+): Known {
+  const named = [
+    ...installers.map((one) => one.distribution),
+    ...balancers.map(({ backends }) => distributionBehind(backends)),
+  ];
+  const defaults = knownOf(k0s.length > 0 ? 'k0s' : named.find(Boolean));
+  // Several topologies are alternatives, so none of them describes the hosts of the files.
+  const [only, another] = topologies.map(({ topology }) => topology);
+  const vips = [
+    ...vrrp.flatMap(({ virtualAddresses }) => virtualAddresses.map((one) => one.replace(/\/.*/, ''))),
+    ...kubeVip.flatMap(({ settings }) => vipIn(settings) ?? []),
+  ];
+  return {
+    ...defaults,
+    electionMs: installers.find(({ electionMs }) => electionMs)?.electionMs ?? defaults.electionMs,
+    apiPort: installers.find(({ apiPort }) => apiPort)?.apiPort,
+    vips: vips.filter((vip) => !isUnknown(vip)),
+    holderAddresses: [
+      ...vrrp.flatMap(({ sourceAddress }) => sourceAddress ?? []),
+      ...(only && !another && vrrp.length > 0 ? vipHosts(only).map(({ address }) => address) : []),
+    ],
+  };
+}
+
+export function confsOf({ keepalived, scripts }: ClusterFiles): readonly ConfFile[] {
+  return keepalived.map(({ file, text }) => {
+    // Files of several hosts usually have the same name, so the path identifies the host.
+    const isAlone = keepalived.filter((one) => basename(one.file) === basename(file)).length === 1;
+    const isShared = keepalived.filter((one) => one.file === file).length > 1;
+    return {
+      text,
+      file,
+      host: isAlone ? basename(file) : `${file}${isShared ? `:${text.search(/[^\n]/) + 1}` : ''}`,
+      address: UNKNOWN_ADDRESS,
+      mayBeTemplate: true,
+      ...filesAround(file, scripts),
+    };
+  });
+}

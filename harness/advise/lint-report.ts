@@ -1,0 +1,102 @@
+// What lint says about a snapshot: its findings, which of them are accepted, and for a running cluster whether it would survive.
+import { type HostLoss, isExplained, type Survival, survivalOf } from '../judge/losses.ts';
+import { applyRules, RULES } from '../judge/rules/index.ts';
+import { downHosts } from '../model/down-hosts.ts';
+import { type Acceptance, bySeverity, isAcceptedBy, type LintFinding } from '../model/finding.ts';
+import type { DescribedSnapshot } from '../model/snapshot.ts';
+
+export interface LintReport extends Partial<Survival> {
+  /** A cluster, a topology, or the files that were checked together. */
+  readonly subject: string;
+  /** What is broken now comes first, then the most severe. */
+  readonly findings: readonly ReportedFinding[];
+  /** What was recognised, with its most important figures. */
+  readonly checked: readonly string[];
+  /** What could not be checked, and why. */
+  readonly notChecked: readonly string[];
+  /** Files in which nothing could be checked, such as an haproxy.cfg without a backend for the API. */
+  readonly unrelated?: readonly string[];
+  /** What could be checked with more access, and with which. */
+  readonly needsAccess?: readonly string[];
+  /** The ids of the rules that did not run for one of these reasons. */
+  readonly skippedRules?: readonly string[];
+  /** Entries of `accept` in holdfast.yaml that match no finding of any subject. */
+  readonly unmatchedAcceptances?: readonly Acceptance[];
+}
+
+export interface ReportedFinding extends LintFinding {
+  /** The reason, from holdfast.yaml. */
+  readonly accepted?: string;
+}
+
+export function lintSnapshot(snapshot: DescribedSnapshot, accept: readonly Acceptance[] = []): LintReport {
+  const applied = applyRules(snapshot);
+  const down = downHosts(snapshot);
+  // That a host which is down could not be read is no news.
+  const gaps = applied.gaps.filter(({ host = '' }) => !down.includes(host));
+  const texts = (needsAccess: boolean): string[] =>
+    gaps.filter((gap) => gap.needsAccess === needsAccess).map(({ text }) => text);
+  return {
+    subject: snapshot.design.name,
+    ...survivalOf(snapshot, applied),
+    findings: reported(applied.findings, accept),
+    checked: applied.checked.toSorted(),
+    notChecked: [...new Set(texts(false))].sort(),
+    needsAccess: [...new Set([...texts(true), ...applied.notChecked])].sort(),
+    skippedRules: applied.skipped,
+  };
+}
+
+/** Identical findings become one, unless only some of them are accepted. */
+export function reported(
+  findings: readonly LintFinding[],
+  accept: readonly Acceptance[],
+): readonly ReportedFinding[] {
+  const reasonFor = (finding: LintFinding): string | undefined =>
+    accept.find((entry) => isAcceptedBy(finding, entry))?.reason;
+  const open = bySeverity(findings.filter((finding) => reasonFor(finding) === undefined));
+  const accepted = [...new Set(accept.map(({ reason }) => reason))].flatMap((reason) =>
+    bySeverity(findings.filter((finding) => reasonFor(finding) === reason)).map((one) => ({
+      ...one,
+      accepted: reason,
+    })),
+  );
+  return [...open.filter(isBrokenNow), ...open.filter((one) => !isBrokenNow(one)), ...accepted];
+}
+
+export function isBrokenNow({ id }: LintFinding): boolean {
+  return RULES.get(id)?.isBrokenNow === true;
+}
+
+export function withUnmatched(
+  reports: readonly LintReport[],
+  accept: readonly Acceptance[],
+): readonly LintReport[] {
+  const accepted = reports.flatMap(({ findings }) => findings.filter((one) => one.accepted !== undefined));
+  const isMatched = (entry: Acceptance): boolean =>
+    accepted.some((one) =>
+      [one.where, ...one.where.split(', ')].some((where) => isAcceptedBy({ ...one, where }, entry)),
+    );
+  const unmatchedAcceptances = accept.filter((entry) => !isMatched(entry));
+  return reports.map((one, index) =>
+    index === 0 && unmatchedAcceptances.length > 0 ? { ...one, unmatchedAcceptances } : one,
+  );
+}
+
+/** Whether the loss of this host is fatal, for another reason than findings that are accepted. */
+export function isOpenLoss(loss: HostLoss, { findings }: LintReport): boolean {
+  const [accepted, open] = [true, false].map((is) =>
+    findings.filter((one) => (one.accepted !== undefined) === is),
+  );
+  const hasDefect = (open ?? []).some((one) => 'shows' in one && one.shows && one.severity !== 'note');
+  const isOfDefects = loss.comesBack === false || loss.loses.includes('hidden-defects');
+  return (isOfDefects && hasDefect) || !isExplained(loss, accepted ?? []);
+}
+
+export function hasFailed(report: LintReport): boolean {
+  const { findings, hosts = [] } = report;
+  return (
+    findings.some(({ severity, accepted }) => severity !== 'note' && accepted === undefined) ||
+    hosts.some((loss) => isOpenLoss(loss, report))
+  );
+}

@@ -1,0 +1,109 @@
+// The snapshot of a lab or an attached cluster for lint: what a run reads, and what only lint asks. Changes nothing.
+import type { Cluster } from '../cluster/cluster.ts';
+import { certificatesOn } from '../cluster/inspection/certificates.ts';
+import { Coverage } from '../cluster/inspection/coverage.ts';
+import { readEtcdStatus } from '../cluster/inspection/etcd-status.ts';
+import { readWebhooksAndWorkloads } from '../cluster/snapshot/api-sections.ts';
+import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
+import { surveyHost } from '../cluster/survey/host-survey.ts';
+import { surveyCluster } from '../cluster/survey/survey.ts';
+import type { Testbed } from '../hosts/provider.ts';
+import { hostsWithRole } from '../model/description.ts';
+import { type DescribedSnapshot, isUnread, type Snapshot } from '../model/snapshot.ts';
+import { withCluster } from '../run/testbeds/find.ts';
+import { EnvironmentError } from '../util/errors.ts';
+import { count } from '../util/text.ts';
+
+const MAX_WORKERS = 16;
+
+export async function snapshotOfTestbed(stored: Testbed): Promise<DescribedSnapshot> {
+  const coverage = new Coverage();
+  const surveys = new Map(stored.hosts.map((host) => [host.name, surveyHost(host)]));
+  // A host that fails is reported where its survey is used.
+  const settled = Promise.allSettled(surveys.values());
+  const surveyOf: typeof surveyHost = (host) => surveys.get(host.name) ?? surveyHost(host);
+  const readingHosts = readCertificatesAndEtcd(stored, coverage);
+  const away = stored.hosts[(await settled).findIndex(({ status }) => status === 'rejected')];
+  const present = await coverage
+    .of(undefined, away?.name)
+    .part('whether timers and etcd servers have changed since they were stored', () =>
+      withPresentSettings(stored, surveyOf),
+    );
+  const testbed = present ?? stored;
+  const { topology: design } = testbed.descriptor;
+  coverage.checked.push(count(design.hosts.length, 'host'));
+  const [onHosts, found] = await Promise.all([
+    readingHosts,
+    coverage
+      .of('hosts')
+      .read('hidden defects', () =>
+        withCluster(testbed, (cluster) => readCluster(cluster, coverage, surveyOf)),
+      ),
+  ]);
+  const read = isUnread(found)
+    ? {
+        design,
+        etcd: found,
+        apiservers: found,
+        holders: found,
+        hosts: found,
+        webhooks: found,
+        dns: found,
+        vrrp: found,
+      }
+    : found;
+  const { checked, gaps } = coverage;
+  return { access: 'hosts', takenAtMs: Date.now(), ...read, ...onHosts, checked, gaps };
+}
+
+async function readCluster(
+  cluster: Cluster,
+  coverage: Coverage,
+  surveyOf: typeof surveyHost,
+): Promise<DescribedSnapshot> {
+  const [snapshot, more] = await Promise.all([
+    snapshotThroughHosts(cluster, coverage, { maxWorkers: MAX_WORKERS, surveyOf }),
+    readWebhooksAndWorkloads(cluster.patient, coverage),
+  ]);
+  return { ...snapshot, ...more };
+}
+
+/** Settings can change after attach. The stored list of programs is kept, to detect those that have stopped. */
+async function withPresentSettings(testbed: Testbed, surveyOf: typeof surveyHost): Promise<Testbed> {
+  const { descriptor } = testbed;
+  const { cluster: stored } = descriptor.topology;
+  const { timers, etcd, vip, balancer } = await surveyCluster(testbed, surveyOf);
+  const cluster = {
+    ...stored,
+    timers,
+    etcd: { ...stored.etcd, servers: { ...stored.etcd.servers, ...etcd.servers } },
+    vip: { ...stored.vip, ...(vip.lease && { lease: vip.lease }) },
+    ...(balancer && { balancer }),
+  };
+  return { ...testbed, descriptor: { ...descriptor, topology: { ...descriptor.topology, cluster } } };
+}
+
+/** Neither needs the API. */
+async function readCertificatesAndEtcd(
+  testbed: Testbed,
+  coverage: Coverage,
+): Promise<Pick<Snapshot, 'certificates' | 'etcdStatus'>> {
+  const read = await Promise.all(
+    testbed.hosts.map((host) =>
+      coverage.of('certificates', host.name).part(`certificates of ${host.name}`, () => certificatesOn(host)),
+    ),
+  );
+  const found = read.flatMap((some) => some ?? []);
+  const certificates =
+    found.length > 0 ? found : coverage.of('certificates').failed('certificates: none found');
+  if (hostsWithRole(testbed.descriptor.topology, 'etcd').length === 0) return { certificates };
+  const away = testbed.hosts.filter((_, index) => read[index] === undefined).map(({ name }) => name);
+  const own = coverage.of('etcdStatus');
+  const etcdStatus = await own.read('etcd', async () => {
+    const status = await readEtcdStatus(testbed, away);
+    if (status.members.length === 0) throw new EnvironmentError('no member answers');
+    for (const text of status.unread ?? []) own.failed(text);
+    return status;
+  });
+  return { certificates, etcdStatus };
+}

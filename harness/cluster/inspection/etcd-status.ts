@@ -1,0 +1,85 @@
+// Version, size, quota and alarms of etcd: through its JSON gateway, where each host queries its own member, or as the API shows them.
+import type { Testbed } from '../../hosts/provider.ts';
+import { StatusError } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
+import { alarmsOn, askEtcd } from '../../kube/etcd.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import { etcdCurl, NEEDS_CURL } from '../../model/etcd-shell.ts';
+import type { EtcdMemberState, EtcdStatus, ProgramFacts } from '../../model/inspection.ts';
+import { EnvironmentError } from '../../util/errors.ts';
+
+interface Status {
+  readonly version: string;
+  readonly dbSize: string;
+  readonly dbSizeInUse: string;
+}
+
+/** Its name changed in v1.26 and v1.28. */
+const SIZE =
+  /^(?:etcd_db_total_size_in_bytes|apiserver_storage_db_total_size_in_bytes|apiserver_storage_size_bytes)\{[^}]*\} (\S+)$/gm;
+const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
+
+/**
+ * @param away hosts that would only cost a timeout
+ * @throws HoldfastError if a host cannot run a command
+ */
+export async function readEtcdStatus(testbed: Testbed, away: readonly string[] = []): Promise<EtcdStatus> {
+  const hosts = hostsWithRole(testbed.descriptor.topology, 'etcd').filter(({ name }) => !away.includes(name));
+  const answers = await Promise.all(hosts.map(({ name }) => askMember(testbed, name)));
+  const found = answers.filter((answer) => answer !== undefined);
+  const raised = found[0] && (await alarmsOn(testbed, found[0].state.host));
+  return {
+    members: found.map(({ state }) => state),
+    alarms: (raised?.alarms ?? []).map(({ alarm = '', memberID }) => ({
+      alarm,
+      host: memberID && found.find(({ id }) => id === memberID)?.state.host,
+    })),
+    ...(!raised?.header && { unread: [`the alarms of etcd: ${raised?.message ?? 'no member answers'}`] }),
+  };
+}
+
+/** @returns the size of the database, from the metrics of an apiserver */
+export async function readDatabaseSize(api: Api): Promise<{ readonly sizeBytes: number }> {
+  const answer = await api.request('GET', '/metrics');
+  if (answer.status !== 200) throw new StatusError('GET', '/metrics', answer);
+  const sizeBytes = Math.max(...[...answer.body.matchAll(SIZE)].map(([, value]) => Number(value)));
+  if (!Number.isFinite(sizeBytes)) throw new EnvironmentError("the API's metrics do not contain its size");
+  return { sizeBytes };
+}
+
+/** As the static pods of its members describe it. */
+export function etcdStatusIn(
+  programs: readonly ProgramFacts[],
+  size: { readonly sizeBytes: number } | undefined,
+): EtcdStatus {
+  const members = programs
+    .filter(({ name }) => name === 'etcd')
+    .map(({ host, version = 'of unknown version', flags }) => ({
+      host,
+      version: version.replace(/^v/, ''),
+      quotaBytes: Number(flags['quota-backend-bytes'] ?? 0) || DEFAULT_QUOTA_BYTES,
+    }));
+  const quota = members.length > 0 && {
+    quotaBytes: Math.min(...members.map(({ quotaBytes }) => quotaBytes)),
+  };
+  return { members, alarms: [], ...(size && { database: { host: 'etcd', version: '', ...size, ...quota } }) };
+}
+
+/** undefined if the member does not answer. */
+async function askMember(
+  testbed: Testbed,
+  host: string,
+): Promise<{ id: string | undefined; state: EtcdMemberState } | undefined> {
+  const metric = `${NEEDS_CURL}\n${etcdCurl(testbed.descriptor.topology, host, 'metrics')} | awk '/^etcd_server_quota_backend_bytes / { print $2 }'`;
+  const [{ header, version, dbSize, dbSizeInUse }, quota] = await Promise.all([
+    askEtcd<Status>(testbed, host, 'maintenance/status'),
+    testbed.host(host).run(['sh', '-c', metric], { timeoutMs: 30_000 }),
+  ]);
+  if (version === undefined) return undefined;
+  const quotaBytes = Number(quota.stdout);
+  const sizes = {
+    ...(dbSizeInUse !== undefined && { usedBytes: Number(dbSizeInUse) }),
+    ...(quotaBytes > 0 && { quotaBytes }),
+  };
+  return { id: header?.member_id, state: { host, version, sizeBytes: Number(dbSize ?? 0), ...sizes } };
+}

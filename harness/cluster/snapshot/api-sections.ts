@@ -1,0 +1,114 @@
+// The sections of a snapshot that the API provides, whether or not holdfast reaches the hosts. Changes nothing.
+import type * as k8s from '@kubernetes/client-node';
+import { listNodes } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
+import type { NodeFacts, ProgramFacts } from '../../model/inspection.ts';
+import { lostFlags } from '../../model/kubeadm-flags.ts';
+import { ifRead, isUnread, type Section, type Sections, type Snapshot } from '../../model/snapshot.ts';
+import { type ApiserverAccess, askApiservers } from '../inspection/apiservers.ts';
+import type { Coverage } from '../inspection/coverage.ts';
+import { readKubeadmConfig } from '../inspection/kubeadm-config.ts';
+import { apiUsers, dnsPods, mirroredPrograms, readWorkloads } from '../inspection/objects.ts';
+import { tiedWorkloads } from '../inspection/selectors.ts';
+import { readWebhooks } from '../inspection/webhooks.ts';
+import { readLeasesAndBudgets } from '../inspection/workloads.ts';
+import { isReady } from '../state/readiness.ts';
+
+const ZONE = 'topology.kubernetes.io/zone';
+const FLANNEL_ADDRESS = 'flannel.alpha.coreos.com/public-ip';
+
+/** What the other sections are read with. */
+export interface Basics {
+  readonly nodes: Section<readonly k8s.V1Node[]>;
+  /** As their static pods show them. */
+  readonly programs: Section<readonly ProgramFacts[]>;
+}
+
+export async function readBasics(api: Api, coverage: Coverage): Promise<Basics> {
+  const [nodes, programs] = await Promise.all([
+    coverage.of('nodes').read('kubelets and zones', () => listNodes(api), 'list nodes'),
+    coverage
+      .of('programs')
+      .read('the pods of the control plane', () => mirroredPrograms(api), 'list pods in kube-system'),
+  ]);
+  return { nodes, programs };
+}
+
+/** Those in which rules look for hidden defects. */
+export async function readObjects(
+  api: Api,
+  { nodes, programs }: Basics,
+  coverage: Coverage,
+): Promise<Pick<Snapshot, 'nodes' | 'clients' | 'dns' | 'lostFlags'>> {
+  const ofClients = coverage.of('clients');
+  const [clients, dns, lost] = await Promise.all([
+    ofClients.read('the address of the API in add-ons', async () => {
+      const workloads = await readWorkloads(api, ofClients);
+      return {
+        users: await apiUsers(api, workloads, ofClients),
+        tied: tiedWorkloads(workloads, ifRead(nodes) ?? []),
+      };
+    }),
+    coverage
+      .of('dns')
+      .read('the pods of DNS', () => dnsPods(api), 'list pods and get services in kube-system'),
+    flagsUnknownToKubeadm(api, ifRead(programs) ?? [], coverage.of('lostFlags')),
+  ]);
+  return {
+    nodes: isUnread(nodes) ? nodes : nodes.map(factsOf),
+    clients,
+    ...(dns && { dns }),
+    ...(lost && { lostFlags: lost }),
+  };
+}
+
+/** A single apiserver has nothing to be compared with. */
+export async function readAnswers(
+  access: ApiserverAccess,
+  { nodes }: Basics,
+  coverage: Coverage,
+): Promise<Sections['answers']> {
+  if (access.apiservers.length < 2)
+    return access.apiservers.map((one) => ({ ...one, version: undefined, answers: [] }));
+  const own = coverage.of('answers');
+  return own.read('each apiserver', () => askApiservers(access, ifRead(nodes) ?? [], own));
+}
+
+/** Those that only lint reads, and a run does not. */
+export async function readWebhooksAndWorkloads(
+  api: Api,
+  coverage: Coverage,
+): Promise<Pick<Sections, 'webhooks' | 'workloads'>> {
+  const [webhooks, workloads] = await Promise.all([
+    coverage.of('webhooks').read('webhooks', () => readWebhooks(api), 'list webhook configurations'),
+    coverage
+      .of('workloads')
+      .read('workloads', () => readLeasesAndBudgets(api), 'list leases and poddisruptionbudgets'),
+  ]);
+  return { webhooks, workloads };
+}
+
+function factsOf({ metadata, spec, status }: k8s.V1Node): NodeFacts {
+  return {
+    name: metadata?.name ?? '',
+    isReady: isReady(status),
+    podNetwork: spec?.podCIDR,
+    zone: metadata?.labels?.[ZONE],
+    addresses: status?.addresses?.map(({ address }) => address) ?? [],
+    tunnelAddress: metadata?.annotations?.[FLANNEL_ADDRESS],
+  };
+}
+
+/** undefined unless kubeadm writes the manifests. */
+async function flagsUnknownToKubeadm(
+  api: Api,
+  programs: readonly ProgramFacts[],
+  coverage: Coverage,
+): Promise<Sections['lostFlags'] | undefined> {
+  if (programs.length === 0) return undefined;
+  const name = 'the flags that kubeadm would drop';
+  const config = await coverage.read(name, () => readKubeadmConfig(api), 'get the configmap kubeadm-config');
+  if (!config || isUnread(config)) return config;
+  coverage.checked.push(name);
+  return programs.flatMap((program) => lostFlags(program, config));
+}

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { ifRead, isUnread } from '../../model/snapshot.ts';
+import { type Objects, stateIn } from './from-objects.ts';
+
+const HOSTS = ['a', 'b', 'c'];
+const addressOf = (host: string): string => `192.0.2.${HOSTS.indexOf(host) + 1}`;
+
+/** The node c and its pod of etcd are Ready, but its apiserver has dropped out of the Service. */
+function objectsWith(isApiserverPodReady: boolean): Objects {
+  return {
+    version: 'v1.34.3',
+    listed: ['a', 'b'].map((host) => ({ address: addressOf(host), port: 6443 })),
+    nodes: HOSTS.map((name) => ({
+      metadata: { name, labels: { 'node-role.kubernetes.io/control-plane': '' } },
+      status: {
+        addresses: [{ type: 'InternalIP', address: addressOf(name) }],
+        conditions: [{ type: 'Ready', status: 'True' }],
+      },
+    })),
+    programs: HOSTS.flatMap((host) => [
+      { host, name: 'etcd', isRunning: true, version: undefined, flags: {} },
+      {
+        host,
+        name: 'kube-apiserver',
+        isRunning: host !== 'c' || isApiserverPodReady,
+        version: undefined,
+        flags: {},
+      },
+    ]),
+  };
+}
+
+test.each([true, false])(
+  'the member on a host that may have just died is unknown, whatever its kubelet reported last (%s)',
+  (isApiserverPodReady) => {
+    const members = ifRead(stateIn(objectsWith(isApiserverPodReady), []).etcd) ?? [];
+    const healths = members.map(({ health }) => (isUnread(health) ? 'unknown' : health));
+    expect(healths).toEqual(['healthy', 'healthy', 'unknown']);
+  },
+);

@@ -1,0 +1,241 @@
+// The snapshot of a lab or an attached cluster, from its API and its hosts. Changes nothing.
+import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
+import { readHaproxyFile } from '../../config/haproxy/haproxy-file.ts';
+import { readNginxFile } from '../../config/nginx.ts';
+import { clientOn } from '../../kube/client.ts';
+import type { BalancerFile } from '../../model/balancer.ts';
+import { type Description, type HostPlan, hostsWithRole, vipHosts } from '../../model/description.ts';
+import { endpointPort, endpointUrl, hasVipHolder, hasVrrp, rowOf } from '../../model/facts.ts';
+import type { InspectedHost } from '../../model/inspection.ts';
+import type { LostFlag } from '../../model/kubeadm-flags.ts';
+import {
+  type ClusterState,
+  type DescribedSnapshot,
+  ifRead,
+  isUnread,
+  type Snapshot,
+} from '../../model/snapshot.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { count } from '../../util/text.ts';
+import type { Cluster } from '../cluster.ts';
+import type { ApiserverAccess } from '../inspection/apiservers.ts';
+import { type Coverage, sampleInWords, sampleOf } from '../inspection/coverage.ts';
+import { HAPROXY, inspectHost, NGINX } from '../inspection/hosts.ts';
+import { isPatched, readPatches } from '../inspection/kubeadm-config.ts';
+import { tryPaths } from '../inspection/paths.ts';
+import { tryVrrp } from '../inspection/vrrp-paths.ts';
+import { SERVICE_NAME } from '../survey/certified-name.ts';
+import { type HostSurvey, surveyHost } from '../survey/host-survey.ts';
+import { readKeepalived } from '../survey/keepalived-reader.ts';
+import { readAnswers, readBasics, readObjects } from './api-sections.ts';
+import { readState } from './state.ts';
+
+export interface Extent {
+  /** Whose hosts are read. Default: all. */
+  readonly maxWorkers?: number;
+  /** Default: surveyHost. */
+  readonly surveyOf?: typeof surveyHost;
+}
+
+/** With the sections in which rules look for hidden defects. */
+export async function snapshotThroughHosts(
+  cluster: Cluster,
+  coverage: Coverage,
+  extent: Extent = {},
+): Promise<DescribedSnapshot> {
+  const { topology, credentials, testbed } = cluster;
+  const { apiPort: port, endpointName = topology.vip.address } = topology.cluster;
+  const access: ApiserverAccess = {
+    api: cluster.patient,
+    apiservers: cluster.masters.map(({ name: host, address }) => ({ host, address, port })),
+    endpointNames: [endpointName],
+    clientOf: (server, how) => clientOn(server, credentials, { from: testbed.observer, ...how }),
+  };
+  const state = readState(cluster);
+  const basics = readBasics(access.api, coverage);
+  const [objects, answers, onHosts] = await Promise.all([
+    basics.then((read) => readObjects(access.api, read, coverage)),
+    basics.then((read) => readAnswers(access, read, coverage)),
+    readHosts(cluster, state, coverage, extent),
+  ]);
+  const { lostFlags, ...others } = objects;
+  const hosts = ifRead(onHosts.hosts) ?? [];
+  const mirrored = (ifRead((await basics).programs) ?? []).filter(({ host }) =>
+    hosts.every((one) => one.host !== host),
+  );
+  const isOfKubeadm = (topology.cluster.distribution ?? 'kubeadm') === 'kubeadm';
+  return {
+    access: 'hosts',
+    takenAtMs: Date.now(),
+    design: topology,
+    endpoint: endpointUrl(topology).replace(
+      topology.vip.address,
+      endpointName === SERVICE_NAME ? topology.vip.address : endpointName,
+    ),
+    ...(await state),
+    ...others,
+    ...onHosts,
+    answers,
+    programs: [...hosts.flatMap(({ programs }) => programs), ...mirrored],
+    // Other distributions, such as kubespray, configure kubeadm anew each time.
+    ...(lostFlags &&
+      isOfKubeadm && {
+        lostFlags: isUnread(lostFlags) ? lostFlags : await withoutPatched(cluster, lostFlags, coverage),
+      }),
+  };
+}
+
+/** Leaves out the flags that the patches of upgrade.flags set. */
+async function withoutPatched(
+  { testbed, topology }: Cluster,
+  lost: readonly LostFlag[],
+  coverage: Coverage,
+): Promise<readonly LostFlag[]> {
+  const perHost = [...groupedBy(lost, ({ host }) => host)].map(async ([name, flags]) => {
+    if (!topology.hosts.some((plan) => plan.name === name)) return flags;
+    const patches = await coverage
+      .of('lostFlags', name)
+      .part(`the patches on ${name}`, () => readPatches(testbed.host(name), topology));
+    return flags.filter((flag) => !patches || !isPatched(flag, patches));
+  });
+  return (await Promise.all(perHost)).flat();
+}
+
+async function readHosts(
+  cluster: Cluster,
+  state: Promise<ClusterState>,
+  coverage: Coverage,
+  { maxWorkers = Infinity, surveyOf = surveyHost }: Extent,
+): Promise<Pick<Snapshot, 'hosts' | 'paths' | 'unreachable' | 'vrrp' | 'keepalivedFiles' | 'balancers'>> {
+  const { testbed, topology } = cluster;
+  const workers = topology.hosts.filter(({ roles }) => roles.every((role) => role === 'node'));
+  const chosen = [
+    ...topology.hosts.filter((plan) => !workers.includes(plan)),
+    ...sampleOf(workers, maxWorkers),
+  ];
+  const surveyed = await Promise.all(
+    chosen.map(({ name }) =>
+      coverage.of('hosts', name).part(`the files of ${name}`, () => surveyOf(testbed.host(name))),
+    ),
+  );
+  const surveys = surveyed.filter((survey) => survey !== undefined);
+  const isReached = (host: { readonly name: string }): boolean =>
+    surveys.some(({ name }) => name === host.name);
+  const keepalived = hasVrrp(topology)
+    ? await coverage
+        .of('vrrp')
+        .read('keepalived', () => readKeepalived(cluster.masters.filter(isReached), topology))
+    : undefined;
+  const instances = ifRead(keepalived)?.vrrp ?? [];
+  const peers = state.then(etcdPeersIn);
+  const reading = surveys.map((survey) =>
+    readHost(
+      cluster,
+      survey,
+      instances.find(({ host }) => host === survey.name),
+      coverage.of('hosts', survey.name),
+    ),
+  );
+  const trying = [
+    ...surveys.map(({ name }) =>
+      coverage
+        .of('paths', name)
+        .part(`the paths from ${name}`, async () => tryPaths(testbed.host(name), topology, await peers)),
+    ),
+    coverage.of('paths').part('the paths of VRRP', () => tryVrrp(testbed, instances)),
+  ];
+  const hosts = (await Promise.all(reading)).flatMap((one) => one ?? []);
+  const paths = (await Promise.all(trying)).flatMap((some) => some ?? []);
+  const balancers = await coverage
+    .of('balancers')
+    .read('the balancers', () => readBalancers(cluster, surveys, hosts));
+  noteCoverage(topology, chosen, hosts, paths.length, coverage);
+  const configured = new Set(instances.map(({ host }) => host)).size;
+  if (configured > 0) coverage.checked.push(`keepalived.conf of ${count(configured, 'host')}`);
+  return {
+    hosts,
+    paths,
+    balancers,
+    unreachable: chosen.filter((plan) => !isReached(plan)).map(({ name }) => name),
+    ...(keepalived && (isUnread(keepalived) ? { vrrp: keepalived } : keepalived)),
+  };
+}
+
+/** The peer URL of each voter, by host. */
+function etcdPeersIn({ etcd }: ClusterState): ReadonlyMap<string, string> {
+  return new Map(
+    (ifRead(etcd) ?? []).flatMap(({ host, peer, isVoter, name }) =>
+      host && peer && isVoter && !name.includes('://') ? [[host, peer] as const] : [],
+    ),
+  );
+}
+
+async function readHost(
+  { testbed, topology }: Cluster,
+  survey: HostSurvey,
+  instance: Parameters<typeof inspectHost>[0]['instance'],
+  coverage: Coverage,
+): Promise<InspectedHost | undefined> {
+  const { name } = survey;
+  if (!survey.isRoot) {
+    coverage.needs(`the files of ${name}: needs root; set ssh: { sudo: true } in the inventory`);
+    return undefined;
+  }
+  const found = await coverage.part(`the files of ${name}`, () =>
+    inspectHost({ host: testbed.host(name), survey, topology, instance }),
+  );
+  for (const [, tool] of found?.facts.filter(([kind]) => kind === 'lacks') ?? []) {
+    // Keys are compared with their certificates only for the next start.
+    const place = tool === 'openssl' ? coverage.of(undefined, name) : coverage;
+    place.needs(`a part of the files of ${name}: needs ${tool ?? ''} on that host`);
+  }
+  return found;
+}
+
+/** Those on the hosts of the VIP that listen where clients connect. */
+async function readBalancers(
+  { testbed, topology }: Cluster,
+  surveys: readonly HostSurvey[],
+  hosts: readonly InspectedHost[],
+): Promise<readonly BalancerFile[]> {
+  if (!hasVipHolder(topology)) return [];
+  const reading = vipHosts(topology).map(async ({ name }) => {
+    const text = surveys.find((one) => one.name === name)?.haproxyCfg;
+    if (text) return [readHaproxyFile({ file: `${name}:${HAPROXY}`, text })];
+    const facts = hosts.find(({ host }) => host === name)?.facts ?? [];
+    if (!facts.some(([kind, program]) => kind === 'proxy' && program === 'nginx')) return [];
+    return [
+      readNginxFile({
+        file: `${name}:${NGINX}`,
+        text: (await testbed.host(name).download(NGINX)).toString(),
+      }),
+    ];
+  });
+  const port = topology.cluster.balancer?.port ?? endpointPort(topology);
+  return (await Promise.all(reading))
+    .flat()
+    .filter((one) => one.ports.includes(port) && apiBackendsIn([one]).length > 0);
+}
+
+function noteCoverage(
+  topology: Description,
+  chosen: readonly HostPlan[],
+  hosts: readonly InspectedHost[],
+  paths: number,
+  coverage: Coverage,
+): void {
+  const { configuresEachBoot } = rowOf(topology);
+  const read = configuresEachBoot ? 'flags and files' : 'flags, files and the next boot';
+  const which = `${hosts.length < chosen.length ? `${hosts.length} of ` : ''}${sampleInWords(chosen.length, topology.hosts.length, 'host')}`;
+  coverage.checked.push(
+    `${read} of ${which}; ${count(paths, 'path')} between them`,
+    ...hosts.flatMap(({ host, facts }) =>
+      facts.flatMap(([kind, what]) => (kind === 'sampled' ? `${what ?? ''} on ${host}` : [])),
+    ),
+  );
+  if (configuresEachBoot)
+    coverage.needs(
+      `the next boot: needs the configuration that ${topology.cluster.distribution ?? ''} applies at each boot`,
+    );
+  if (hostsWithRole(topology, 'etcd').length === 0) coverage.needs('etcd: needs its hosts in the inventory');
+}

@@ -1,0 +1,52 @@
+// The files in a folder that a user names.
+import { type Dirent, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { asError, UsageError } from '../util/errors.ts';
+
+const MAX_FILES = 2_000;
+
+export function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Sorted, with those in its subfolders. Leaves out hidden entries, node_modules, and links to folders.
+ * @throws UsageError if there are too many, or a folder cannot be read
+ */
+export function filesIn(folder: string): readonly string[] {
+  const files: string[] = [];
+  const open = [folder];
+  for (let next = open.pop(); next !== undefined; next = open.pop()) {
+    for (const entry of entriesOf(next)) {
+      const path = join(next, entry.name);
+      if (entry.name.startsWith('.') || entry.name === 'node_modules') continue;
+      if (entry.isDirectory()) open.push(path);
+      else if (entry.isFile() || (entry.isSymbolicLink() && isLinkToFile(path))) files.push(path);
+    }
+    if (files.length + open.length > MAX_FILES)
+      throw new UsageError(`${folder} has more than ${MAX_FILES} files and folders`, {
+        hint: 'pass the folder of one cluster',
+      });
+  }
+  return files.sort();
+}
+
+function entriesOf(folder: string): readonly Dirent[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true });
+  } catch (thrown) {
+    throw new UsageError(`cannot read the folder ${folder}`, { cause: asError(thrown) });
+  }
+}
+
+function isLinkToFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}

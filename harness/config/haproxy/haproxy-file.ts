@@ -1,0 +1,34 @@
+// Reads an haproxy.cfg into the snapshot.
+import type { BalancerFile } from '../../model/balancer.ts';
+import { controlLineIn } from '../placeholders.ts';
+import { parseHaproxyCfg } from './haproxy-cfg.ts';
+import { reviewHaproxyCfg } from './haproxy-refusals.ts';
+import { parseSections } from './haproxy-syntax.ts';
+
+/** @throws UsageError if the file is too large */
+export function readHaproxyFile({
+  file,
+  text,
+}: {
+  readonly file: string;
+  readonly text: string;
+}): BalancerFile {
+  const parsed = parseSections(text, file);
+  const { proxies, ...cfg } = parseHaproxyCfg(text, parsed);
+  const templateLine = controlLineIn(text);
+  const { refusals, unjudged } = reviewHaproxyCfg(parsed, proxies, templateLine !== undefined);
+  const unfinished = {
+    line: text.split('\n').length,
+    what: 'the last line has no line break',
+    remedy: 'end the file with a line break',
+    kind: 'unfinished',
+  } as const;
+  return {
+    file,
+    program: 'HAProxy',
+    ...cfg,
+    unjudged,
+    ...(templateLine !== undefined && { templateLine }),
+    refusals: text.endsWith('\n') || templateLine !== undefined ? refusals : [...refusals, unfinished],
+  };
+}

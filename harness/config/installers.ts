@@ -1,0 +1,217 @@
+// Reads the few keys that decide availability from the files of kubeadm, k3s, RKE2 and Talos, and from a script that starts etcd.
+import { distributionNamedIn } from '../model/distributions.ts';
+import type { InstallerFile } from '../model/installer.ts';
+import { API_PORT } from '../model/ports.ts';
+import { valueAt } from './located-yaml.ts';
+import { isUnknown } from './placeholders.ts';
+import { isMapping } from './yaml-documents.ts';
+
+type Read = Omit<InstallerFile, 'file' | 'placeholders'>;
+
+/** Keys of the config.yaml of both k3s and RKE2. */
+const RANCHER =
+  /^(server|(agent-)?token(-file)?|tls-san|cluster-(init|cidr)|write-kubeconfig-mode|node-(name|ip|taint|label)|cni|disable(-[\w-]+)?|(etcd|kube[\w-]*)-arg|flannel-backend|etcd-snapshot-[\w-]+)\+?$/;
+/** Agents have none of these. */
+const OF_SERVERS =
+  /^(tls-san|cluster-\w+|service-cidr|advertise-address|write-kubeconfig-mode|cni|disable|flannel-backend|etcd-[\w-]+|kube-(apiserver|scheduler|controller-manager)-arg|datastore-endpoint)\+?$/;
+/** A server with another value is refused when it joins ("Critical Configuration Values" in the manuals of both), with the defaults. */
+const CRITICAL: Readonly<Record<string, string | undefined>> = {
+  'cluster-cidr': '10.42.0.0/16',
+  'service-cidr': '10.43.0.0/16',
+  'cluster-dns': undefined,
+  'cluster-domain': 'cluster.local',
+  'flannel-backend': 'vxlan',
+  'flannel-ipv6-masq': 'false',
+  'flannel-external-ip': 'false',
+  'egress-selector-mode': 'agent',
+  'secrets-encryption': 'false',
+  'embedded-registry': 'false',
+  'disable-cloud-controller': 'false',
+  'disable-helm-controller': 'false',
+  'disable-network-policy': 'false',
+};
+
+/** The values of a file. Notes the keys whose values are placeholders. */
+class Values {
+  readonly placeholders = new Set<string>();
+
+  all(document: unknown, key: string): readonly string[] {
+    const texts = [valueAt(document, key.split('.')) ?? []]
+      .flat()
+      .flatMap((one) =>
+        typeof one === 'string' || typeof one === 'number' || typeof one === 'boolean' ? String(one) : [],
+      );
+    if (texts.some(isUnknown)) this.placeholders.add(key);
+    return texts.filter((one) => one !== '' && !isUnknown(one));
+  }
+
+  one(document: unknown, key: string): string | undefined {
+    return this.all(document, key)[0];
+  }
+
+  /** Of extraArgs: a mapping, or since kubeadm's v1beta4 a list of names and values. */
+  argument(document: unknown, key: string, name: string): string | undefined {
+    const found = valueAt(document, key.split('.'));
+    return Array.isArray(found)
+      ? this.one(
+          found.findLast((one) => valueAt(one, ['name']) === name),
+          'value',
+        )
+      : this.one(document, `${key}.${name}`);
+  }
+}
+
+/** @param values its YAML documents. @returns undefined for any other file */
+export function installerIn(
+  file: string,
+  text: string,
+  values: readonly unknown[],
+): InstallerFile | undefined {
+  const documents = values.filter(isMapping);
+  const keys = documents.flatMap((one) => Object.keys(one));
+  const hasKind = keys.includes('kind');
+  const read = new Values();
+  const ofKubeadm = documents.filter(({ apiVersion }) => String(apiVersion).startsWith('kubeadm.k8s.io/'));
+  const isOfTalos =
+    keys.includes('machine') || keys.includes('talosVersion') || (keys.includes('cluster') && !hasKind);
+  const isOfRancher = keys.some((key) => RANCHER.test(key)) && !keys.includes('hosts') && !hasKind;
+  const found =
+    (ofKubeadm.length > 0 && kubeadmIn(ofKubeadm, read)) ||
+    (isOfTalos && talosIn(documents, read)) ||
+    (isOfRancher && rancherIn(documents[0] ?? {}, `${file} ${text}`, read));
+  return found ? { file, ...found, placeholders: [...read.placeholders] } : undefined;
+}
+
+/** "https://10.0.0.1:6443/" → 10.0.0.1 */
+function addressIn(endpoint: string | undefined): string | undefined {
+  return endpoint
+    ?.replace(/^\w+:\/\//, '')
+    .replace(/(:\d+)?\/?$/, '')
+    .replace(/^\[(.*)\]$/, '$1');
+}
+
+function kubeadmIn(documents: readonly Readonly<Record<string, unknown>>[], read: Values): Read {
+  const [cluster, init, join] = ['Cluster', 'Init', 'Join'].map((name) =>
+    documents.find(({ kind }) => kind === `${name}Configuration`),
+  );
+  const local = init ?? valueAt(join, ['controlPlane']);
+  const own = read.all(local, 'localAPIEndpoint.advertiseAddress').filter((one) => one !== '0.0.0.0');
+  const forAll = read.argument(cluster, 'apiServer.extraArgs', 'advertise-address');
+  const address = addressIn(read.one(cluster, 'controlPlaneEndpoint'));
+  const advertised =
+    forAll !== undefined && forAll !== '0.0.0.0'
+      ? { key: 'apiServer.extraArgs.advertise-address', address: forAll, isForAll: true }
+      : own[0] && { key: 'localAPIEndpoint.advertiseAddress', address: own[0], isForAll: false };
+  const hasSettings = Object.keys(cluster ?? {}).some((key) => key !== 'apiVersion' && key !== 'kind');
+  const members = read.all(cluster, 'etcd.external.endpoints').length;
+  return {
+    program: 'kubeadm',
+    distribution: 'kubeadm',
+    isControlPlane: (cluster ?? local) !== undefined,
+    endpoint:
+      hasSettings && !read.placeholders.has('controlPlaneEndpoint')
+        ? { key: 'controlPlaneEndpoint', address }
+        : undefined,
+    ownAddresses: own,
+    advertised: advertised || undefined,
+    apiPort:
+      local === undefined ? undefined : Number(read.one(local, 'localAPIEndpoint.bindPort') ?? API_PORT),
+    // One address may be that of a balancer.
+    etcdMembers: members > 1 && !read.placeholders.has('etcd.external.endpoints') ? members : undefined,
+    electionMs: Number(read.argument(cluster, 'etcd.local.extraArgs', 'election-timeout')) || undefined,
+    withoutElection: withoutElection((key) => read.argument(cluster, `${key}.extraArgs`, 'leader-elect')),
+  };
+}
+
+function withoutElection(valueFor: (key: string, program: string) => string | undefined): readonly string[] {
+  const programs = { controllerManager: 'kube-controller-manager', scheduler: 'kube-scheduler' };
+  return Object.entries(programs).flatMap(([key, program]) =>
+    valueFor(key, program) === 'false' ? program : [],
+  );
+}
+
+function talosIn(documents: readonly Readonly<Record<string, unknown>>[], read: Values): Read {
+  const main = documents.find((one) => 'machine' in one || 'cluster' in one);
+  const interfaces = [valueAt(main, ['machine', 'network', 'interfaces']) ?? []].flat();
+  const address = addressIn(read.one(main, 'cluster.controlPlane.endpoint'));
+  const isControlPlane = /^(controlplane|init)$/.test(read.one(main, 'machine.type') ?? '');
+  const vips = [
+    ...interfaces.flatMap((one) => read.all(one, 'vip.ip')),
+    ...documents.flatMap((one) => (one['kind'] === 'Layer2VIPConfig' ? read.all(one, 'name') : [])),
+  ];
+  const advertised = read.argument(main, 'cluster.apiServer.extraArgs', 'advertise-address');
+  return {
+    program: 'Talos',
+    distribution: 'Talos',
+    isControlPlane,
+    endpoint: address === undefined ? undefined : { key: 'cluster.controlPlane.endpoint', address },
+    ownAddresses: isControlPlane
+      ? interfaces.flatMap((one) => read.all(one, 'addresses')).map((one) => one.replace(/\/.*/, ''))
+      : [],
+    advertised:
+      advertised === undefined
+        ? undefined
+        : { key: 'cluster.apiServer.extraArgs.advertise-address', address: advertised, isForAll: false },
+    vip: vips[0],
+    apiPort: Number(read.one(main, 'cluster.controlPlane.localAPIServerPort')) || undefined,
+    electionMs: Number(read.argument(main, 'cluster.etcd.extraArgs', 'election-timeout')) || undefined,
+    withoutElection: withoutElection((key) =>
+      read.argument(main, `cluster.${key}.extraArgs`, 'leader-elect'),
+    ),
+    // A patch has only some of the keys.
+    shared:
+      address === undefined
+        ? undefined
+        : { 'cluster.controlPlane.endpoint': address, ...(vips[0] && { 'vip.ip': vips[0] }) },
+  };
+}
+
+function rancherIn(config: Readonly<Record<string, unknown>>, text: string, read: Values): Read {
+  const named = /:9345\b/.test(text) || 'cni' in config ? 'RKE2' : distributionNamedIn(text);
+  const argument = (key: string, name: string): string | undefined =>
+    read
+      .all(config, key)
+      .map((one) => new RegExp(`^(?:--)?${name}=(.*)`).exec(one)?.[1])
+      .findLast(Boolean);
+  const list = (key: string): readonly string[] => read.all(config, key).flatMap((one) => one.split(','));
+  const key = 'advertise-address' in config ? 'advertise-address' : 'node-ip';
+  const [address] = list(key);
+  const isControlPlane = Object.keys(config).some((one) => OF_SERVERS.test(one));
+  const shared = Object.entries(CRITICAL).flatMap(([name, usual]) => {
+    const value = read.all(config, name).join() || usual;
+    return value === undefined ? [] : [[name, value] as const];
+  });
+  const names = list('tls-san');
+  return {
+    program: named ?? 'RKE2 or k3s',
+    // For what the rules ask, both are alike.
+    distribution: named ?? 'k3s',
+    isControlPlane,
+    startsCluster: read.one(config, 'cluster-init') === 'true' && !('server' in config),
+    joinAddress: addressIn(read.one(config, 'server')),
+    ownAddresses: list('node-ip'),
+    advertised: isControlPlane && address !== undefined ? { key, address, isForAll: false } : undefined,
+    apiPort: Number(read.one(config, 'https-listen-port') ?? API_PORT),
+    certifiedNames: read.placeholders.has('tls-san') || 'tls-san+' in config ? undefined : names,
+    electionMs: Number(argument('etcd-arg', 'election-timeout')) || undefined,
+    withoutElection: withoutElection((_, program) => argument(`${program}-arg`, 'leader-elect')),
+    // A file in config.yaml.d has only some of the keys.
+    shared: text.includes('config.yaml.d/') ? undefined : Object.fromEntries(shared),
+  };
+}
+
+/** A member that joins lists only those that exist by then. */
+export function etcdStartedBy(file: string, script: string): InstallerFile | undefined {
+  const [, members] =
+    /^[^#\n]*(?:--initial-cluster[= ]+|ETCD_INITIAL_CLUSTER=)["']?([^\s"']+=[^\s"']+)/m.exec(script) ?? [];
+  if (members === undefined || /initial.cluster.state[= "']+existing/i.test(script)) return undefined;
+  const names = new Set(members.split(',').map((one) => one.split('=')[0]));
+  return {
+    file,
+    program: 'etcd',
+    isControlPlane: false,
+    ownAddresses: [],
+    etcdMembers: names.size,
+    placeholders: [],
+  };
+}

@@ -1,0 +1,37 @@
+// Reads the keepalived.conf files of several hosts into the sections of a snapshot.
+import type { Snapshot } from '../../model/snapshot.ts';
+import type { VrrpInstance } from '../../model/vrrp.ts';
+import { type ConfSource, readKeepalivedConf } from './keepalived-conf.ts';
+
+export interface ConfFile extends ConfSource {
+  readonly text: string;
+}
+
+/** @throws UsageError "<file>:<line>: …" for a file that cannot be parsed */
+export function readConfFiles(
+  files: readonly ConfFile[],
+): Required<Pick<Snapshot, 'keepalivedFiles'>> & { readonly vrrp: readonly VrrpInstance[] } {
+  const confs = files
+    .flatMap((file) => confsByHost(file, files.length === 1))
+    .map(({ text, ...source }) => ({ host: source.host, ...readKeepalivedConf(text, source) }));
+  return {
+    vrrp: confs.flatMap(({ instances }) => instances),
+    keepalivedFiles: confs.map(({ host, places, findings }) => ({
+      host,
+      places: Object.fromEntries(places),
+      remarks: findings,
+    })),
+  };
+}
+
+/** A file with "@ID" lines describes several hosts. They are all checked, unless the file's path names one of them. */
+export function confsByHost(file: ConfFile, isOnly: boolean): readonly ConfFile[] {
+  const named = [...file.text.matchAll(/^\s*@\^?(\S+)\s/gm)].map(([, id = '']) => id);
+  const ids = [...new Set(named)];
+  const own = file.configId ?? ids.find((id) => file.host.split(/[/.]/).includes(id));
+  if (own !== undefined) return [{ ...file, configId: own }];
+  if (ids.length === 0) return [file];
+  // "@^ID" lines are those of all other hosts.
+  const hosts = ids.length === 1 ? [...ids, `not ${ids.join()}`] : ids;
+  return hosts.map((id) => ({ ...file, configId: id, host: isOnly ? id : `${file.host} (${id})` }));
+}

@@ -1,0 +1,68 @@
+// Keywords that keepalived does not know in their block. It logs them and goes on, and `keepalived -t` fails (keepalived.conf(5)).
+import { nearestName } from '../../util/suggest.ts';
+import { type Remark, Settings } from './keepalived-settings.ts';
+import type { ConfNode } from './keepalived-syntax.ts';
+
+/** Block → its keywords; the empty name stands for the file itself. global_defs has far more, and is not checked. */
+const TEXTS = {
+  '':
+    'global_defs vrrp_instance vrrp_script vrrp_sync_group vrrp_track_process vrrp_track_file virtual_server ' +
+    'virtual_server_group static_ipaddress static_routes static_rules track_file track_group bfd_instance garp_group ' +
+    'net_namespace net_namespace_ipvs instance SSL linkbeat_interfaces linkbeat_use_polling interface_up_down_delays ' +
+    'use_pid_dir child_wait_time namespace_with_ipsets',
+  vrrp_instance:
+    'accept advert_int authentication check_unicast_src debug dont_track_primary down_timer_adverts garp_extra_if ' +
+    'garp_lower_prio_delay garp_lower_prio_repeat garp_master_delay garp_master_refresh garp_master_refresh_repeat ' +
+    'garp_master_repeat higher_prio_send_advert interface kernel_rx_buf_size linkbeat_use_polling ' +
+    'lower_prio_no_advert mcast_dst_ip mcast_src_ip native_ipv6 no_accept no_virtual_ipaddress nopreempt notify ' +
+    'notify_backup notify_deleted notify_fault notify_master notify_master_rx_lower_pri notify_priority_changes ' +
+    'notify_stop old_unicast_checksum preempt preempt_delay priority promote_secondaries skip_check_adv_addr ' +
+    'smtp_alert state strict_mode timer_expired_backup track_bfd track_file track_interface track_process ' +
+    'track_script track_src_ip unicast_fault_no_peer unicast_peer unicast_src_ip unicast_ttl use_ipvlan use_vmac ' +
+    'use_vmac_addr v3_checksum_as_v2 version virtual_ipaddress virtual_ipaddress_excluded virtual_router_id ' +
+    'virtual_routes virtual_rules vmac_xmit_base vrf',
+  vrrp_script: 'fall init_fail interval rise script timeout user weight',
+  authentication: 'auth_type auth_pass',
+  global_defs:
+    'enable_script_security router_id script_user vrrp_garp_master_refresh vrrp_strict vrrp_version',
+};
+const KEYWORDS = new Map(Object.entries(TEXTS).map(([block, text]) => [block, text.split(' ')]));
+/** A missing brace makes every later line wrong. */
+const MAX_REMARKS = 20;
+
+export function remarkOnKeywords(nodes: readonly ConfNode[], remark: Remark): void {
+  const strange = (block: string, among: readonly ConfNode[]): (readonly [string, ConfNode])[] =>
+    among.flatMap((node) => {
+      if (!KEYWORDS.get(block)?.includes(node.keyword)) return [[block, node] as const];
+      return KEYWORDS.has(node.keyword) && node.keyword !== 'global_defs'
+        ? strange(node.keyword, node.children)
+        : [];
+    });
+  const ignored = strange('', nodes).flatMap(([block, node]) => {
+    const reason = reasonFor(block, node.keyword);
+    return reason ? { node, ...reason } : [];
+  });
+  for (const { node, because, severity } of ignored.slice(0, MAX_REMARKS)) {
+    // Its words may be a password.
+    new Settings([], remark).ignored({ ...node, words: [] }, because, severity);
+  }
+}
+
+function reasonFor(
+  block: string,
+  keyword: string,
+): { readonly because: string; readonly severity: 'mistake' | 'note' } | undefined {
+  const meant = nearestName(keyword, KEYWORDS.get(block) ?? []);
+  const [home] = [...KEYWORDS].find(([, keywords]) => keywords.includes(keyword)) ?? [];
+  if (home !== undefined)
+    return {
+      because: `it belongs ${home === '' ? 'outside of all blocks' : `in ${home}`}`,
+      severity: 'mistake',
+    };
+  if (meant !== undefined)
+    return { because: `it has no such keyword; did you mean ${meant}?`, severity: 'mistake' };
+  return {
+    because: 'keepalived 2.2 has no such keyword here; keepalived -t checks it for your version',
+    severity: 'note',
+  };
+}

@@ -1,0 +1,203 @@
+// Reads the part of an nginx.conf that passes TCP connections on (ngx_stream_proxy_module and ngx_stream_upstream_module).
+import type { Backend, BalancerFile, Frontend, Refusal, Server } from '../model/balancer.ts';
+import { controlLineIn, withMarkedPlaceholders } from './placeholders.ts';
+import { tooLarge } from './user-file.ts';
+
+interface Directive {
+  readonly words: readonly string[];
+  readonly line: number;
+  readonly inside: Directive[];
+}
+
+const TOKEN = /#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};\n]|[^\s{};]+/g;
+const DEEPEST = 100;
+const MAX_TOKENS = 200_000;
+const DEFAULT_CONNECT_MS = 60_000;
+const DEFAULT_IDLE_MS = 600_000;
+const UNITS_MS: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+
+export function isNginxConf(text: string): boolean {
+  return /^\s*((events|stream|http|server|upstream \S+)\s*\{|(worker_processes|proxy_pass|include) .*;)/m.test(
+    text,
+  );
+}
+
+/** @throws UsageError if the file is too large */
+export function readNginxFile({
+  file,
+  text,
+}: {
+  readonly file: string;
+  readonly text: string;
+}): BalancerFile {
+  const templateLine = controlLineIn(text);
+  const { directives, refusals } = parse(
+    withMarkedPlaceholders(text).replaceAll(/^\s*?(\{%|\{\{).*$/gm, ''),
+    file,
+  );
+  // A file that the main one includes has no block of its own.
+  const isFragment = ['stream', 'http', 'events'].every((name) => named(directives, name).length === 0);
+  const stream = isFragment ? directives : named(directives, 'stream').flatMap(({ inside }) => inside);
+  const upstreams = named(stream, 'upstream');
+  const servers = named(stream, 'server').filter(({ inside }) => named(inside, 'proxy_pass').length > 0);
+  const valueIn = ({ inside }: Directive, name: string): string | undefined =>
+    (named(inside, name).at(-1) ?? named(stream, name).at(-1))?.words[1];
+  const backends = servers.flatMap((server): Backend[] => {
+    const target = valueIn(server, 'proxy_pass') ?? '';
+    const upstream = upstreams.find(({ words }) => words[1] === target);
+    if (!upstream && !/[:$«]/.test(target) && named(stream, 'include').length === 0 && !isFragment)
+      refusals.push({
+        line: server.line,
+        what: `proxy_pass names the upstream ${target}, which does not exist`,
+        remedy: 'add that upstream, or correct its name',
+      });
+    const lines = upstream
+      ? named(upstream.inside, 'server')
+      : target.includes(':')
+        ? [{ ...server, words: ['server', target] }]
+        : [];
+    const connectMs = milliseconds(valueIn(server, 'proxy_connect_timeout')) ?? DEFAULT_CONNECT_MS;
+    const sendsProxyHeader = valueIn(server, 'proxy_protocol') === 'on';
+    const backend: Backend = {
+      name: target,
+      line: (upstream ?? server).line,
+      mode: 'tcp',
+      servers: lines
+        .filter(({ words }) => !words.includes('down'))
+        .map((one) => ({ ...serverIn(one, connectMs, templateLine !== undefined), sendsProxyHeader })),
+      check: { kind: 'passive', accepts: [] },
+      frontends: [frontendOf(target, named(server.inside, 'listen'))],
+      idleMs: milliseconds(valueIn(server, 'proxy_timeout')) ?? DEFAULT_IDLE_MS,
+    };
+    return backend.servers.length > 0 ? [backend] : [];
+  });
+  return {
+    file,
+    program: 'nginx',
+    backends,
+    ports: backends.flatMap(({ frontends }) => frontends.flatMap(({ ports }) => ports)),
+    verify: 'none',
+    gaps: [],
+    unjudged: unjudgedIn(directives, stream),
+    ...(templateLine !== undefined && { templateLine }),
+    refusals: templateLine === undefined ? refusals : [],
+  };
+}
+
+function unjudgedIn(
+  directives: readonly Directive[],
+  stream: readonly Directive[],
+): BalancerFile['unjudged'] {
+  return [
+    ...named(stream, 'include').map(({ line, words }) => ({
+      line,
+      what: `the files of "${words.join(' ')}"; pass them too`,
+    })),
+    ...named(directives, 'http').map(({ line }) => ({
+      line,
+      what: 'the block http; holdfast judges the block stream',
+    })),
+  ];
+}
+
+function named(among: readonly Directive[], name: string): Directive[] {
+  return among.filter(({ words }) => words[0] === name);
+}
+
+function parse(
+  text: string,
+  file: string,
+): { readonly directives: readonly Directive[]; readonly refusals: Refusal[] } {
+  const open: Directive[] = [{ words: [], line: 1, inside: [] }];
+  const [root] = open;
+  const refusals: Refusal[] = [];
+  let [line, tokens] = [1, 0];
+  let pending: { words: string[]; line: number } | undefined;
+  const unfinished = (at: number): number =>
+    refusals.push({
+      line: at,
+      what: 'a directive does not end with a semicolon',
+      remedy: 'add the semicolon',
+    });
+  for (const [token] of text.matchAll(TOKEN)) {
+    if ((tokens += 1) > MAX_TOKENS)
+      throw tooLarge(`${file}:${line}`, `more than ${MAX_TOKENS} words and lines`);
+    if (token === '\n') line += 1;
+    else if (token === ';' || token === '{') {
+      const directive = { words: [], line, ...pending, inside: [] };
+      open.at(-1)?.inside.push(directive);
+      if (token === '{' && open.push(directive) > DEEPEST)
+        throw tooLarge(`${file}:${line}`, `blocks nested more than ${DEEPEST} levels deep`);
+      pending = undefined;
+    } else if (token === '}') {
+      if (pending) unfinished(pending.line);
+      if (open.length > 1) open.pop();
+      else refusals.push({ line, what: 'a brace has no counterpart', remedy: 'add or remove a brace' });
+      pending = undefined;
+    } else if (!token.startsWith('#')) {
+      if (pending && pending.line < line && /^(server|listen|proxy_\w+)$/.test(token)) {
+        unfinished(pending.line);
+        open.at(-1)?.inside.push({ ...pending, inside: [] });
+        pending = undefined;
+      }
+      pending ??= { words: [], line };
+      pending.words.push(token.replace(/^(["'])(.*)\1$/s, '$2'));
+    }
+  }
+  for (const { line: at } of open.slice(1, 2))
+    refusals.push({ line: at, what: 'a brace has no counterpart', remedy: 'add or remove a brace' });
+  return { directives: root?.inside ?? [], refusals };
+}
+
+function serverIn(
+  { words: [, target = '', ...options], line }: Pick<Directive, 'words' | 'line'>,
+  connectMs: number,
+  isTemplate: boolean,
+): Omit<Server, 'sendsProxyHeader'> {
+  const [, address = target, port] = /^(.*):(\d+)$/.exec(target) ?? [];
+  const maxConnections = Number(
+    options.find((one) => one.startsWith('max_conns='))?.slice('max_conns='.length),
+  );
+  return {
+    name: `${target} in line ${line}`,
+    line,
+    address,
+    ...(port !== undefined && { port: Number(port) }),
+    ...(maxConnections > 0 && { maxConnections }),
+    isChecked: false,
+    isDisabled: false,
+    usesTls: false,
+    checksTls: false,
+    isCheckedElsewhere: false,
+    hasCertificate: false,
+    mayBeSeveral: isTemplate || /[$«<]|^(127\.|localhost)/.test(target),
+    endsSessions: false,
+    silentMs: connectMs,
+    hungMs: connectMs,
+  };
+}
+
+function frontendOf(name: string, listens: readonly Directive[]): Frontend {
+  const binds = listens.flatMap(({ words: [, text = ''] }) => {
+    const [, address = '', port] = /^(?:(.*):)?(\d+)$/.exec(text) ?? [];
+    return port === undefined
+      ? []
+      : { address: address.replace(/^(\*|0\.0\.0\.0|\[::\])$/, ''), port: Number(port) };
+  });
+  return { name, ports: binds.map(({ port }) => port), binds };
+}
+
+/** Seconds without a unit; units may be combined, as in 1h30m. */
+function milliseconds(text: string | undefined): number | undefined {
+  const parts = /^(\d+(ms|s|m|h|d)?)+$/.test(text?.slice(0, 20) ?? '')
+    ? [...(text ?? '').matchAll(/(\d+)(ms|s|m|h|d)?/g)]
+    : [];
+  if (parts.length === 0) return undefined;
+  return parts.reduce((sum, [, number, unit = 's']) => sum + Number(number) * (UNITS_MS[unit] ?? 1), 0);
+}

@@ -1,0 +1,159 @@
+// What a failure costs a cluster as it is. lint, predict, the preview, the guard and the promises all get their answers here.
+import { type DescribedSnapshot, ifRead, isUnread } from '../../model/snapshot.ts';
+import { electMaster } from '../../model/vrrp.ts';
+import type { FaultEffect } from '../../record/events.ts';
+import { measuredCapabilities } from './capabilities.ts';
+import { type ControlPlane, controlPlaneOf, type Outcome } from './control-plane.ts';
+import { type Damage, damageOf, possibleDamages } from './damage.ts';
+import { combined, type Prediction } from './prediction.ts';
+import { type Present, presentDamage, withUnlistedMembers } from './present-damage.ts';
+import { etcdQuorum } from './quorum.ts';
+import { REDUNDANCIES, type Situation } from './redundancy.ts';
+import { asLostHosts, limitOf, worstCaseOfApi, worstOfLosses } from './worst-case.ts';
+
+const NOT_READ = 'a part of the control plane could not be read';
+
+type Capability = readonly [name: string, outcomeIn: (situation: Situation) => Outcome];
+
+/**
+ * @param effects of all faults in force, or of the loss that is asked about
+ * @param wanted capabilities that a run measures, or REDUNDANCIES; default: all that a run measures
+ * @returns a prediction for each wanted capability that the cluster has
+ */
+export function impact(
+  snapshot: DescribedSnapshot,
+  effects: readonly FaultEffect[],
+  wanted?: readonly string[],
+): readonly Prediction[] {
+  const capabilities = capabilitiesOf(snapshot, wanted);
+  const atBest = presentDamage(snapshot, 'working');
+  const hoped = predicted(snapshot, atBest, effects, capabilities);
+  if (!hasUnread(snapshot)) return hoped;
+  // An apiserver that is ready proves the quorum. Only a failure that hits a member can take it.
+  const isProven = ifRead(snapshot.apiservers)?.some(({ health }) => health === 'healthy');
+  const ofEtcd = isProven && !hitsEtcd(snapshot, effects) ? 'working' : 'broken';
+  const feared = predicted(snapshot, presentDamage(snapshot, 'broken', ofEtcd), effects, capabilities);
+  const reasons = [...new Set(hoped.flatMap(({ unread = [] }) => unread))];
+  return hoped.map((best, index) => {
+    const worst = feared[index];
+    if (best.works === false || best.works === worst?.works) return best;
+    const unread = [best.unread ?? [], reasons].find(({ length }) => length > 0) ?? [NOT_READ];
+    const { capability, left } = best;
+    const because = unread.join(', ');
+    return {
+      capability,
+      expected: 'may-fail',
+      works: undefined,
+      transitionMs: 0,
+      because,
+      unread,
+      ...(left && { left }),
+    };
+  });
+}
+
+/** Whether the effects take a member from etcd, or a path between its members. */
+export function hitsEtcd(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): boolean {
+  const { voters } = presentDamage(snapshot, 'working');
+  const all = effects.map((effect) => withUnlistedMembers(effect, voters, snapshot.design));
+  const { state, serving } = etcdQuorum(voters, damageOf(all));
+  return state !== 'kept' || serving.length < voters.length;
+}
+
+function hasUnread({ etcd = [], apiservers = [], holders = [] }: DescribedSnapshot): boolean {
+  return [etcd, apiservers, holders].some(
+    (section) => isUnread(section) || section.some(({ health }) => isUnread(health)),
+  );
+}
+
+function capabilitiesOf({ design }: DescribedSnapshot, wanted?: readonly string[]): readonly Capability[] {
+  const measured = measuredCapabilities(design).map(([name, outcomeIn]): Capability => [
+    name,
+    (situation) =>
+      isOfClients(name) ? withTakeover(outcomeIn(situation.plane), situation) : outcomeIn(situation.plane),
+  ]);
+  if (!wanted) return measured;
+  const all = new Map([...measured, ...Object.entries(REDUNDANCIES)]);
+  return wanted.flatMap((name) => {
+    const outcomeIn = all.get(name);
+    return outcomeIn ? [[name, outcomeIn] as const] : [];
+  });
+}
+
+function isOfClients(capability: string): boolean {
+  return capability.split('-')[0] === 'api';
+}
+
+/** The election by keepalived's files does not see a standby that has lost its proxy, or whose check fails now. */
+function withTakeover(byDesign: Outcome, situation: Situation): Outcome {
+  const { snapshot, present } = situation;
+  const holders = snapshot.holders ?? [];
+  const areFit = !isUnread(holders) && !holders.some(({ health }) => present.isLost(health));
+  if (areFit || byDesign.works === false) return byDesign;
+  const takeover = REDUNDANCIES.takeover(situation);
+  return takeover.works === true ? byDesign : takeover;
+}
+
+function predicted(
+  snapshot: DescribedSnapshot,
+  present: Present,
+  effects: readonly FaultEffect[],
+  capabilities: readonly Capability[],
+): readonly Prediction[] {
+  const under = (some: readonly FaultEffect[]): readonly Prediction[] => {
+    const situations = situationsOf(snapshot, present, some);
+    const planes = situations.map(({ plane }) => plane);
+    return capabilities.map(([name, outcomeIn]) => {
+      const one = combined(
+        name,
+        situations.map((situation) => settled(outcomeIn, situation)),
+      );
+      return isOfClients(name) ? { ...one, ...worstCaseOfApi(one, planes, some) } : one;
+    });
+  };
+  const losses = asLostHosts(effects).map(under);
+  return under(effects).map((one, index) => {
+    if (one.works !== undefined || losses.length === 0) return one;
+    const lost = losses.flatMap((loss) => loss[index] ?? []).filter(({ isAvoidable }) => !isAvoidable);
+    const fatal = lost.find((loss) => limitOf(loss) === undefined);
+    const because = fatal ? `the host may be as bad as a lost one, and then ${fatal.because}` : one.because;
+    return { ...one, because, atWorst: worstOfLosses(lost) };
+  });
+}
+
+/** The cluster has got over what is broken already. Only the failure itself can cost a transition. */
+function settled(outcomeIn: Capability[1], situation: Situation): Outcome {
+  const found = outcomeIn(situation);
+  if (found.works !== true || found.transitionMs === 0 || !isDamaged(situation.present)) return found;
+  const alone = outcomeIn({ ...situation, plane: situation.failed() });
+  return alone.works === true && alone.transitionMs === 0 ? { ...found, transitionMs: 0 } : found;
+}
+
+function isDamaged({ damage: { hostsDown = [], processesDown = [] }, cuts }: Present): boolean {
+  return hostsDown.length + processesDown.length + cuts.length > 0;
+}
+
+function situationsOf(
+  snapshot: DescribedSnapshot,
+  present: Present,
+  effects: readonly FaultEffect[],
+): readonly Situation[] {
+  const { design, etcdLeader } = snapshot;
+  const instances = ifRead(snapshot.vrrp) ?? [];
+  const holder =
+    snapshot.holder ??
+    ifRead(snapshot.holders)?.find(({ holds }) => holds)?.host ??
+    electMaster(instances)?.host;
+  const planeOf = (damage: Damage, ofMembers = damage): ControlPlane => ({
+    ...controlPlaneOf(design, instances, damage, holder, etcdQuorum(present.voters, ofMembers)),
+    etcdLeader,
+  });
+  const faults = effects.map((effect) => withUnlistedMembers(effect, present.voters, design));
+  return possibleDamages(faults).map((damage) => {
+    const alone = planeOf(damage);
+    if (!isDamaged(present)) return { snapshot, present, plane: alone, failed: () => alone };
+    const all = damage.with(present.damage);
+    const plane = planeOf(all, all.with({ cuts: present.cuts }));
+    return { snapshot, present, plane, failed: () => alone };
+  });
+}

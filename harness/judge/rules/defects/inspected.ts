@@ -1,0 +1,79 @@
+// The snapshot of a running cluster as the rules for hidden defects need it: without what is down, whose failures are only symptoms.
+import { type Description, hostsWithRole } from '../../../model/description.ts';
+import { downHosts } from '../../../model/down-hosts.ts';
+import type {
+  ApiUser,
+  AskedApiserver,
+  HostFact,
+  InspectedHost,
+  NetworkPath,
+  NodeFacts,
+  ProgramFacts,
+  TiedWorkload,
+} from '../../../model/inspection.ts';
+import { ifRead, isBroken, type Snapshot } from '../../../model/snapshot.ts';
+import type { VrrpInstance } from '../../../model/vrrp.ts';
+
+export interface Inspected {
+  /** The URL that clients use. */
+  readonly endpoint: string;
+  /** The host that alone serves it now, if there is one. */
+  readonly holder: string | undefined;
+  readonly apiservers: readonly AskedApiserver[];
+  readonly etcdHosts: readonly string[];
+  readonly programs: readonly ProgramFacts[];
+  readonly users: readonly ApiUser[];
+  readonly tied: readonly TiedWorkload[];
+  readonly dnsNodes: readonly string[];
+  readonly nodes: readonly NodeFacts[];
+  /** Like the following, empty or absent without access to the hosts. */
+  readonly hosts: readonly InspectedHost[];
+  readonly paths: readonly NetworkPath[];
+  readonly topology?: Description;
+  readonly instances?: readonly VrrpInstance[] | undefined;
+}
+
+export function inspectedIn(snapshot: Snapshot): Inspected {
+  const { design, endpoint = '', access } = snapshot;
+  const down = downHosts(snapshot);
+  const isUp = ({ host }: { readonly host: string }): boolean => !down.includes(host);
+  const [holder, rival] = (ifRead(snapshot.holders) ?? []).filter(({ holds }) => holds);
+  const { users = [], tied = [] } = ifRead(snapshot.clients) ?? {};
+  const withoutMember = (ifRead(snapshot.etcd) ?? []).flatMap(({ host, health }) =>
+    isBroken(health) ? (host ?? []) : [],
+  );
+  const withoutApiserver = (ifRead(snapshot.apiservers) ?? []).flatMap(({ host, health }) =>
+    isBroken(health) ? host : [],
+  );
+  const isOfDeadApiserver = (host: string, [kind, , , reason = '']: HostFact): boolean =>
+    kind === 'login' && withoutApiserver.includes(host) && reason.endsWith('refuses the connection');
+  const hasTarget = ({ kind, to }: NetworkPath): boolean =>
+    !down.includes(to) && !(kind.startsWith('etcd-') && withoutMember.includes(to));
+  return {
+    endpoint,
+    holder: rival ? undefined : holder?.host,
+    apiservers: (ifRead(snapshot.answers) ?? []).map((one) => (isUp(one) ? one : { ...one, answers: [] })),
+    etcdHosts: design ? hostsWithRole(design, 'etcd').map(({ name }) => name) : [],
+    programs: (ifRead(snapshot.programs) ?? []).filter(isUp),
+    users,
+    tied,
+    dnsNodes: (ifRead(snapshot.dns) ?? []).flatMap(({ node, isReady }) => (isReady ? (node ?? []) : [])),
+    nodes: ifRead(snapshot.nodes) ?? [],
+    hosts: (ifRead(snapshot.hosts) ?? []).map((one) => ({
+      ...one,
+      facts: one.facts.filter((fact) => !isOfDeadApiserver(one.host, fact)),
+    })),
+    paths: (ifRead(snapshot.paths) ?? []).filter(hasTarget),
+    ...(access === 'hosts' && design && { topology: design, instances: ifRead(snapshot.vrrp) }),
+  };
+}
+
+/** The fields of the facts of one kind, after the name of their host. */
+export function factsOf(
+  { hosts }: Inspected,
+  wanted: string,
+): readonly (readonly [host: string, ...fields: string[]])[] {
+  return hosts.flatMap(({ host, facts }) =>
+    facts.filter(([kind]) => kind === wanted).map(([, ...fields]) => [host, ...fields] as const),
+  );
+}

@@ -1,0 +1,16 @@
+// What the model predicts for a healthy cluster.
+import { impact } from '../../harness/judge/expectations/impact.ts';
+import type { Prediction } from '../../harness/judge/expectations/prediction.ts';
+import type { Description } from '../../harness/model/description.ts';
+import type { VrrpInstance } from '../../harness/model/vrrp.ts';
+import type { FaultEffect } from '../../harness/record/events.ts';
+
+export function expectationsOf(
+  design: Description,
+  vrrp: readonly VrrpInstance[],
+  effects: readonly FaultEffect[],
+  holder?: string,
+  etcdLeader?: string,
+): readonly Prediction[] {
+  return impact({ design, vrrp, holder, etcdLeader }, effects);
+}

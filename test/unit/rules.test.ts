@@ -1,0 +1,92 @@
+// The reference page and the ClusterRoles follow from the registry. To update them: npx vitest run --project unit test/unit/rules --update
+import { join } from 'node:path';
+import { format, resolveConfig } from 'prettier';
+import { expect, test } from 'vitest';
+import { applyRules, rightsOfRules, RULES } from '../../harness/judge/rules/index.ts';
+import type { Permission } from '../../harness/judge/rules/sections.ts';
+import { groupedBy } from '../../harness/util/grouped.ts';
+import { ROOT } from '../support/manual.ts';
+
+const PAGE = `# Rules
+
+Every finding of \`holdfast lint\` has one of these ids. \`holdfast list rules\` prints the same list. To keep a finding from failing your job, [accept it](settings.md#accepted-findings).
+
+- A **mistake** does not work as intended. A **weakness** works until something fails. A **note** does not change the exit code. The table has the highest severity of each rule.
+- A rule needs one of the listed inputs: [**files**](lint.md), a [**kubeconfig**](defects.md) (\`--context\`), or the **hosts** (\`--cluster\`).
+`;
+
+const ROLES = `# What holdfast lint and holdfast watch need (docs/defects.md). Bind the first role, or both.
+# holdfast-read: reads objects, but no Secrets.
+# holdfast-failover: lets lint try Secrets, tokens and kubelets through each apiserver. It also allows reading every Secret, acting as the
+#   service account "default" of any namespace, and running commands through kubelets. lint does none of that.
+`;
+
+/** Without --writes and --from-nodes. */
+const OF_WATCH: readonly Permission[] = [
+  ...['nodes', 'pods', 'services', 'coordination.k8s.io/leases'].map((on) => ({
+    verbs: ['list', 'watch'],
+    on,
+  })),
+  { verbs: ['get'], on: 'services' },
+  { verbs: ['get'], on: 'discovery.k8s.io/endpointslices', names: ['kubernetes'] },
+];
+
+async function expectFile(name: string, text: string): Promise<void> {
+  const filepath = join(ROOT, name);
+  await expect(await format(text, { ...(await resolveConfig(filepath)), filepath })).toMatchFileSnapshot(
+    filepath,
+  );
+}
+
+test('docs/rules.md has every rule', async () => {
+  const tables = [...groupedBy([...RULES.values()], ({ subject }) => subject)].map(([subject, rules]) => {
+    const rows = rules.map(
+      ({ id, severity, summary, remedy, needs }) =>
+        `| \`${id}\` | ${severity} | ${summary} | ${remedy} | ${needs.join(', ')} |`,
+    );
+    return `## ${subject}\n\n| id | severity | meaning | remedy | needs |\n| - | - | - | - | - |\n${rows.join('\n')}\n`;
+  });
+  await expectFile('docs/rules.md', [PAGE, ...tables].join('\n'));
+});
+
+function roleOf(name: string, permissions: readonly Permission[]): string {
+  const rules = [...groupedBy(permissions, ({ on, names }) => `${on} ${names?.join() ?? ''}`).values()].map(
+    (same) => {
+      const [{ on = '', names } = {}] = same;
+      const verbs = `verbs: [${[...new Set(same.flatMap((one) => one.verbs))].sort().join()}]`;
+      if (on.startsWith('/')) return `  - { nonResourceURLs: [${on}], ${verbs} }`;
+      const [, group = '', resource] = /^(?:(apps|policy|[\w.]+\.io)\/)?(.*)/.exec(on) ?? [];
+      return `  - { apiGroups: ['${group}'], resources: [${resource}], ${names ? `resourceNames: [${names.join()}], ` : ''}${verbs} }`;
+    },
+  );
+  return `apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: { name: ${name} }\nrules:\n${rules.sort().join('\n')}\n`;
+}
+
+test('fixtures/access/roles.yaml has what the rules and watch read', async () => {
+  const all = [...rightsOfRules(), ...OF_WATCH];
+  const roles = [
+    roleOf(
+      'holdfast-read',
+      all.filter(({ isPowerful }) => !isPowerful),
+    ),
+    roleOf(
+      'holdfast-failover',
+      all.filter(({ isPowerful }) => isPowerful),
+    ),
+  ];
+  await expectFile('fixtures/access/roles.yaml', `${ROLES}${roles.join('---\n')}`);
+});
+
+test('a rule follows only from rules that exist', () => {
+  expect(
+    [...RULES.values()].flatMap(({ followsFrom = [] }) => followsFrom).filter((id) => !RULES.has(id)),
+  ).toEqual([]);
+});
+
+test('a rule whose section could not be read is skipped, and one whose section cannot exist is not', () => {
+  expect(applyRules({ dns: { unread: 'forbidden' } })).toMatchObject({
+    findings: [],
+    skipped: ['dns-down', 'dns-on-one-node'],
+  });
+  expect(applyRules({})).toMatchObject({ findings: [], skipped: [] });
+});
