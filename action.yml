@@ -1,6 +1,6 @@
 # The GitHub Action: `uses: <this repository>@<version>`. See docs/ci.md.
 name: holdfast
-description: Breaks a highly available Kubernetes control plane on purpose, or watches your upgrade, and reports what clients saw.
+description: Checks a Kubernetes control plane, watches your upgrade, or breaks it on purpose, and reports what clients saw.
 branding: { icon: anchor, color: blue }
 
 inputs:
@@ -13,8 +13,11 @@ inputs:
   watch:
     description: Commands that change a cluster, such as ./upgrade.sh. holdfast measures it meanwhile, with the job's kubeconfig, instead of running scenarios.
     default: ''
+  lint:
+    description: What to check instead of running scenarios, such as --context prod with the job's kubeconfig, or files and folders
+    default: ''
   arguments:
-    description: Further arguments of holdfast run or holdfast watch
+    description: Further arguments of holdfast run, watch or lint
     default: ''
   artifact:
     description: Name of the artifact with the reports
@@ -26,13 +29,22 @@ inputs:
 outputs:
   report:
     description: Folder with the reports of the run
-    value: ${{ steps.run.outputs.report || steps.watch.outputs.report }}
+    value: ${{ steps.run.outputs.report || steps.watch.outputs.report || steps.lint.outputs.report }}
 
 runs:
   using: composite
   steps:
     - uses: actions/setup-node@v4
       with: { node-version: 22 }
+    - id: lint
+      if: ${{ inputs.lint != '' }}
+      shell: bash
+      env:
+        ARGUMENTS: ${{ inputs.lint }} ${{ inputs.watch == '' && inputs.arguments || '' }}
+      run: |
+        echo "report=holdfast-reports" >> "$GITHUB_OUTPUT"
+        readarray -t arguments < <(xargs --no-run-if-empty printf '%s\n' <<< "$ARGUMENTS")
+        node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" lint --junit holdfast-reports/lint.xml "${arguments[@]}"
     - id: watch
       if: ${{ inputs.watch != '' }}
       shell: bash
@@ -44,7 +56,7 @@ runs:
         readarray -t arguments < <(xargs --no-run-if-empty printf '%s\n' <<< "$ARGUMENTS")
         node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" watch --reports holdfast-reports "${arguments[@]}" -- bash -eo pipefail -c "$COMMANDS"
     - id: prepare
-      if: ${{ inputs.watch == '' }}
+      if: ${{ inputs.watch == '' && inputs.lint == '' }}
       shell: bash
       env:
         KUBERNETES: ${{ inputs.kubernetes }}
@@ -57,19 +69,19 @@ runs:
         echo "images=holdfast-images-$KUBERNETES-${files:0:16}" >> "$GITHUB_OUTPUT"
     - uses: actions/cache/restore@v4
       id: images
-      if: ${{ inputs.watch == '' }}
+      if: ${{ inputs.watch == '' && inputs.lint == '' }}
       with:
         path: ${{ runner.temp }}/holdfast-images.tar
         key: ${{ steps.prepare.outputs.images }}
     - uses: actions/cache/restore@v4
       id: reports
-      if: ${{ inputs.watch == '' }}
+      if: ${{ inputs.watch == '' && inputs.lint == '' }}
       with:
         path: holdfast-reports
         key: holdfast-reports/${{ inputs.artifact }}/${{ github.run_id }}-${{ github.run_attempt }}
         restore-keys: holdfast-reports/${{ inputs.artifact }}/
     - id: run
-      if: ${{ inputs.watch == '' }}
+      if: ${{ inputs.watch == '' && inputs.lint == '' }}
       shell: bash
       env:
         IMAGES: ${{ runner.temp }}/holdfast-images.tar
@@ -84,7 +96,7 @@ runs:
         words=$(xargs --no-run-if-empty printf '%s\n' <<< "$ARGUMENTS")
         readarray -t arguments <<< "$words"
         sudo --preserve-env "$(command -v node)" "$GITHUB_ACTION_PATH/bin/holdfast.mjs" run --reports holdfast-reports "${arguments[@]}"
-    - if: ${{ always() && inputs.watch == '' }}
+    - if: ${{ always() && inputs.watch == '' && inputs.lint == '' }}
       shell: bash
       env:
         IMAGES: ${{ runner.temp }}/holdfast-images.tar
@@ -98,7 +110,7 @@ runs:
         sudo docker image ls --filter label=holdfast --filter dangling=false --format '{{.Repository}}:{{.Tag}}' |
           xargs --no-run-if-empty sudo docker save --output "$IMAGES"
         [ ! -f "$IMAGES" ] || sudo chown "$(id -u)" "$IMAGES"
-    - if: ${{ !cancelled() && inputs.gate == 'true' && inputs.watch == '' }}
+    - if: ${{ !cancelled() && inputs.gate == 'true' && inputs.watch == '' && inputs.lint == '' }}
       shell: bash
       run: node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" trend --reports holdfast-reports --newest 3 --gate
     - if: ${{ always() && steps.images.outputs.cache-primary-key && steps.images.outputs.cache-hit != 'true' }}
@@ -117,4 +129,5 @@ runs:
         name: ${{ inputs.artifact }}
         path: |
           holdfast-reports/index.html
+          holdfast-reports/lint.xml
           holdfast-reports/latest/

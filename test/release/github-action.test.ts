@@ -62,8 +62,8 @@ async function runSteps(cwd: string, chosen: Readonly<Record<string, string>>): 
     withInputs(text, /\$\{\{ (?:inputs|runner)\.(\w+) \}\}/g, action.inputs, { ...chosen, temp });
   const said: string[] = [];
   for (const { id, run, env = {} } of action.runs.steps) {
-    // test/unit/watch.test.ts
-    if (run === undefined || id === 'watch') continue;
+    // test/unit/watch.test.ts and test/unit/lint-in-ci.test.ts
+    if (run === undefined || id === 'watch' || id === 'lint') continue;
     const ended = bash(
       run,
       cwd,
