@@ -159,6 +159,8 @@ function judgeRecovery(part: Part, outage: Outage, deadline: Deadline, starved: 
   };
   const seen = { figure: figureOf(part, outage, withinMs, measured), moment: momentOf(part, outage) };
   if (lowerMs <= withinMs && lastsToEnd(part, outage) && part.phase.untilMs < dueMs(deadline)) {
+    if (returnsWithBoot(part, outage))
+      return { ...seen, verdict: 'pass', text: 'had recovered, and failed again when the host came back' };
     return { ...seen, ...cutShort(part, after, part.phase.untilMs - since.toMs, withinMs) };
   }
   const recovery = isOpen
@@ -177,6 +179,16 @@ function lastsToEnd({ open, outages, phase }: Part, outage: Outage): boolean {
   if (phase.endsWith === 'record') return outage === open;
   const recent = outages.filter(({ lastFailedMs }) => lastFailedMs > phase.untilMs - 2 * MERGE_GAP_MS);
   return outage === open || (outage === recent.at(-1) && recent.length > 2);
+}
+
+/**
+ * A host that reboots is back in the network before holdfast can log in, and a balancer may use it before its apiserver is ready. Clients
+ * have shown that they do without it, and the next phase limits the rest (fixtures/runs/cases/fails-again-at-boot.jsonl.gz).
+ */
+function returnsWithBoot({ outages, phase }: Part, outage: Outage): boolean {
+  const { endMs: recoveredMs = Infinity } = outages[outages.indexOf(outage) - 1] ?? {};
+  const reboots = phase.kind === 'fault' && Boolean(phase.fault?.effect?.hostsComeBack?.length);
+  return reboots && phase.endsWith === 'return' && outage.startMs - recoveredMs > 2 * MERGE_GAP_MS;
 }
 
 /** The service might have recovered in time, or not. */
