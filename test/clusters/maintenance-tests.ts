@@ -63,7 +63,9 @@ export function maintenanceTests({ holdfast, folder, lab, inventory }: Attached)
       ['replace-control-plane-node', []],
       ['etcd-snapshot-restore', ['--allow-hosts', '3', '--allow-quorum-loss']],
     ])('passes %s', async (name, flags) => {
-      expectPassed(await run(name, '--allow-lasting-changes', ...flags), folder, [name]);
+      // Controllers that start fill two cores. With the usual probes beside them, requests take longer than their timeout.
+      const ended = await run(name, '--allow-lasting-changes', '--interval', '250ms', ...flags);
+      expectPassed(ended, folder, [name]);
     });
   });
 }
