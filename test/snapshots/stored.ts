@@ -1,0 +1,23 @@
+// The recorded snapshots of real clusters, in fixtures/snapshots.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import type { DescribedSnapshot } from '../../harness/model/snapshot.ts';
+
+function pathOf(name: string): string {
+  return fileURLToPath(new URL(`../../fixtures/snapshots/${name}.json.gz`, import.meta.url));
+}
+
+export function storedSnapshot(name: string): DescribedSnapshot {
+  return JSON.parse(gunzipSync(readFileSync(pathOf(name))).toString()) as DescribedSnapshot;
+}
+
+/** Without the access to the hosts, which has paths of the machine that recorded it. */
+export function storeSnapshot(name: string, snapshot: DescribedSnapshot): void {
+  const text = JSON.stringify(snapshot, (key, value: unknown) =>
+    key === 'ssh' || key === 'power' ? undefined : value,
+  );
+  mkdirSync(dirname(pathOf(name)), { recursive: true });
+  writeFileSync(pathOf(name), gzipSync(text, { level: 9 }));
+}
