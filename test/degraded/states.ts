@@ -27,7 +27,7 @@ export const STATES: Readonly<Record<string, DegradedState>> = {
     what: 'a fourth member of etcd has never started',
     put: {
       'cp-a': `eventually ask_etcd member add spare --peer-urls https://$(at worker-2):2380
-      undo 'eventually ask_etcd member remove $(ask_etcd member list | grep unstarted | cut -d , -f 1)'`,
+      undo "eventually ask_etcd member remove $(ask_etcd member list | grep unstarted | cut -d , -f 1)"`,
     },
     needsHosts: true,
   },
