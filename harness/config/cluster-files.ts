@@ -18,7 +18,7 @@ import { k0sConfigsIn } from './k0s-config.ts';
 import { withoutTemplateEnding } from './keepalived/keepalived-scripts.ts';
 import { kubeVipManifestsIn, type YamlFile } from './kube-vip/manifests.ts';
 import { LocatedYaml } from './located-yaml.ts';
-import { isNginxConf, readNginxFile } from './nginx.ts';
+import { isNginxConf, readNginxFile } from './nginx/nginx-file.ts';
 import { JUDGED_FILES, type OtherFile, otherFile } from './other-files.ts';
 import type { Plan } from '../model/topology/topology.ts';
 import { controlLineIn, RENDER_IT, withMarkedPlaceholders } from './placeholders.ts';

@@ -16,9 +16,12 @@ export function oneOf<T extends string>(known: readonly T[], kind: string, typed
   return found;
 }
 
-/** The nearest candidate if it is close enough to be a typing error. */
-export function nearestName(typed: string, candidates: readonly string[]): string | undefined {
-  const limit = Math.max(1, Math.floor(typed.length / 3));
+/** The nearest candidate if it is close enough to be a typing error. @param limit of edited letters */
+export function nearestName(
+  typed: string,
+  candidates: readonly string[],
+  limit = Math.max(1, Math.floor(typed.length / 3)),
+): string | undefined {
   return candidates
     .filter((candidate) => Math.abs(candidate.length - typed.length) <= limit)
     .map((candidate) => ({ candidate, distance: editDistance(typed.toLowerCase(), candidate.toLowerCase()) }))

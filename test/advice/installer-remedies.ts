@@ -25,6 +25,9 @@ export const OF_NGINX = inFile('nginx.conf', NGINX, [
   ['balancer-few-connections', 'remove max_conns', `${HOST}:6443`, `${HOST}:6443 max_conns=100`],
   ['balancer-sends-proxy-header', 'remove proxy_protocol', '8443;', '8443; proxy_protocol on;'],
   ['balancer-does-not-start', 'that upstream', 'proxy_pass api', 'proxy_pass apis'],
+  ['balancer-does-not-start', 'write proxy_timeout', 'proxy_timeout', 'proxy_timout'],
+  ['balancer-does-not-start', 'remove one', 'listen 8443;', 'listen 8443; listen 8443;'],
+  ['balancer-does-not-start', 'add listen', 'listen 8443;', ''],
   ['balancer-does-not-start', 'semicolon', 'listen 8443;', 'listen 8443'],
   ['balancer-does-not-start', 'brace', '  }\n}', '  }'],
 ]);

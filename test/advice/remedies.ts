@@ -181,6 +181,7 @@ export const OF_KEEPALIVED = [
     ['nopreempt-master', 'remove nopreempt', 'BACKUP', 'MASTER\n  nopreempt', 'MASTER'],
     ['preempt-delay', 'remove preempt_delay', 'BACKUP', 'BACKUP\n  preempt_delay 30'],
     ['auth-pass-cut', 'first 8', 'secret', 'much-too-long', 'much-too'],
+    ['instance-incomplete', 'add the interface', '  interface eth0\n', ''],
     ['stray-brace', 'remove a brace', INSTANCE, `${INSTANCE}}\n`],
     ['setting-ignored', 'correct', 'advert_int 1', 'advert_int soon'],
     [

@@ -20,6 +20,8 @@ vrrp_instance VI_1 {
   priority ${priority}
   garp_master_refresh 10
   track_script { check }
+  interface eth0
+  virtual_ipaddress { 10.0.0.10 }
 }
 `;
 

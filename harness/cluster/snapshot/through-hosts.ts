@@ -1,7 +1,7 @@
 // The snapshot of a lab or an attached cluster, from its API and its hosts. Changes nothing.
 import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
 import { readHaproxyFile } from '../../config/haproxy/haproxy-file.ts';
-import { readNginxFile } from '../../config/nginx.ts';
+import { readNginxFile } from '../../config/nginx/nginx-file.ts';
 import { clientOn } from '../../kube/client.ts';
 import type { BalancerFile } from '../../model/balancer.ts';
 import { type Description, type HostPlan, hostsWithRole, vipHosts } from '../../model/description.ts';

@@ -20,6 +20,7 @@ type Remark = Omit<Refusal, 'line' | 'remedy'> & { readonly remedy?: string };
 const PLACEHOLDER = /[{}$«<%]/;
 const TIME = /^\d+(us|ms|s|m|h|d)?$/;
 const SECTIONS = ['global', 'defaults', 'frontend', 'backend', 'listen'];
+const VALUES = new Set([...MODES, ...TIMEOUTS, ...OPTIONS, ...ALGORITHMS, ...SERVER_OPTIONS]);
 /** One mistake, such as a misspelt section, can make every later line wrong. */
 const MAX_REMARKS = 50;
 
@@ -91,7 +92,17 @@ function ofStatement([kind = '', name = '']: readonly string[], words: readonly 
         remedy: 'make that section a listen, or move its servers to its default_backend',
       },
     ];
-  return ofArguments(words);
+  if (keyword === 'bind' && kind === 'defaults')
+    return [{ what: 'the section defaults has bind', remedy: 'move it to a frontend or listen' }];
+  return lacksKeyword(words)
+    ? [{ what: `a line begins with ${keyword}, which is no keyword`, remedy: 'complete or remove the line' }]
+    : ofArguments(words);
+}
+
+/** The line begins with what can only follow a keyword. */
+function lacksKeyword([first = '', second = '']: readonly string[]): boolean {
+  if (KEYWORDS.includes(first)) return false;
+  return VALUES.has(first) || (/^[\d.]+:\d+$/.test(second) && nearestName(first, KEYWORDS) === undefined);
 }
 
 function ofArguments(words: readonly string[]): Remark[] {
@@ -148,10 +159,16 @@ function ofWord(
     return [{ what: `a line with ${kind} has no value`, remedy: 'complete or remove the line' }];
   if (known.includes(word) || PLACEHOLDER.test(word)) return [];
   const meant = nearestName(word, known);
-  if (meant === undefined && !isComplete)
+  if (meant === undefined && !isComplete && /^[a-z][\w.-]*$/.test(word))
     return [{ what: `the ${kind} ${word}, which holdfast does not know; haproxy -c checks it` }];
   return [
-    { what: `HAProxy has no ${kind} ${word}`, remedy: `write ${meant ?? known.slice(0, 2).join(' or ')}` },
+    {
+      what: `HAProxy has no ${kind} ${word}`,
+      remedy:
+        meant === undefined && !isComplete
+          ? 'correct or remove the line'
+          : `write ${meant ?? known.slice(0, 2).join(' or ')}`,
+    },
   ];
 }
 

@@ -9,7 +9,13 @@ import { markedLine, WHOLE_LINES, withoutPlaceholders } from './keepalived-place
 import { fail, type Remark, Settings, valueOf } from './keepalived-settings.ts';
 import { withSyncGroups } from './keepalived-sync-groups.ts';
 import { type ConfBlocks, type ConfNode, parseBlocks } from './keepalived-syntax.ts';
-import { readAddresses, readAuthentication, readPeers, readState } from './keepalived-values.ts';
+import {
+  readAddresses,
+  readAuthentication,
+  readPeers,
+  readState,
+  remarkOnMissing,
+} from './keepalived-values.ts';
 import { balances, remarkOnRealServers } from './keepalived-virtual-servers.ts';
 
 export interface ConfSource {
@@ -71,7 +77,7 @@ export function readKeepalivedConf(text: string, source: ConfSource): Keepalived
   remarkOnRealServers(nodes, remark);
   const isIncomplete = blocks.unread.length > 0 || open.has(WHOLE_LINES);
   const instances = unique(nodes, 'vrrp_instance', remark).map((node) =>
-    readInstance(node, nodes, { ...source, isIncomplete }, remark),
+    readInstance(node, nodes, { ...source, isIncomplete, open }, remark),
   );
   const places = nodes.map(
     ({ keyword, words: [name = ''], file: at, line }) => [`${keyword} ${name}`, `${at}:${line}`] as const,
@@ -152,11 +158,17 @@ function remarkOnScriptUser(nodes: readonly ConfNode[], remark: Remark): void {
 function readInstance(
   node: ConfNode,
   nodes: readonly ConfNode[],
-  { host, address, isIncomplete }: ConfSource & { readonly isIncomplete: boolean },
+  {
+    host,
+    address,
+    isIncomplete,
+    open,
+  }: ConfSource & { readonly isIncomplete: boolean; readonly open: ReadonlySet<string> },
   remark: Remark,
 ): VrrpInstance {
   const own = new Settings(node.children, remark);
   const globals = new Settings(nodes, remark).in('global_defs');
+  if (!isIncomplete) remarkOnMissing(node, own, open);
   const at = nodes.indexOf(node);
   const { otherChecks, ignoredChecks, trackScripts } = readChecks(own, nodes, at, remark);
   const virtualAddresses = readAddresses(own.in('virtual_ipaddress'));

@@ -27,6 +27,8 @@ const TEXTS = {
     'enable_script_security router_id script_user vrrp_garp_master_refresh vrrp_strict vrrp_version',
 };
 const KEYWORDS = new Map(Object.entries(TEXTS).map(([block, text]) => [block, text.split(' ')]));
+/** Also one for sed, such as MORE_SETTINGS. */
+const PLACEHOLDER = /[$«<%]|\{\{|^[A-Z\d]*_[A-Z\d_]*$/;
 /** A missing brace makes every later line wrong. */
 const MAX_REMARKS = 20;
 
@@ -38,9 +40,11 @@ export function remarkOnKeywords(nodes: readonly ConfNode[], remark: Remark): vo
         ? strange(node.keyword, node.children)
         : [];
     });
-  const ignored = strange('', nodes).flatMap(([block, node]) => {
-    const reason = reasonFor(block, node.keyword);
-    return reason ? { node, ...reason } : [];
+  const ignored = strange('', nodes).map(([block, node]) => {
+    const reason = reasonFor(block, node);
+    // A stray word there may be the password.
+    const isSecret = block === 'authentication' && !/^\w*_(type|pass)$/.test(node.keyword);
+    return { node: isSecret ? { ...node, keyword: '…' } : node, ...reason };
   });
   for (const { node, because, severity } of ignored.slice(0, MAX_REMARKS)) {
     // Its words may be a password.
@@ -48,10 +52,12 @@ export function remarkOnKeywords(nodes: readonly ConfNode[], remark: Remark): vo
   }
 }
 
-function reasonFor(
-  block: string,
-  keyword: string,
-): { readonly because: string; readonly severity: 'mistake' | 'note' } | undefined {
+interface Reason {
+  readonly because: string;
+  readonly severity: 'mistake' | 'note';
+}
+
+function reasonFor(block: string, { keyword, children }: ConfNode): Reason {
   const meant = nearestName(keyword, KEYWORDS.get(block) ?? []);
   const [home] = [...KEYWORDS].find(([, keywords]) => keywords.includes(keyword)) ?? [];
   if (home !== undefined)
@@ -61,6 +67,10 @@ function reasonFor(
     };
   if (meant !== undefined)
     return { because: `it has no such keyword; did you mean ${meant}?`, severity: 'mistake' };
+  const isValue = block === 'authentication' || !/^[a-z][a-z\d_]*$/.test(keyword);
+  const isInstance = children.some((one) => one.keyword === 'virtual_router_id');
+  if ((isValue || isInstance) && !PLACEHOLDER.test(keyword))
+    return { because: 'the line does not begin with a keyword', severity: 'mistake' };
   return {
     because: 'keepalived 2.2 has no such keyword here; keepalived -t checks it for your version',
     severity: 'note',

@@ -2,6 +2,7 @@
 import ipaddr from 'ipaddr.js';
 import type { VrrpInstance } from '../../model/vrrp.ts';
 import type { Settings } from './keepalived-settings.ts';
+import type { ConfNode } from './keepalived-syntax.ts';
 
 /** undefined without a setting. BACKUP after MASTER has no effect. */
 export function readState(settings: Settings): VrrpInstance['state'] | undefined {
@@ -41,6 +42,28 @@ export function readPeers({ nodes, remark }: Settings): readonly string[] {
     });
   }
   return nodes.map(({ keyword }) => keyword);
+}
+
+/** Settings without which `keepalived -t` fails. @param open keywords whose values are placeholders */
+export function remarkOnMissing(instance: ConfNode, own: Settings, open: ReadonlySet<string>): void {
+  const login = own.in('authentication');
+  const hasPassword = login.nodes.some(({ keyword, words }) => keyword === 'auth_pass' && words.length > 0);
+  const missing = [
+    !own.has('interface') && !own.has('unicast_peer') && ['interface', 'keepalived does not start it'],
+    own.in('virtual_ipaddress').nodes.length === 0 &&
+      !own.has('no_virtual_ipaddress') && ['virtual_ipaddress', 'it moves no address'],
+    login.has('auth_type') && !hasPassword && ['auth_pass', 'keepalived ignores its authentication'],
+  ];
+  for (const [name = '', consequence = ''] of missing.filter((one) => one !== false)) {
+    if (open.has(name)) continue;
+    own.remark(instance, {
+      id: 'instance-incomplete',
+      severity: 'mistake',
+      what: `vrrp_instance ${instance.words[0] ?? ''} has no ${name}`,
+      consequence,
+      remedy: `add the ${name}`,
+    });
+  }
 }
 
 /** RFC 2338 section 5.3.6.2 */

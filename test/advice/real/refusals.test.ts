@@ -12,17 +12,20 @@ const SPLIT = edited(
   'frontend front\n  bind :8443\n  default_backend api\nbackend api\n  balance roundrobin',
 );
 
+/** `head` is not edited. */
 const PROGRAMS = [
   { name: 'haproxy.cfg', text: SPLIT, check: ['haproxy', '-c', '-f'], refusal: 'balancer-does-not-start' },
   {
     name: 'keepalived.conf',
+    head: 'global_defs {\n  enable_script_security\n  script_user root\n}\n',
     text: KEEPALIVED,
     check: ['keepalived', '-t', '-f'],
     refusal: 'setting-ignored',
   },
   {
     name: 'nginx.conf',
-    text: `include /usr/share/nginx/modules-available/mod-stream.conf;\n${NGINX}`,
+    head: 'include /usr/share/nginx/modules-available/mod-stream.conf;\n',
+    text: NGINX,
     check: ['nginx', '-e', 'stderr', '-t', '-c'],
     refusal: 'balancer-does-not-start',
   },
@@ -32,7 +35,7 @@ const PROGRAMS = [
 function editsOf(text: string): readonly (readonly [what: string, text: string])[] {
   const lines = text.split('\n');
   return lines.flatMap((line, at) => {
-    if (line === '' || line.startsWith('include')) return [];
+    if (line === '') return [];
     const words = [...line.matchAll(/[^\s;"]+/g)];
     const variants = [
       '',
@@ -49,12 +52,12 @@ function editsOf(text: string): readonly (readonly [what: string, text: string])
   });
 }
 
-test.each(PROGRAMS)('$name', ({ name, text, check: [program = '', ...flags], refusal }) => {
+test.each(PROGRAMS)('$name', ({ name, head = '', text, check: [program = '', ...flags], refusal }) => {
   const isRefused = (path: string): boolean =>
     spawnSync(program, [...flags, path], { timeout: 10_000 }).status !== 0;
-  expect(written({ [name]: text }).map(isRefused)).toEqual([false]);
+  expect(written({ [name]: head + text }).map(isRefused)).toEqual([false]);
   const trials = editsOf(text).map(([what, edit]) => {
-    const [path = ''] = written({ [name]: edit });
+    const [path = ''] = written({ [name]: head + edit });
     return { what, isRefused: isRefused(path), ...verdictOn(path, refusal) };
   });
   const refused = trials.filter((one) => one.isRefused);

@@ -14,6 +14,7 @@ export const LINE_RULES = ruleSet({
   needs: ['keepalivedFiles'],
   rules: {
     'setting-ignored': mistake('keepalived rejects or ignores a line.', 'Correct or remove it.'),
+    'instance-incomplete': mistake('An instance lacks its interface, address or password.', 'Add it.'),
     'stray-brace': mistake('A brace has no counterpart.', 'Add or remove a brace.'),
     'peers-on-one-line': fatal(
       'A line of unicast_peer has several addresses.',

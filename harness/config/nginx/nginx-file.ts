@@ -1,17 +1,9 @@
 // Reads the part of an nginx.conf that passes TCP connections on (ngx_stream_proxy_module and ngx_stream_upstream_module).
-import type { Backend, BalancerFile, Frontend, Refusal, Server } from '../model/balancer.ts';
-import { controlLineIn, withMarkedPlaceholders } from './placeholders.ts';
-import { tooLarge } from './user-file.ts';
+import type { Backend, BalancerFile, Frontend, Server } from '../../model/balancer.ts';
+import { controlLineIn, withMarkedPlaceholders } from '../placeholders.ts';
+import { reviewNginx } from './nginx-refusals.ts';
+import { type Directive, named, parse } from './nginx-syntax.ts';
 
-interface Directive {
-  readonly words: readonly string[];
-  readonly line: number;
-  readonly inside: Directive[];
-}
-
-const TOKEN = /#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};\n]|[^\s{};]+/g;
-const DEEPEST = 100;
-const MAX_TOKENS = 200_000;
 const DEFAULT_CONNECT_MS = 60_000;
 const DEFAULT_IDLE_MS = 600_000;
 const UNITS_MS: Readonly<Record<string, number>> = {
@@ -44,6 +36,7 @@ export function readNginxFile({
   // A file that the main one includes has no block of its own.
   const isFragment = ['stream', 'http', 'events'].every((name) => named(directives, name).length === 0);
   const stream = isFragment ? directives : named(directives, 'stream').flatMap(({ inside }) => inside);
+  const review = reviewNginx(directives, isFragment);
   const upstreams = named(stream, 'upstream');
   const servers = named(stream, 'server').filter(({ inside }) => named(inside, 'proxy_pass').length > 0);
   const valueIn = ({ inside }: Directive, name: string): string | undefined =>
@@ -84,9 +77,9 @@ export function readNginxFile({
     ports: backends.flatMap(({ frontends }) => frontends.flatMap(({ ports }) => ports)),
     verify: 'none',
     gaps: [],
-    unjudged: unjudgedIn(directives, stream),
+    unjudged: [...unjudgedIn(directives, stream), ...(templateLine === undefined ? review.unjudged : [])],
     ...(templateLine !== undefined && { templateLine }),
-    refusals: templateLine === undefined ? refusals : [],
+    refusals: templateLine !== undefined ? [] : refusals.length > 0 ? refusals : review.refusals,
   };
 }
 
@@ -104,55 +97,6 @@ function unjudgedIn(
       what: 'the block http; holdfast judges the block stream',
     })),
   ];
-}
-
-function named(among: readonly Directive[], name: string): Directive[] {
-  return among.filter(({ words }) => words[0] === name);
-}
-
-function parse(
-  text: string,
-  file: string,
-): { readonly directives: readonly Directive[]; readonly refusals: Refusal[] } {
-  const open: Directive[] = [{ words: [], line: 1, inside: [] }];
-  const [root] = open;
-  const refusals: Refusal[] = [];
-  let [line, tokens] = [1, 0];
-  let pending: { words: string[]; line: number } | undefined;
-  const unfinished = (at: number): number =>
-    refusals.push({
-      line: at,
-      what: 'a directive does not end with a semicolon',
-      remedy: 'add the semicolon',
-    });
-  for (const [token] of text.matchAll(TOKEN)) {
-    if ((tokens += 1) > MAX_TOKENS)
-      throw tooLarge(`${file}:${line}`, `more than ${MAX_TOKENS} words and lines`);
-    if (token === '\n') line += 1;
-    else if (token === ';' || token === '{') {
-      const directive = { words: [], line, ...pending, inside: [] };
-      open.at(-1)?.inside.push(directive);
-      if (token === '{' && open.push(directive) > DEEPEST)
-        throw tooLarge(`${file}:${line}`, `blocks nested more than ${DEEPEST} levels deep`);
-      pending = undefined;
-    } else if (token === '}') {
-      if (pending) unfinished(pending.line);
-      if (open.length > 1) open.pop();
-      else refusals.push({ line, what: 'a brace has no counterpart', remedy: 'add or remove a brace' });
-      pending = undefined;
-    } else if (!token.startsWith('#')) {
-      if (pending && pending.line < line && /^(server|listen|proxy_\w+)$/.test(token)) {
-        unfinished(pending.line);
-        open.at(-1)?.inside.push({ ...pending, inside: [] });
-        pending = undefined;
-      }
-      pending ??= { words: [], line };
-      pending.words.push(token.replace(/^(["'])(.*)\1$/s, '$2'));
-    }
-  }
-  for (const { line: at } of open.slice(1, 2))
-    refusals.push({ line: at, what: 'a brace has no counterpart', remedy: 'add or remove a brace' });
-  return { directives: root?.inside ?? [], refusals };
 }
 
 function serverIn(

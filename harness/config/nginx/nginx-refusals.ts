@@ -1,0 +1,83 @@
+// The directives that nginx refuses. One that a module may add is listed as not checked, unless it looks like a typo.
+import type { BalancerFile, Refusal } from '../../model/balancer.ts';
+import { nearestName } from '../../util/suggest.ts';
+import { type Directive, named } from './nginx-syntax.ts';
+
+/** Without a remedy, it is only unknown. */
+type Remark = Omit<Refusal, 'remedy'> & { readonly remedy?: string };
+type Context = 'main' | 'stream' | 'server' | 'upstream';
+
+/** Each takes a value, and may stand once in its block. */
+const SINGLE =
+  'proxy_pass proxy_timeout proxy_connect_timeout proxy_protocol proxy_next_upstream proxy_next_upstream_tries ' +
+  'proxy_next_upstream_timeout proxy_socket_keepalive proxy_buffer_size proxy_half_close proxy_bind proxy_responses ' +
+  'tcp_nodelay ssl_preread resolver resolver_timeout';
+const OF_STREAM = `${SINGLE} include access_log error_log allow deny set`;
+const KNOWN: Readonly<Record<Context, string>> = {
+  main:
+    'events stream http mail include load_module user pid env daemon error_log pcre_jit worker_processes ' +
+    'worker_cpu_affinity worker_priority worker_rlimit_nofile worker_shutdown_timeout',
+  stream: `${OF_STREAM} server upstream map geo log_format`,
+  server: `${OF_STREAM} listen server_name return pass`,
+  upstream: 'server include zone hash least_conn random',
+};
+const WITHOUT_VALUE = ['events', 'stream', 'http', 'mail', 'least_conn', 'random'];
+const PLACEHOLDER = /[$«<]/;
+const MAX_REMARKS = 50;
+
+/** @param isFragment another file includes it, into a block that is unknown */
+export function reviewNginx(
+  directives: readonly Directive[],
+  isFragment: boolean,
+): Pick<BalancerFile, 'refusals' | 'unjudged'> {
+  const isOfStream = (block: Directive): boolean =>
+    block.words[0] === 'upstream' || named(block.inside, 'proxy_pass').length > 0;
+  const remarks = (
+    isFragment
+      ? directives.filter(isOfStream).flatMap((block) => ofBlock('stream', [block]))
+      : ofBlock('main', directives)
+  ).slice(0, MAX_REMARKS);
+  return {
+    refusals: remarks.flatMap(({ remedy, ...rest }) => (remedy === undefined ? [] : { ...rest, remedy })),
+    unjudged: remarks.filter(({ remedy }) => remedy === undefined),
+  };
+}
+
+function ofBlock(context: Context, directives: readonly Directive[]): Remark[] {
+  const seen = new Set<string>();
+  const known = KNOWN[context].split(' ');
+  const single = `${SINGLE} events stream http`.split(' ');
+  return directives.flatMap((directive): Remark[] => {
+    const { words, line, inside } = directive;
+    const [name = '', value] = words;
+    if (PLACEHOLDER.test(name)) return [];
+    if (!known.includes(name)) return [{ line, ...ofUnknown(name, known) }];
+    const key = name === 'listen' ? words.join(' ') : name;
+    if (seen.has(key)) return [{ line, what: `${key} stands twice in its block`, remedy: 'remove one' }];
+    if (name === 'listen' || single.includes(name)) seen.add(key);
+    if (context === 'stream' && name === 'server') return ofServer(directive);
+    if (value === undefined && !WITHOUT_VALUE.includes(name))
+      return [{ line, what: `${name} has no value`, remedy: 'complete or remove the line' }];
+    return name === 'stream' || name === 'upstream' ? ofBlock(name, inside) : [];
+  });
+}
+
+function ofServer({ line, inside }: Directive): Remark[] {
+  const remarks = ofBlock('server', inside);
+  const has = (...names: readonly string[]): boolean =>
+    [...names, 'include'].some((name) => named(inside, name).length > 0);
+  const missing = !has('listen') ? 'listen' : !has('proxy_pass', 'return', 'pass') ? 'proxy_pass' : undefined;
+  return remarks.length > 0 || missing === undefined
+    ? remarks
+    : [{ line, what: `a server has no ${missing}`, remedy: `add ${missing}` }];
+}
+
+function ofUnknown(name: string, known: readonly string[]): Omit<Remark, 'line'> {
+  if (!/^[a-z]\w*$/.test(name))
+    return { what: 'a line does not begin with a directive', remedy: 'complete or remove the line' };
+  // The names of directives are much alike, as proxy_responses and proxy_requests are.
+  const meant = nearestName(name, known, 1);
+  return meant !== undefined
+    ? { what: `nginx has no directive ${name}`, remedy: `write ${meant}` }
+    : { what: `the directive ${name}, which holdfast does not know; nginx -t checks it` };
+}
