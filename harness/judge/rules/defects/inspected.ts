@@ -2,6 +2,7 @@
 import { type Description, hostsWithRole } from '../../../model/description.ts';
 import { downHosts } from '../../../model/down-hosts.ts';
 import type {
+  Answer,
   ApiUser,
   AskedApiserver,
   HostFact,
@@ -49,10 +50,18 @@ export function inspectedIn(snapshot: Snapshot): Inspected {
     kind === 'login' && withoutApiserver.includes(host) && reason.endsWith('refuses the connection');
   const hasTarget = ({ kind, to }: NetworkPath): boolean =>
     !down.includes(to) && !(kind.startsWith('etcd-') && withoutMember.includes(to));
+  const withoutPod = (ifRead(snapshot.webhooks)?.required ?? []).filter(
+    ({ readyOn }) => readyOn?.length === 0,
+  );
+  const hasBackend = ({ kind, about }: Answer): boolean =>
+    kind !== 'webhook' || withoutPod.every(({ name }) => name !== about);
   return {
     endpoint,
     holder: rival ? undefined : holder?.host,
-    apiservers: (ifRead(snapshot.answers) ?? []).map((one) => (isUp(one) ? one : { ...one, answers: [] })),
+    apiservers: (ifRead(snapshot.answers) ?? []).map((one) => ({
+      ...one,
+      answers: isUp(one) ? one.answers.filter(hasBackend) : [],
+    })),
     etcdHosts: design ? hostsWithRole(design, 'etcd').map(({ name }) => name) : [],
     programs: (ifRead(snapshot.programs) ?? []).filter(isUp),
     users,
