@@ -1,0 +1,50 @@
+// The catalogue of hidden defects, replayed from the snapshots that test/defects/record.ts has recorded on the test cluster.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { lintSnapshot } from '../../harness/advise/lint-report.ts';
+import { CATALOGUE, ROUNDS } from '../defects/catalogue.ts';
+import { ROOT } from '../support/manual.ts';
+import { storedSnapshot } from './stored.ts';
+
+const MANUAL = readFileSync(join(ROOT, 'docs/defects.md'), 'utf8').split('\n');
+const reportOf = (round: string, access: string) =>
+  lintSnapshot(storedSnapshot(`defects/${round}.${access}`));
+
+test('the healthy cluster has no defect, and survives', () => {
+  const { answer, findings, notChecked } = reportOf('healthy', 'hosts');
+  expect([answer, findings.filter(({ proof }) => proof), notChecked]).toEqual(['survives', [], []]);
+});
+
+test('with a kubeconfig alone, it is unknown whether keepalived would move the VIP', () => {
+  expect(reportOf('healthy', 'kubeconfig')).toMatchObject({
+    answer: 'cannot tell',
+    hosts: [{ survives: undefined }, { survives: true }, { survives: true }],
+  });
+});
+
+/** By their first defects. The part `defects` of the night tries all rounds. */
+const RECORDED = ['admission', 'sa-key', 'issuer'];
+const isRecorded = ([first = '']: readonly string[]): boolean => RECORDED.includes(first);
+
+for (const [first = ''] of ROUNDS.filter((round) => !isRecorded(round)))
+  test.todo(`the round ${first} is recorded`);
+
+test.each(ROUNDS.filter(isRecorded).flatMap((round) => round.map((name) => [name, round[0] ?? ''])))(
+  '%s is named',
+  (name, round) => {
+    const { what = '', finding: [id, text] = [], orAs, scenario } = CATALOGUE[name] ?? {};
+    const isInApi = MANUAL.find((row) => row.startsWith(`| ${what} `))?.includes('| kubeconfig') === true;
+    const report = reportOf(round, 'hosts');
+    const found = report.findings.find(
+      (one) => [id, orAs].includes(one.id) && one.severity !== 'note' && text?.test(one.what),
+    );
+    expect(found).toBeDefined();
+    if (isInApi)
+      expect(reportOf(round, 'kubeconfig').findings).toContainEqual(
+        expect.objectContaining({ id, where: found?.where }),
+      );
+    // A scenario fails with this defect, or is refused.
+    if (scenario !== undefined) expect(report.answer).toBe('would not survive');
+  },
+);
