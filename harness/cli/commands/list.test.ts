@@ -11,6 +11,7 @@ describe('the catalogue', () => {
       'targets',
       'probes',
       'checks',
+      'rules',
       'reporters',
       'topologies',
       'profiles',

@@ -146,6 +146,10 @@ vrrp_instance VI_1 {
     track_script {
         check_k8s_master
     }
+    interface eth0
+    virtual_ipaddress {
+        10.0.0.10
+    }
 }`;
   const file = (text: string, host: string) => ({ text, host, address: '0.0.0.0', file: `${host}.conf` });
 
