@@ -77,8 +77,14 @@ export const SUBJECTS: readonly Subject[] = [
   { name: 'k3s', variant: 'k3s', program: 'kube-vip', failures: { ...KUBE_VIP, ...FORMER_HOLDER } },
   { name: 'OpenShift', variant: 'OpenShift' },
   { name: 'kOps', variant: 'kOps', failures: CHECK_ONLY_CONNECTS },
-  // It has dqlite instead of etcd.
-  { name: 'MicroK8s', variant: 'MicroK8s', failures: CHECK_ONLY_CONNECTS, unavailable: MEMBER_LOST },
+  {
+    name: 'MicroK8s',
+    variant: 'MicroK8s',
+    // The proxy on each worker also leaves an apiserver only if a connection to it fails.
+    failures: { ...CHECK_ONLY_CONNECTS, 'node-keeps-lost-server': ['hang-apiserver'] },
+    // It has dqlite instead of etcd.
+    unavailable: MEMBER_LOST,
+  },
   // Pods cannot reboot a host cleanly.
   { name: 'Talos', variant: 'Talos', failures: CHECK_ONLY_CONNECTS, unavailable: REBOOTED },
 ];
