@@ -23,14 +23,7 @@ test('with a kubeconfig alone, it is unknown whether keepalived would move the V
   });
 });
 
-/** By their first defects. The part `defects` of the night tries all rounds. */
-const RECORDED = ['admission', 'sa-key', 'issuer'];
-const isRecorded = ([first = '']: readonly string[]): boolean => RECORDED.includes(first);
-
-for (const [first = ''] of ROUNDS.filter((round) => !isRecorded(round)))
-  test.todo(`the round ${first} is recorded`);
-
-test.each(ROUNDS.filter(isRecorded).flatMap((round) => round.map((name) => [name, round[0] ?? ''])))(
+test.each(ROUNDS.flatMap((round) => round.map((name) => [name, round[0] ?? ''])))(
   '%s is named',
   (name, round) => {
     const { what = '', finding: [id, text] = [], orAs, scenario } = CATALOGUE[name] ?? {};
