@@ -3,12 +3,17 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'When node1 loses power, the API stays available and its pods leave the Service only if etcd has quorum without the member on ' +
-    'node1, which a two-member cluster does not.',
+    'When node1 loses power, the API stays available and its pods are replaced on other workers only if etcd has quorum without the ' +
+    'member on node1, which a two-member cluster does not.',
   faults: { powerCut: { fault: 'power-off', target: 'node1' } },
   losesQuorum: true,
-  async body({ inject, observe }) {
+  // Pods stay on a lost node for 5 minutes, unless they say otherwise.
+  bodyTimeoutMs: 600_000,
+  async body({ cluster: { topology }, hosts, inject, kubernetesReacts, observe }) {
+    const [node1] = await hosts('node1');
+    const members = topology.hosts.filter(({ roles }) => roles.includes('etcd'));
+    const keepsQuorum = members.length > 2 || members.every(({ name }) => name !== node1);
     await inject('powerCut');
-    await observe(15_000);
+    await (keepsQuorum ? kubernetesReacts() : observe(15_000));
   },
 });

@@ -1,4 +1,5 @@
-// A rolling update, which the reference document leaves untested, with a control-plane node down.
+// A rolling update, which the reference document leaves untested, with a control-plane node down. The node stays off until
+// Kubernetes has noticed that.
 import { demandNewService, missingOf, scenario, WORKLOAD_FIRST } from '../harness/index.ts';
 
 export default scenario({
@@ -7,11 +8,12 @@ export default scenario({
   needs: ['workload'],
   checks: ['demands-kept', 'service-uninterrupted'],
   probes: WORKLOAD_FIRST,
+  bodyTimeoutMs: 300_000,
   otherChanges: [
     'a second Service for logapi exists for a while',
     'logapi is updated to v2, and rolled back to v1 after the scenario',
   ],
-  async body({ cluster, demand, inject, logapi, observe }) {
+  async body({ cluster, demand, inject, kubernetesReacts, logapi, observe }) {
     // The VIP may have moved in an earlier scenario, and until nodes notice that, they miss changes of pods.
     await demandNewService({ cluster, demand }, 90_000);
     await inject('powerCut');
@@ -25,5 +27,6 @@ export default scenario({
       return old.length === 0 ? undefined : `${old.length} ready pods of v1`;
     });
     await observe(2_000);
+    await kubernetesReacts();
   },
 });

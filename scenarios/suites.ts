@@ -86,7 +86,13 @@ const MAINTENANCE = [
   'expired-certificates',
   'replace-control-plane-node',
 ] as const;
-const NIGHTLY = [...REFERENCE, 'every-master-takes-over', 'worst-phase', 'soak'] as const;
+const NIGHTLY = [
+  ...REFERENCE,
+  'vip-holder-stays-off',
+  'every-master-takes-over',
+  'worst-phase',
+  'soak',
+] as const;
 
 /** No cluster can run all of them. */
 export const EVERY_SCENARIO = [...new Set([...ANY_ENDPOINT, ...NIGHTLY, ...BUSY, ...MAINTENANCE, ...OTHERS])];

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites name="holdfast 20261224-015844-b588" tests="346" failures="12" errors="3">
+<testsuites name="holdfast 20261224-015844-b588" tests="345" failures="12" errors="3">
 <testsuite name="kill-apiserver" tests="14" failures="0" errors="1" skipped="2" time="38.068" timestamp="2026-12-24T01:58:46.076Z">
 <properties>
 <property name="hypothesis" value="When the apiserver on one control-plane node dies and is not restarted, clients reach another one through the API endpoint."/>
@@ -59,11 +59,11 @@
 <properties>
 <property name="verdict" value="inconclusive"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="48 comparisons"/>
+<property name="value" value="37 comparisons"/>
 </properties>
 <error message="api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-read-quorum was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running." type="inconclusive">
 api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-read-quorum was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running.
-measured: 48 comparisons
+measured: 37 comparisons
 required: every capability fails or works as the design promises
 </error>
 </testcase>
@@ -103,7 +103,7 @@ required: every capability fails or works as the design promises
 <skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
 </testcase>
 </testsuite>
-<testsuite name="hang-apiserver" tests="14" failures="0" errors="0" skipped="2" time="20.070" timestamp="2026-12-24T01:59:24.472Z">
+<testsuite name="hang-apiserver" tests="13" failures="0" errors="0" skipped="1" time="20.070" timestamp="2026-12-24T01:59:24.472Z">
 <properties>
 <property name="hypothesis" value="When the apiserver on one control-plane node accepts connections but does not answer, clients reach another one through the API endpoint."/>
 <property name="verdict" value="pass"/>
@@ -161,7 +161,7 @@ required: every capability fails or works as the design promises
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="49 comparisons"/>
+<property name="value" value="39 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="hang-apiserver" name="acknowledged-writes-kept" time="0.000">
@@ -192,9 +192,6 @@ required: every capability fails or works as the design promises
 <property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
 <property name="value" value="5 of 5 nodes"/>
 </properties>
-</testcase>
-<testcase classname="hang-apiserver" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
 </testcase>
 <testcase classname="hang-apiserver" name="not judged: other nodes" time="0.000">
 <skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
@@ -258,7 +255,7 @@ required: every capability fails or works as the design promises
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="50 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="isolate-master" name="acknowledged-writes-kept" time="0.000">
@@ -355,11 +352,11 @@ required: every capability fails or works as the design promises
 <properties>
 <property name="verdict" value="fail"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="50 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 <failure message="api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 12.1–12.4 s after the fault (22 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 recovered 10.9–11.3 s after the fault (5 × timeout); the limit is 10.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 1 more like these." type="fail">
 api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 12.1–12.4 s after the fault (22 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 recovered 10.9–11.3 s after the fault (5 × timeout); the limit is 10.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 1 more like these.
-measured: 50 comparisons
+measured: 38 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
@@ -459,11 +456,11 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="fail"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="47 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 <failure message="api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these." type="fail">
 api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these.
-measured: 47 comparisons
+measured: 38 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
@@ -560,11 +557,11 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="fail"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="252 comparisons"/>
+<property name="value" value="192 comparisons"/>
 </properties>
 <failure message="api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.80 s, starting 12.76 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.00 s, starting 93 ms after the healing began (11 × timeout); the limit is 1.00 s. Expected: nothing disturbs clients. And 9 more like these." type="fail">
 api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.80 s, starting 12.76 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.00 s, starting 93 ms after the healing began (11 × timeout); the limit is 1.00 s. Expected: nothing disturbs clients. And 9 more like these.
-measured: 252 comparisons
+measured: 192 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
@@ -661,7 +658,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="47 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="kill-controller-manager-leader" name="acknowledged-writes-kept" time="0.000">
@@ -762,7 +759,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="47 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="kill-scheduler-leader" name="acknowledged-writes-kept" time="0.000">
@@ -863,7 +860,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="50 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="etcd-member-down" name="acknowledged-writes-kept" time="0.000">
@@ -961,11 +958,11 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="inconclusive"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="49 comparisons"/>
+<property name="value" value="37 comparisons"/>
 </properties>
 <error message="api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 5 more like these." type="inconclusive">
 api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 5 more like these.
-measured: 49 comparisons
+measured: 37 comparisons
 required: every capability fails or works as the design promises
 </error>
 </testcase>
@@ -1069,7 +1066,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="48 comparisons"/>
+<property name="value" value="39 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="kill-kubelet-on-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -1160,7 +1157,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="48 comparisons"/>
+<property name="value" value="39 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="kill-kubelet-on-standby" name="acknowledged-writes-kept" time="0.000">
@@ -1252,11 +1249,11 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <properties>
 <property name="verdict" value="inconclusive"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="48 comparisons"/>
+<property name="value" value="37 comparisons"/>
 </properties>
 <error message="api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-reused was still down 19.1 s after the fault, when it was healed; the limit is 26.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was still down 19.1 s after the fault, when it was healed; the limit is 25.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. And 5 more like these." type="inconclusive">
 api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-reused was still down 19.1 s after the fault, when it was healed; the limit is 26.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was still down 19.1 s after the fault, when it was healed; the limit is 25.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. And 5 more like these.
-measured: 48 comparisons
+measured: 37 comparisons
 required: every capability fails or works as the design promises
 </error>
 </testcase>
@@ -1363,11 +1360,11 @@ required: every capability fails or works as the design promises
 <properties>
 <property name="verdict" value="fail"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="48 comparisons"/>
+<property name="value" value="37 comparisons"/>
 </properties>
 <failure message="Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the VIP." type="fail">
 Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the VIP.
-measured: 48 comparisons
+measured: 37 comparisons
 required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
 what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
@@ -1482,11 +1479,11 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <properties>
 <property name="verdict" value="fail"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="49 comparisons"/>
+<property name="value" value="37 comparisons"/>
 </properties>
 <failure message="Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the VIP." type="fail">
 Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the VIP.
-measured: 49 comparisons
+measured: 37 comparisons
 required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
 what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
@@ -1600,7 +1597,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="50 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="isolate-standby" name="acknowledged-writes-kept" time="0.000">
@@ -1644,7 +1641,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="hypothesis" value="While the VIP holder's link flaps, the VIP may move back and forth; once the link is stable, exactly one control-plane node holds it."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails after a flapping network link on a control-plane node: apiserver-cp-a was down for 3.4–3.8 s, starting 694 ms after the fault (18 × timeout)"/>
+<property name="survival" value="Fails after a flapping network link on a control-plane node: Two hosts held the VIP for 6.1 s"/>
 </properties>
 <testcase classname="flap-vip-holder-link" name="scenario-completed" time="0.000">
 <properties>
@@ -1697,11 +1694,11 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <properties>
 <property name="verdict" value="fail"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="48 comparisons"/>
+<property name="value" value="37 comparisons"/>
 </properties>
-<failure message="apiserver-cp-a was down for 3.4–3.8 s, starting 694 ms after the fault (18 × timeout); the limit is 1.0 s. Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-c was down for 2.6–3.0 s, starting 1.4 s after the fault (11 × timeout, 3 × status); the limit is 1.0 s. Expected: the apiserver on cp-c needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-a-livez was down for 2.0–3.0 s, starting 1.7 s after the fault (3 × timeout, 2 × status); the limit is 1.0 s. Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. And 1 more like these." type="fail">
-apiserver-cp-a was down for 3.4–3.8 s, starting 694 ms after the fault (18 × timeout); the limit is 1.0 s. Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-c was down for 2.6–3.0 s, starting 1.4 s after the fault (11 × timeout, 3 × status); the limit is 1.0 s. Expected: the apiserver on cp-c needs its local etcd member; 3 etcd members need 2 for quorum; all are running. apiserver-cp-a-livez was down for 2.0–3.0 s, starting 1.7 s after the fault (3 × timeout, 2 × status); the limit is 1.0 s. Expected: the apiserver on cp-a needs its local etcd member; 3 etcd members need 2 for quorum; all are running. And 1 more like these.
-measured: 48 comparisons
+<failure message="Two hosts held the VIP for 6.1 s. Expected: only the holder of the lease has the VIP." type="fail">
+Two hosts held the VIP for 6.1 s. Expected: only the holder of the lease has the VIP.
+measured: 37 comparisons
 required: every capability fails or works as the design promises
 cause: Two hosts have the VIP, because kube-vip removes it late
 what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
@@ -1743,7 +1740,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 </properties>
 </testcase>
 <testcase classname="flap-vip-holder-link" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+<skipped message="scheduling: scheduling may fail until the fault is healed"/>
 </testcase>
 </testsuite>
 <testsuite name="power-off-vip-holder" tests="15" failures="0" errors="0" skipped="2" time="46.706" timestamp="2026-12-24T02:11:21.684Z">
@@ -1805,7 +1802,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="49 comparisons"/>
+<property name="value" value="37 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="power-off-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -1910,11 +1907,11 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <properties>
 <property name="verdict" value="fail"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="50 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 <failure message="api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused had not recovered 13.8 s after the fault (31 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 was down for ≥ 2.8 s, starting 11.0 s after the fault (15 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 10 more like these." type="fail">
 api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused had not recovered 13.8 s after the fault (31 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 was down for ≥ 2.8 s, starting 11.0 s after the fault (15 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 10 more like these.
-measured: 50 comparisons
+measured: 38 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
@@ -2015,7 +2012,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="46 comparisons"/>
+<property name="value" value="37 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="reboot-vip-holder" name="acknowledged-writes-kept" time="0.000">
@@ -2109,7 +2106,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="48 comparisons"/>
+<property name="value" value="39 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="power-off-node1" name="acknowledged-writes-kept" time="0.000">
@@ -2200,11 +2197,11 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="fail"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="40 comparisons"/>
+<property name="value" value="32 comparisons"/>
 </properties>
 <failure message="api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 14.3–14.8 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 14.4–14.9 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these." type="fail">
 api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 14.3–14.8 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 14.4–14.9 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these.
-measured: 40 comparisons
+measured: 32 comparisons
 required: every capability fails or works as the design promises
 cause: A healthy host gives up the VIP while etcd elects a leader
 what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
@@ -2318,7 +2315,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="40 comparisons"/>
+<property name="value" value="32 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="roll-logapi-while-master2-down" name="acknowledged-writes-kept" time="0.000">
@@ -2429,7 +2426,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="39 comparisons"/>
+<property name="value" value="33 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="heal-logapi" name="acknowledged-writes-kept" time="0.000">
@@ -2535,7 +2532,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <properties>
 <property name="verdict" value="pass"/>
 <property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="47 comparisons"/>
+<property name="value" value="38 comparisons"/>
 </properties>
 </testcase>
 <testcase classname="hang-kube-vip-on-vip-holder" name="acknowledged-writes-kept" time="0.000">

@@ -1,8 +1,8 @@
 // How long a run will take. People plan a maintenance window by it.
 import type { CompleteRequest } from '../run/options/complete-request.ts';
 import { secondsOf, shareOfShard } from '../run/shards/shards.ts';
-import { faultLimitMs } from '../scenario/execute.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
+import { faultLimitMs } from '../scenario/time-limits.ts';
 
 export interface RunDuration {
   readonly aboutMs: number;
@@ -24,7 +24,8 @@ export async function durationOfRun(
     scenarios.map(async (name) => {
       const definition = await loadScenario(name);
       const plannedMs = definition.plannedMs?.(durationMs);
-      const usualMs = plannedMs === undefined ? 1000 * secondsOf(name) : plannedMs + AROUND_MS;
+      const bodyMs = plannedMs ?? (Object.keys(definition.faults).length > 0 ? durationMs : undefined);
+      const usualMs = bodyMs === undefined ? 1000 * secondsOf(name) : bodyMs + AROUND_MS;
       const isKnown = plannedMs !== undefined || scenarioName(name) === name;
       return {
         name,

@@ -69,6 +69,11 @@ export interface Fault<Name extends string = string, ParameterName extends strin
   inject(call: FaultCall): Promise<InjectionTime>;
   /** Checks the effect independently of `inject`. */
   evidence(call: FaultCall): Promise<readonly Evidence[]>;
+  /**
+   * Checks just before the healing that the fault is still in force. Each host is asked only about itself, so the check is quick, and other
+   * faults cannot disturb it. Absent if the fault ends by itself.
+   */
+  remains?(call: FaultCall): Promise<readonly Evidence[]>;
   /** Idempotent; works from any process. */
   heal(call: FaultCall): Promise<void>;
 }

@@ -37,7 +37,7 @@ export function foldRepeated(lines: readonly LogLine[]): readonly LogLine[] {
   const latest = new Map<string, readonly Folded[]>();
   const folded = lines.flatMap((line) => {
     const details = withoutDetails(line.text);
-    const message = [line.host, line.program, MESSAGE.exec(line.text)?.[0] ?? details].join('\n');
+    const message = messageOf(line);
     const variants = (latest.get(message) ?? []).filter(
       (one) => line.atMs - one.line.atMs < FOLDED_WITHIN_MS,
     );
@@ -51,6 +51,11 @@ export function foldRepeated(lines: readonly LogLine[]): readonly LogLine[] {
     return [own];
   });
   return folded.map(({ line, times }) => (times === 1 ? line : { ...line, times }));
+}
+
+/** The same for the lines of one program that differ only in details. */
+export function messageOf({ host, program, text }: LogLine): string {
+  return [host, program, MESSAGE.exec(text)?.[0] ?? withoutDetails(text)].join('\n');
 }
 
 /** Of klog and zap, which print details as further fields. */

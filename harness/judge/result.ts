@@ -66,7 +66,11 @@ const faultResultSchema = object({
   target: z.string(),
   injectedAtMs: atMs.optional().describe('earliest time at which the fault may have taken effect'),
   healedAtMs: atMs.optional(),
+  injectionMs: durationMs.optional().describe('how long the injection took, such as a clean shutdown'),
   evidence: list(evidenceSchema),
+  evidenceAtEnd: list(evidenceSchema)
+    .optional()
+    .describe('whether it was still in force just before its healing'),
 });
 
 const probeWindowSchema = object({

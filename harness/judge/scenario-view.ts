@@ -8,6 +8,7 @@ import type {
   FaultHealed,
   FaultInjected,
   FaultPrepared,
+  FaultRemained,
   JournalEvent,
   ProbeDefinition,
   Sample,
@@ -57,6 +58,10 @@ export interface FaultCourse {
   /** When that command began. */
   readonly beganMs: number | undefined;
   readonly evidence: readonly Evidence[];
+  /** The second check, just before the healing. */
+  readonly remained: FaultRemained | undefined;
+  /** How long its command took. */
+  readonly injectionMs: number | undefined;
   readonly healed: FaultHealed | undefined;
   /** When the first attempt to heal it began, even if that failed. From then on, it may be without effect. */
   readonly healingMs: number | undefined;
@@ -98,6 +103,8 @@ function coursesOf(record: ScenarioRecord): readonly FaultCourse[] {
       evidence: eventsOfType(events, 'fault.evidence')
         .filter(isOfThis)
         .flatMap(({ evidence }) => evidence),
+      remained: eventsOfType(events, 'fault.remained').find(isOfThis),
+      injectionMs: command && command.toMs - command.fromMs,
       healed,
       healingMs: attempt?.fromMs ?? attempt?.atMs,
       healedAfterwards: healedAfterwards.find(isOfThis),

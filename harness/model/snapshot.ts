@@ -78,6 +78,7 @@ export interface Snapshot extends Partial<Sections> {
   readonly holder?: string | undefined;
   /** Default: any member. */
   readonly etcdLeader?: string | undefined;
+  readonly placement?: Placement | undefined;
   /** Default: what follows from `design`. */
   readonly known?: Known;
   /** What the rules have found in the other sections. */
@@ -85,6 +86,16 @@ export interface Snapshot extends Partial<Sections> {
   /** What was read, in words. */
   readonly checked?: readonly string[];
   readonly gaps?: readonly Gap[];
+}
+
+/** The hosts on which things run that can move. What is absent may be on any host that the design allows. */
+export interface Placement {
+  /** With ready pods of logapi. */
+  readonly logapi?: readonly string[] | undefined;
+  /** With ready pods of the cluster's DNS. */
+  readonly dns?: readonly string[] | undefined;
+  /** With the leading controller-manager and the leading scheduler. */
+  readonly leaders?: readonly string[] | undefined;
 }
 
 export interface DescribedSnapshot extends Snapshot {

@@ -3,7 +3,14 @@ import type { ProcessName } from '../model/description.ts';
 import type { ClusterState } from '../model/snapshot.ts';
 
 export type FaultEvent =
-  SnapshotTaken | FaultRefused | FaultPrepared | FaultInjected | FaultEvidence | FaultHealed | HealingFailed;
+  | SnapshotTaken
+  | FaultRefused
+  | FaultPrepared
+  | FaultInjected
+  | FaultEvidence
+  | FaultRemained
+  | FaultHealed
+  | HealingFailed;
 
 /** The state of the cluster just before the fault that is prepared or refused next. Absent in older journals. */
 export interface SnapshotTaken {
@@ -86,6 +93,16 @@ export interface FaultEvidence {
   readonly atMs: number;
   readonly id: string;
   readonly evidence: readonly Evidence[];
+}
+
+/** Whether the fault was still in force just before its healing. Absent in older journals, and if holdfast healed it in a hurry. */
+export interface FaultRemained {
+  readonly type: 'fault.remained';
+  readonly atMs: number;
+  readonly id: string;
+  readonly evidence: readonly Evidence[];
+  /** Why the witnesses could not be asked. */
+  readonly unread?: string;
 }
 
 /** What an independent witness found about a fault. */

@@ -1,7 +1,14 @@
 // What is known of a running scenario at this moment, from its events as they are written.
 import type { VrrpInstance } from '../model/vrrp.ts';
 import { THROUGH_VIP } from './capabilities.ts';
-import type { Capability, FaultPrepared, JournalEvent, ProbeDefinition, Sample } from './events.ts';
+import type {
+  Capability,
+  FaultPrepared,
+  JournalEvent,
+  LeaseSeen,
+  ProbeDefinition,
+  Sample,
+} from './events.ts';
 import { isDraining } from './failures.ts';
 import type { PodState } from './observations.ts';
 
@@ -51,6 +58,13 @@ export interface LiveFault extends FaultPrepared {
   readonly holder?: string | undefined;
 }
 
+/** Of the holder of a lease. */
+export interface Leadership {
+  readonly holder: string | undefined;
+  readonly leadsSinceMs: number;
+  readonly renewedMs: number;
+}
+
 export class LiveState {
   readonly #series = new Map<string, SeriesState>();
   #apiClient: SeriesState | undefined;
@@ -66,6 +80,7 @@ export class LiveState {
   #vipLostSinceMs: number | undefined;
   #clientFailedMs: number | undefined;
   #healingMs = 0;
+  #nodeController: Leadership | undefined;
   #instances: readonly VrrpInstance[] = [];
   readonly #faults = new Map<string, LiveFault>();
 
@@ -102,6 +117,9 @@ export class LiveState {
       case 'pod':
         this.#seePod(event);
         return;
+      case 'lease':
+        this.#seeLease(event);
+        return;
       case 'vrrp.configured':
         this.#instances = event.instances;
         return;
@@ -125,6 +143,18 @@ export class LiveState {
       default:
         return;
     }
+  }
+
+  #seeLease({ lease, holder, atMs }: LeaseSeen): void {
+    if (lease !== 'kube-controller-manager') return;
+    const before = this.#nodeController;
+    const leadsSinceMs = before && before.holder === holder ? before.leadsSinceMs : atMs;
+    this.#nodeController = { holder, leadsSinceMs, renewedMs: atMs };
+  }
+
+  /** The leading controller-manager, which marks silent nodes; undefined if its lease is not watched. */
+  get nodeController(): Leadership | undefined {
+    return this.#nodeController;
   }
 
   #seePod({ pod, owner, ready, deleted, loopedAt }: PodState): void {

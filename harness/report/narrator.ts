@@ -75,6 +75,8 @@ export class Narrator {
         return `${isStep ? 'step' : 'fault'}: ${what}`;
       case 'fault.evidence':
         return `the ${isStep ? 'step' : 'fault'} ${event.evidence.every(({ holds }) => holds) ? 'took' : 'did NOT take'} effect`;
+      case 'fault.remained':
+        return event.evidence.every(({ holds }) => holds) ? undefined : 'the fault has ended too early';
       case 'fault.healed':
         return `${isStep ? 'done' : 'healed'}: ${what}`;
       case 'vip.address':

@@ -1,7 +1,7 @@
 // Reporters and their input: the judged run, and what is shown of each scenario. Its size does not grow with the number of samples.
 import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
 import type { Description } from '../model/description.ts';
-import type { LogsCollected } from '../record/events.ts';
+import type { LogLine, LogsCollected } from '../record/events.ts';
 import type { Chart } from './chart.ts';
 import type { HostLog } from './reporters/sections/blocks.ts';
 import type { ToleranceRow } from './reporters/tolerance.ts';
@@ -17,9 +17,20 @@ export interface StoryLine {
 }
 
 /** A judged scenario, and what reports show in addition to its result. */
+/** What happened in a scenario that failed without a known cause. */
+export interface Account {
+  /** The first thing that went otherwise than required, as a sentence. */
+  readonly deviation: string;
+  /** The state before the fault, and what changed until the deviation ended. */
+  readonly lines: readonly StoryLine[];
+  /** Those that concern the deviation. */
+  readonly logs: readonly LogLine[];
+}
+
 export interface ScenarioReport {
   readonly result: ScenarioResult;
   readonly story: readonly StoryLine[];
+  readonly account?: Account | undefined;
   readonly tolerance: ToleranceRow;
   readonly trials: readonly Trial[];
   readonly chart: Chart;

@@ -12,6 +12,7 @@ import { hostLogReader } from './host-logs.ts';
 import { mergedReport } from './merged-report.ts';
 import { pageAssets } from './page-assets.ts';
 import type { PageAssets, Reporter, RunReport, ScenarioReport } from './report.ts';
+import { accountOf } from './reporters/account.ts';
 import { chartOf } from './reporters/chart/index.ts';
 import { REPORTERS } from './reporters/index.ts';
 import { storyOf } from './reporters/story.ts';
@@ -127,6 +128,7 @@ export class ReportBuilder {
     this.#scenarios.set(record.started, {
       result,
       story: storyOf(record, result),
+      account: accountOf(record, result),
       tolerance: toleranceRow(record, result),
       trials: trialsOf(record, result),
       chart: chartOf(record, result.checks),

@@ -78,6 +78,9 @@ async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller
       journal.append(event);
       events.push(event);
       if (event.type === 'note') caller.note(event.text);
+      if (event.type !== 'fault.remained') return;
+      for (const { witness, holds, detail } of event.evidence)
+        if (!holds) caller.note(`${fault.name} has ended early, according to ${witness}: ${detail}`);
     },
   };
   const scenario = scenarioWith(order);
@@ -101,6 +104,7 @@ async function act(frame: Frame, order: HandOrder, caller: Required<InjectCaller
   // From memory, in case the journal is deleted meanwhile.
   await healAtEnd(frame, testbed, () => events);
   await scenario.body({ inject, observe: (forMs) => countDown(forMs, events, clock, caller) });
+  for (const one of injections.inForce) await injections.confirm(one);
 }
 
 /** @throws HoldfastError if the fault had no effect */

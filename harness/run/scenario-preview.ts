@@ -9,7 +9,6 @@ import { missingRequirement } from '../model/facts.ts';
 import type { ClusterState } from '../model/snapshot.ts';
 import { type DeclaredFault, describeFault, describeTarget, withHosts } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
-import { faultLimitMs } from '../scenario/execute.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { mayRepair, POSSIBLE_REPAIR } from '../scenario/flaw-repair.ts';
 import { obstaclesOf, poweredOff, powerError } from '../scenario/safeguard.ts';
@@ -30,6 +29,7 @@ import {
   type RoleLookup,
   type TargetContext,
 } from '../scenario/targets.ts';
+import { faultLimitMs } from '../scenario/time-limits.ts';
 import { asError, UsageError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
 

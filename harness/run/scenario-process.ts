@@ -4,13 +4,15 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import type { ScenarioContext } from '../scenario/context.ts';
+import { loadScenario } from '../scenario/files.ts';
+import { bodyLimitMs } from '../scenario/time-limits.ts';
 import { isRunning, startOwnProcess } from '../util/processes/own-process.ts';
 import { MaskedLog } from './masked-log.ts';
 
 /** Between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
-/** A last resort: everything that a scenario waits for has a shorter limit. `--for` prolongs it. */
-const LONGEST_MS = 15 * 60_000;
+/** A last resort: everything that a scenario waits for has a shorter limit. This is the time beside its body. */
+const BESIDE_BODY_MS = 12 * 60_000;
 
 export class ScenarioProcess {
   readonly #log: MaskedLog;
@@ -26,12 +28,15 @@ export class ScenarioProcess {
 
   /** Resolves when the scenario has ended, or its process. */
   async perform(context: ScenarioContext): Promise<void> {
+    // The process reports a scenario that cannot be loaded.
+    const definition = await loadScenario(context.scenario).catch(() => undefined);
+    const bodyMs = definition ? bodyLimitMs({ ...context, definition }) : 0;
     const child = this.#running();
     const waiting = new AbortController();
     const ended = Promise.race([once(child, 'message', waiting), once(child, 'exit', waiting)]);
     const end = (): void => endProcess(child);
     this.#signal.addEventListener('abort', end, { once: true });
-    const limit = setTimeout(end, LONGEST_MS + (context.durationMs ?? 0));
+    const limit = setTimeout(end, BESIDE_BODY_MS + bodyMs);
     child.send(context);
     if (this.#signal.aborted) end();
     await ended;

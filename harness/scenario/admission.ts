@@ -3,6 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { requireLock } from '../cluster/lock/cluster-lock.ts';
 import { readState } from '../cluster/snapshot/state.ts';
 import type { Testbed } from '../hosts/provider.ts';
+import { hostsAway } from '../judge/expectations/damage.ts';
 import { type ClusterState, unreadState } from '../model/snapshot.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
@@ -106,7 +107,7 @@ export class Admission {
     const isAttached = needsConsent(this.#testbed.descriptor);
     if (!cluster) return isAttached ? unreadState('holdfast is not connected to the API') : undefined;
     if (!isAttached && others.length > 0) return undefined;
-    const away = others.flatMap(({ effect }) => [...(effect.hostsDown ?? []), ...(effect.hostsFrozen ?? [])]);
+    const away = others.flatMap(({ effect }) => hostsAway(effect));
     return readState(cluster, away);
   }
 

@@ -14,7 +14,7 @@ interface Settings {
   readonly attempt?: number;
   /** Seed of the run, for all random choices. */
   readonly seed: number;
-  /** Duration of open-ended scenarios such as soak, from `--for`. */
+  /** From `--for`: the length of each fault, or of a scenario that reads it. */
   readonly durationMs?: number | undefined;
   /** From `--limit`, in addition to those of the scenario. */
   readonly limits?: readonly string[] | undefined;

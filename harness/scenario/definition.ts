@@ -96,10 +96,15 @@ export interface Stage<FaultName extends string = string> {
   readonly hosts: (target: Targets) => Promise<readonly string[]>;
   /** Random numbers in [0, 1), derived from the run's seed, the scenario and the iteration. */
   readonly random: () => number;
-  /** Waits while the probes keep running. */
+  /** Waits while the probes keep running. During a fault, it ends when that has lasted for `--for`. */
   readonly observe: (durationMs: number) => Promise<void>;
   /** Waits until a control-plane node other than these holds the VIP. A timeout is recorded, not thrown. */
   readonly vipLeaves: (hosts: readonly string[], timeoutMs: number) => Promise<void>;
+  /**
+   * Waits until Kubernetes has had the time to mark a silent node as not Ready, counted from the newest fault: about a minute. If a
+   * worker is off, it also waits until logapi has new pods elsewhere. With `--for`, the fault has that length instead.
+   */
+  readonly kubernetesReacts: () => Promise<void>;
   /** Waits for steady state, by default for up to three minutes. */
   readonly steadyAgain: (timeoutMs?: number) => Promise<void>;
   /**
@@ -115,7 +120,7 @@ export interface Stage<FaultName extends string = string> {
   ) => Promise<boolean>;
   /** The workload, which is restored at the end of the scenario. */
   readonly logapi: Logapi;
-  /** Duration from `--for`, if given. */
+  /** Duration from `--for`, if given. It is the length of each fault, unless the body reads it. */
   readonly durationMs: number | undefined;
   /** Time since the host's last VRRP advert on the wire; undefined if none was seen. */
   readonly sinceAdvertMs: (host: string) => number | undefined;
@@ -155,14 +160,24 @@ function declaredLater({ besides = [], faultless, ...definition }: UndeclaredSce
     faultless: faultless === true,
     otherChanges: besides,
     body: (stage) =>
-      definition.body({
-        ...stage,
-        inject: (fault, target, params) => stage.inject(declare(fault, target, params)),
-        hosts: (target) => stage.hosts(targetsIn(target)),
-        vipHolder: async () => (await stage.hosts('vip-holder')).join(),
-        vipLeaves: (holder, timeoutMs) => stage.vipLeaves([holder], timeoutMs),
-      }),
+      definition.body(
+        extended(stage, {
+          inject: (fault, target, params) => stage.inject(declare(fault, target, params)),
+          hosts: (target) => stage.hosts(targetsIn(target)),
+          vipHolder: async () => (await stage.hosts('vip-holder')).join(),
+          vipLeaves: (holder, timeoutMs) => stage.vipLeaves([holder], timeoutMs),
+        }),
+      ),
   };
+}
+
+/** Without reading `durationMs`, which would count as the body's own use of --for. */
+function extended(
+  stage: Stage,
+  own: Pick<UndeclaredStage, 'inject' | 'hosts' | 'vipHolder' | 'vipLeaves'>,
+): UndeclaredStage {
+  const members = { ...Object.getOwnPropertyDescriptors(stage), ...Object.getOwnPropertyDescriptors(own) };
+  return Object.defineProperties({}, members) as UndeclaredStage;
 }
 
 function targetsIn(text: string): readonly Target[] {

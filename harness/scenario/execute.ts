@@ -3,6 +3,7 @@
 import { Cluster, publicCluster } from '../cluster/cluster.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
 import { checksOf } from '../judge/checks/index.ts';
+import { leftovers } from '../judge/results/cleanliness.ts';
 import type { Description } from '../model/description.ts';
 import { missingRequirement } from '../model/facts.ts';
 import type {
@@ -14,34 +15,21 @@ import type {
   VrrpConfigured,
 } from '../record/events.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
-import { seededRandom, seedFor } from '../util/random.ts';
 import { letTimePass, untilAborted, withTimeout } from '../util/wait.ts';
 import { AbortMonitor } from './abort-monitor.ts';
 import type { ExecuteOptions } from './context.ts';
-import { declaredInjection } from './declared-faults.ts';
-import type { ScenarioDefinition, Stage } from './definition.ts';
-import { createDemand } from './demands.ts';
+import type { ScenarioDefinition } from './definition.ts';
 import { Injections, UnavailableFaultError } from './injections.ts';
-import {
-  awaitVipMove,
-  HARM_SHOWS_MS,
-  outlastFailures,
-  outlastOutage,
-  outlastPendingPods,
-  patienceWithWorkloads,
-} from './observing.ts';
+import { HARM_SHOWS_MS, outlastFailures, outlastPendingPods, patienceWithWorkloads } from './observing.ts';
 import { UnfitClusterError } from './safeguard.ts';
 import { abortConditions } from './safety/policy.ts';
-import { awaitSteady, logapiOf, recordHosts, recordNodes } from './state.ts';
+import { Performance } from './stage.ts';
+import { awaitSteady, isLogapiSpread, recordHosts, recordNodes } from './state.ts';
 import { type Questionnaire, questionnaireOf, Survivor } from './survivor.ts';
-import { resolveTargets, type Targets } from './targets.ts';
+import { bodyLimitMs, scenarioLimitMs } from './time-limits.ts';
 
-const STEADY_AGAIN_MS = 180_000;
-const BODY_TIMEOUT_MS = 180_000;
 /** An upgrade brings 130 MB to each host, and unpacks them. */
 const SETTING_TIMEOUT_MS = 300_000;
-/** Time for the scenario to heal after the body's limit, before the hosts undo the faults themselves. */
-const HEALING_MS = 30_000;
 /** The return from a fault is measured for at least this long, also if the cluster is steady immediately. */
 const RETURN_MS = 7_000;
 
@@ -65,11 +53,12 @@ export async function executeScenario(
   executed: ExecuteOptions,
   known?: Handover,
 ): Promise<Handover | undefined> {
-  const seen = { faults: false, state: new Map<State['type'], State>() };
+  const seen: Seen = { faults: false, state: new Map(), changes: [] };
   const recorder: JournalWriter = {
     append: (event) => {
       executed.recorder.append(event);
       seen.faults ||= event.type === 'fault.prepared';
+      if (event.type === 'fault.prepared') seen.changes.push(...(event.changes ?? []));
       if (isState(event)) seen.state.set(event.type, event);
     },
   };
@@ -91,7 +80,9 @@ export async function executeScenario(
   const { topology } = testbed.descriptor;
   const missing = missingRequirement(topology, definition.needs);
   const { failure, questionnaire }: Outcome =
-    missing === undefined ? await attempted(options, known) : { failure: new EnvironmentError(missing) };
+    missing === undefined
+      ? await attempted(options, seen, known)
+      : { failure: new EnvironmentError(missing) };
   const unavailable = missing ?? (seen.faults ? undefined : whatIsLacking(failure, topology));
   recorder.append({
     type: 'scenario.finished',
@@ -114,18 +105,33 @@ function isState(event: JournalEvent): event is State {
   return ['steady', 'fingerprint', 'vitals', 'vrrp.configured'].includes(event.type);
 }
 
+/** What the scenario has written to the journal so far. */
+interface Seen {
+  faults: boolean;
+  /** The latest event of each type. */
+  readonly state: Map<State['type'], State>;
+  /** The parts of the fingerprint that steps of maintenance have changed. */
+  readonly changes: string[];
+}
+
+/** Call it before the second fingerprint is recorded. */
+function restoredBy({ state, changes }: Seen): (parts: FingerprintTaken['parts']) => boolean {
+  const before = state.get('fingerprint');
+  return (parts) => before?.type !== 'fingerprint' || leftovers(before.parts, parts, changes).length === 0;
+}
+
 interface Outcome {
   readonly failure?: Error;
   /** For the next scenario. */
   readonly questionnaire?: Questionnaire | undefined;
 }
 
-async function attempted(options: ExecuteOptions, known?: Handover): Promise<Outcome> {
+async function attempted(options: ExecuteOptions, seen: Seen, known?: Handover): Promise<Outcome> {
   const { testbed, definition } = options;
   const cluster = await Cluster.attach(testbed);
   try {
     return await inSetting(options, cluster, () =>
-      perform(options, cluster, definition.setting ? undefined : known),
+      perform(options, cluster, seen, definition.setting ? undefined : known),
     );
   } catch (thrown) {
     return { failure: asError(thrown) };
@@ -152,9 +158,10 @@ async function inSetting(
 /** Records the state before the scenario, and opens its window. */
 async function begin(options: ExecuteOptions, cluster: Cluster, known?: Handover): Promise<Survivor> {
   const { recorder, clock, signal, measuring, processes, definition } = options;
+  const isRecent =
+    known?.state.length && known.state.every(({ atMs }) => atMs > clock.now() - STATE_LASTS_MS);
+  const recent = isRecent && (await isLogapiSpread(cluster)) ? known : undefined;
   const nowMs = clock.now();
-  const isRecent = known?.state.length && known.state.every(({ atMs }) => atMs > nowMs - STATE_LASTS_MS);
-  const recent = isRecent ? known : undefined;
   // Since the cluster was steady, the recorder has been measuring the baseline of this scenario.
   const fromMs = recent ? Math.min(...recent.state.map(({ atMs }) => atMs)) : nowMs;
   for (const event of recent?.state ?? []) {
@@ -167,7 +174,7 @@ async function begin(options: ExecuteOptions, cluster: Cluster, known?: Handover
   const [questionnaire] = await Promise.all([
     isFaultless(definition)
       ? undefined
-      : (recent?.questionnaire ?? questionnaireOf(cluster, faultLimitMs(options))),
+      : (recent?.questionnaire ?? questionnaireOf(cluster, scenarioLimitMs(options))),
     recent ? recordNodes(options, cluster) : recordHosts(options, cluster, 'before', hostsBefore),
     unlessAborted(signal, measuring.open(window)),
   ]);
@@ -180,12 +187,17 @@ async function prepareNext(options: ExecuteOptions, cluster: Cluster): Promise<Q
   const { next, signal } = options;
   if (!next || signal.aborted) return undefined;
   // A retry of this scenario may come first.
-  const forMs = Math.max(faultLimitMs(options), faultLimitMs({ ...options, definition: next }));
+  const forMs = Math.max(scenarioLimitMs(options), scenarioLimitMs({ ...options, definition: next }));
   const found = await questionnaireOf(cluster, forMs).catch(() => undefined);
   return found?.notes.length === 0 ? found : undefined;
 }
 
-async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handover): Promise<Outcome> {
+async function perform(
+  options: ExecuteOptions,
+  cluster: Cluster,
+  seen: Seen,
+  known?: Handover,
+): Promise<Outcome> {
   const { name, recorder, clock, signal, measuring, definition, testbed, safety = {} } = options;
   const survivor = await begin(options, cluster, known);
   const conditions = abortConditions(testbed.descriptor, safety, definition.losesApi && options.durationMs);
@@ -204,10 +216,7 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handov
   const note = (thrown: unknown): undefined => void errors.push(asError(thrown));
   try {
     guard.start();
-    const stage = stageOf(guarded, cluster, injections, survivor);
-    const body = requireSteps(definition, stage, injections)
-      .then(() => definition.body(stage))
-      .then(() => untilTested(guarded, survivor));
+    const body = new Performance(guarded, cluster, injections, survivor).run();
     await withTimeout(`body of ${name}`, bodyLimitMs(options), unlessAborted(guard.signal, body));
   } catch (thrown) {
     note(thrown);
@@ -223,30 +232,13 @@ async function perform(options: ExecuteOptions, cluster: Cluster, known?: Handov
   const [questionnaire] = await Promise.all([
     errors.length === 0 ? prepareNext(options, cluster) : undefined,
     measuring.close(awaitsEveryPod(options) ? undefined : healedMs).catch(note),
-    signal.aborted ? undefined : recordHosts(options, cluster, 'after', hostsAfter).catch(note),
+    signal.aborted
+      ? undefined
+      : recordHosts(options, cluster, 'after', hostsAfter, restoredBy(seen)).catch(note),
   ]);
   if (errors.length === 1) throw errors[0] as Error;
   if (errors.length > 1) throw new AggregateError(errors, `${errors.length} errors`);
   return { questionnaire };
-}
-
-async function requireSteps(
-  { steps }: ScenarioDefinition,
-  stage: Stage,
-  injections: Injections,
-): Promise<void> {
-  for (const step of (await steps?.(stage)) ?? []) await injections.requirePerformable(step);
-}
-
-/** A fault lasts as long as its promise needs to be tested. */
-async function untilTested(
-  { measuring, testbed, signal, clock }: ExecuteOptions,
-  survivor: Survivor,
-): Promise<void> {
-  await outlastOutage({ live: measuring.live, topology: testbed.descriptor.topology, signal }, () =>
-    clock.now(),
-  );
-  await survivor.ask();
 }
 
 function isFaultless({ faultless, faults }: ScenarioDefinition): boolean {
@@ -280,66 +272,4 @@ async function seeTheEnd(
   if (!isFaultless(definition)) await outlastPendingPods(observed, healedMs, () => clock.now());
   await outlastFailures(measuring.live, signal, patienceMs);
   return hosts;
-}
-
-function stageOf(
-  options: ExecuteOptions,
-  cluster: Cluster,
-  injections: Injections,
-  survivor: Survivor,
-): Stage {
-  const { name, iteration, seed, durationMs, definition, signal, recorder, clock } = options;
-  const { live } = options.measuring;
-  const random = seededRandom(seedFor(seed, `${name} ${iteration}`));
-  const hosts = (target: Targets): Promise<readonly string[]> => resolveTargets({ cluster, random }, target);
-  const limitMs = faultLimitMs(options);
-  const observed = { live, signal, topology: cluster.topology };
-  return {
-    cluster: publicCluster(cluster),
-    signal,
-    random,
-    hosts,
-    inject: async (fault, host) => {
-      await survivor.ask();
-      const wanted = await declaredInjection(definition.faults, { name: fault, chosen: host }, hosts);
-      const injection = await injections.inject({ ...wanted, limitMs });
-      return { ...injection, heal: () => untilTested(options, survivor).then(() => injection.heal()) };
-    },
-    perform: ({ finish, ...step }) =>
-      injections.perform({
-        ...step,
-        // Like a fault, a step lasts until clients are served again: an apiserver tells its version before it is ready.
-        finish: () =>
-          finish().then((evidence) => outlastOutage(observed, () => clock.now()).then(() => evidence)),
-      }),
-    observe: (durationMs) => letTimePass(durationMs, signal),
-    vipLeaves: async (formerHolders, timeoutMs) => {
-      const missing = await awaitVipMove(observed, formerHolders, timeoutMs);
-      if (missing !== undefined) recorder.append({ type: 'note', atMs: clock.now(), text: missing });
-    },
-    steadyAgain: async (timeoutMs = STEADY_AGAIN_MS) => {
-      await injections.settle(signal);
-      await awaitSteady(options, cluster, 'between', timeoutMs);
-    },
-    demand: createDemand(recorder, clock, signal),
-    logapi: logapiOf(cluster),
-    durationMs,
-    sinceAdvertMs: (host) => {
-      const advertisedMs = live.advertisedMs(host);
-      return advertisedMs === undefined ? undefined : clock.now() - advertisedMs;
-    },
-    note: (text) => recorder.append({ type: 'note', atMs: clock.now(), text }),
-  };
-}
-
-/** Time after which hosts undo the faults of a scenario themselves. */
-export function faultLimitMs(options: Pick<ExecuteOptions, 'definition' | 'durationMs'>): number {
-  return bodyLimitMs(options) + HEALING_MS;
-}
-
-function bodyLimitMs({
-  definition,
-  durationMs = 0,
-}: Pick<ExecuteOptions, 'definition' | 'durationMs'>): number {
-  return (definition.bodyTimeoutMs ?? BODY_TIMEOUT_MS) + durationMs;
 }

@@ -5,6 +5,7 @@ import type { Fault, FaultCall, FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Testbed } from '../hosts/provider.ts';
+import { hostsAway } from '../judge/expectations/damage.ts';
 import type { Operation } from '../maintenance/operation.ts';
 import type { FaultEffect, FaultPrepared, JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
@@ -40,6 +41,14 @@ export interface Wanted {
 /** This cluster or its machine does not support the fault. Nothing was changed. */
 export class UnavailableFaultError extends EnvironmentError {}
 
+export interface Injected {
+  readonly fault: Fault;
+  readonly call: FaultCall;
+  readonly effect: FaultEffect;
+  /** When its injection was complete. */
+  readonly sinceMs: number;
+}
+
 export class Injections {
   readonly #testbed: Testbed;
   readonly #recorder: JournalWriter;
@@ -47,6 +56,10 @@ export class Injections {
   readonly #admission: Admission;
   readonly #scope = new Scope();
   readonly #underWay = new Set<Promise<unknown>>();
+  /** In the order of their injection, healed ones too. */
+  readonly #injected: Injected[] = [];
+  /** IDs of those whose healing has begun. */
+  readonly #ended = new Set<string>();
   #isClosed = false;
   #settledAtMs = 0;
 
@@ -103,7 +116,34 @@ export class Injections {
     });
     const evidence = await fault.evidence(call);
     this.#recorder.append({ type: 'fault.evidence', atMs: this.#clock.now(), id, evidence });
+    const sinceMs = this.#clock.fromMonotonicNs(injected.toNs);
+    this.#injected.push({ fault, call, effect: planned.effect, sinceMs });
     return { id, targets, leadMs: effectMs - askedMs, heal };
+  }
+
+  /** In the order of their injection. */
+  get inForce(): readonly Injected[] {
+    return this.#injected.filter(({ call }) => !this.#ended.has(call.id));
+  }
+
+  /** Whether any fault was injected. */
+  get hasInjected(): boolean {
+    return this.#injected.length > 0;
+  }
+
+  /** Records whether a fault is still in force. Call it just before the healing. Never rejects. */
+  async confirm(one: Injected): Promise<void> {
+    const { fault, call } = one;
+    // A host that a later fault has switched off or frozen cannot be asked, and has undone this fault if it has booted since.
+    const later = this.#injected.slice(this.#injected.indexOf(one) + 1);
+    const away = later.flatMap(({ effect }) => hostsAway(effect));
+    const hosts = fault.scripts?.(call).map(({ host }) => host) ?? call.targets;
+    if (!fault.remains || hosts.some((host) => away.includes(host))) return;
+    const found = await fault.remains(call).then(
+      (evidence) => ({ evidence }),
+      (thrown: unknown) => ({ evidence: [], unread: asError(thrown).message }),
+    );
+    this.#recorder.append({ type: 'fault.remained', atMs: this.#clock.now(), id: call.id, ...found });
   }
 
   /**
@@ -162,6 +202,12 @@ export class Injections {
   async #admit(fault: Fault, call: FaultCall, intended: PlannedFault): Promise<void> {
     this.#requireOpen(intended.kind);
     await this.#admission.admit(call.id, intended, async (standing) => {
+      const away = standing.flatMap(({ effect }) => (effect.hostsComeBack ? [] : hostsAway(effect)));
+      const absent = fault.scripts && call.targets.find((target) => away.includes(target));
+      if (absent !== undefined)
+        throw new HoldfastError(
+          `${fault.name} cannot be injected: another fault keeps ${absent} off or frozen`,
+        );
       const reason = await fault.unavailable?.(call);
       if (reason !== undefined)
         throw new UnavailableFaultError(`${fault.name} cannot be injected here: ${reason}`);
@@ -194,6 +240,7 @@ export class Injections {
     let healed: Promise<void> | undefined;
     const heal = async (): Promise<void> => {
       const fromMs = this.#clock.now();
+      this.#ended.add(fault.id);
       try {
         await healFault(this.#testbed, this.#recorder, this.#clock, fault, 'scenario');
         const lateMs = lateExitMs(this.#testbed.descriptor.topology, effect);

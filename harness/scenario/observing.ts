@@ -1,12 +1,17 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
 import { impact } from '../judge/expectations/impact.ts';
 import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
-import { etcdElectionMs, schedulingReturnsMs } from '../judge/expectations/timers.ts';
+import {
+  etcdElectionMs,
+  leaderTakeoverMs,
+  NODE_MONITOR_MS,
+  schedulingReturnsMs,
+} from '../judge/expectations/timers.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
 import { parseLimit } from '../judge/limits.ts';
 import { noticeMs } from '../judge/scenario-view.ts';
 import type { Description } from '../model/description.ts';
-import { holderLease } from '../model/facts.ts';
+import { holderLease, nodeGraceMs } from '../model/facts.ts';
 import { BYSTANDERS } from '../record/capabilities.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';
@@ -53,6 +58,24 @@ export async function outlastOutage(
     const isCalm = now() - Math.max(injectedMs + CALM_MS, live.clientFailedMs ?? -Infinity) >= calmMs;
     return Promise.resolve(isCalm ? { done: undefined } : { missing: 'some fail' });
   }).catch(() => signal.throwIfAborted());
+}
+
+/**
+ * Waits until one controller-manager has led for long enough to mark every silent node. A new leader gives each node the whole time again.
+ * @param sinceMs when the fault took effect
+ */
+export async function outlastGracePeriod(
+  { live, topology, signal }: Observed<'nodeController'>,
+  sinceMs: number,
+  now: () => number,
+): Promise<void> {
+  const neededMs = nodeGraceMs(topology) + NODE_MONITOR_MS;
+  const untilMs = sinceMs + leaderTakeoverMs(topology) + neededMs + NOTICE_MS;
+  while (now() < untilMs) {
+    const { leadsSinceMs = sinceMs, renewedMs = now() } = live.nodeController ?? {};
+    if (renewedMs - Math.max(sinceMs, leadsSinceMs) > neededMs) return;
+    await letTimePass(LOOK_MS, signal);
+  }
 }
 
 /** Waits until every probe succeeds, and every pod is Ready again. A timeout is not an error. */

@@ -15,6 +15,8 @@ export type RoleLookup = Pick<Cluster, 'topology' | 'vipHolders' | 'etcdLeader' 
 export interface TargetContext {
   readonly cluster: RoleLookup;
   readonly random: Random;
+  /** Hosts that a fault keeps off or frozen. Targets that choose one of several hosts skip them. */
+  readonly away?: readonly string[];
 }
 
 type Selector = (context: TargetContext) => readonly string[] | Promise<readonly string[]>;
@@ -31,7 +33,7 @@ const SELECTORS = {
   'vip-holder': ['the control-plane node that holds the VIP', vipHolder],
   standby: [
     'the next control-plane node in line for the VIP',
-    async (context) => (await standbys(context)).slice(0, 1),
+    async (context) => present(context, await standbys(context)).slice(0, 1),
   ],
   standbys: ['all control-plane nodes that do not hold the VIP', standbys],
   masters: ['all control-plane nodes', masters],
@@ -148,7 +150,7 @@ async function etcdLeader(context: TargetContext): Promise<readonly string[]> {
 
 async function etcdFollower(context: TargetContext): Promise<readonly string[]> {
   const [leader] = await etcdLeader(context);
-  return members(context)
+  return present(context, members(context))
     .filter((name) => name !== leader)
     .slice(0, 1);
 }
@@ -171,7 +173,11 @@ async function leaseHolder(context: TargetContext, lease: string): Promise<reado
 }
 
 async function pickRandom(context: TargetContext, select: Selector): Promise<readonly string[]> {
-  const hosts = await select(context);
+  const hosts = present(context, await select(context));
   const index = Math.floor(context.random() * hosts.length);
   return hosts.slice(index, index + 1);
+}
+
+function present({ away = [] }: TargetContext, hosts: readonly string[]): readonly string[] {
+  return hosts.filter((host) => !away.includes(host));
 }

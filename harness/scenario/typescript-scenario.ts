@@ -44,7 +44,7 @@ const KEYS = {
 const STAGE = {
   ...{ cluster: true, signal: true, inject: true, hosts: true, random: true, observe: true, vipLeaves: true },
   ...{ steadyAgain: true, demand: true, logapi: true, durationMs: true, sinceAdvertMs: true, note: true },
-  ...{ vipHolder: true, perform: true },
+  ...{ vipHolder: true, perform: true, kubernetesReacts: true },
 } satisfies NamesOf<Stage & { vipHolder: unknown }>;
 const INJECTION = { id: true, targets: true, leadMs: true, heal: true } satisfies NamesOf<Injection>;
 const FAULT = { fault: true, target: true, oneOf: true, params: true };

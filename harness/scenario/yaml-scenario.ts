@@ -1,4 +1,5 @@
-// Scenarios in YAML, for users who do not write TypeScript: a list of faults, each healed before the next one.
+// Scenarios in YAML, for users who do not write TypeScript: a list of faults, each healed before the next one. Others may
+// overlap it.
 import { basename } from 'node:path';
 import { z } from 'zod';
 import { LocatedYaml } from '../config/located-yaml.ts';
@@ -7,8 +8,10 @@ import { FAULTS, type KnownFault } from '../faults/index.ts';
 import { type CheckName, CHECKS } from '../judge/checks/index.ts';
 import { parseLimit } from '../judge/limits.ts';
 import { durationOf } from '../util/duration.ts';
-import type { DeclaredFault } from './declared-faults.ts';
+import { formatDuration } from '../util/text.ts';
+import type { DeclaredFaults } from './declared-faults.ts';
 import { scenario, type ScenarioDefinition } from './definition.ts';
+import { type Planned, play, type Round } from './round.ts';
 
 const RECOVERY_TIMEOUT_MS = 210_000;
 const USUAL_RECOVERY_MS = 15_000;
@@ -26,28 +29,29 @@ const parameter = z.union(
   'a text, a number, or a list of these',
 );
 
+const which = {
+  fault: z.enum(FAULTS.map(({ name }) => name) as [KnownFault['name']], {
+    error: 'a fault that holdfast list shows, such as power-off',
+  }),
+  target: z.union([text, z.array(text)], {
+    error: 'a target that holdfast list shows, such as random-master',
+  }),
+  params: z.record(text, parameter).exactOptional(),
+};
+const overlapping = z.strictObject(
+  { ...which, after: duration.exactOptional(), for: duration.exactOptional() },
+  { error: 'a mapping with fault and target' },
+);
+const entry = z.strictObject(
+  { ...which, for: duration, meanwhile: z.array(overlapping, { error: 'a list of faults' }).exactOptional() },
+  { error: 'a mapping with fault, target and for' },
+);
+
 const schema = z.strictObject(
   {
     name: text.exactOptional(),
     hypothesis: text,
-    faults: z
-      .array(
-        z.strictObject(
-          {
-            fault: z.enum(FAULTS.map(({ name }) => name) as [KnownFault['name']], {
-              error: 'a fault that holdfast list shows, such as power-off',
-            }),
-            target: z.union([text, z.array(text)], {
-              error: 'a target that holdfast list shows, such as random-master',
-            }),
-            params: z.record(text, parameter).exactOptional(),
-            for: duration,
-          },
-          { error: 'a mapping with fault, target and for' },
-        ),
-        { error: 'a list of faults' },
-      )
-      .min(1, { error: 'at least one fault' }),
+    faults: z.array(entry, { error: 'a list of faults' }).min(1, { error: 'at least one fault' }),
     limits: z
       .union([z.array(text), z.record(text, scalar)], 'limits such as [api outage 5s] or { api outage: 5s }')
       .exactOptional(),
@@ -72,7 +76,9 @@ export function readYamlScenario(path: string): ScenarioDefinition {
       ? { key: Number(key), limit: String(value) }
       : { key, limit: `${key} ${String(value)}` },
   );
+  const rounds = faults.map(roundOf);
   const problems = [
+    ...rounds.flatMap(problemsOf),
     ...limits
       .filter(({ limit }) => !isLimit(limit))
       .map(({ key, limit }) => ({
@@ -89,28 +95,53 @@ export function readYamlScenario(path: string): ScenarioDefinition {
         ]),
   ];
   if (problems.length > 0) throw file.unusable(problems);
-  const steps = faults.map(({ for: lasts, ...declared }, index) => ({
-    name: `fault ${index + 1}`,
-    // Names of targets and parameters are checked like those of any scenario.
-    declared: { ...declared, at: `${path}:${file.lineOf(['faults', index])}` } as DeclaredFault,
-    durationMs: durationOf(lasts) ?? 0,
-  }));
+  // Names of targets and parameters are checked like those of any scenario.
+  const declared = rounds.flatMap((round) =>
+    round.faults.map(({ name, path: keys, which }) => [
+      name,
+      { ...which, at: `${path}:${file.lineOf(keys)}` },
+    ]),
+  );
+  const totalMs = (besideMs: number, durationMs?: number): number =>
+    rounds.reduce((sum, { lengthMs }) => sum + (durationMs ?? lengthMs) + besideMs, 0);
   return scenario({
     ...rest,
     ...(limits.length > 0 && { limits: limits.map(({ limit }) => limit) }),
-    plannedMs: () => steps.reduce((sum, { durationMs }) => sum + durationMs + USUAL_RECOVERY_MS, 0),
+    plannedMs: (durationMs) => totalMs(USUAL_RECOVERY_MS, durationMs),
     // No two faults are in force at the same time.
-    sameHost: true,
-    faults: Object.fromEntries(steps.map(({ name, declared }) => [name, declared])),
-    bodyTimeoutMs: steps.reduce((sum, { durationMs }) => sum + durationMs + RECOVERY_TIMEOUT_MS, 0),
-    async body({ inject, observe, steadyAgain }) {
-      for (const [index, { name, durationMs }] of steps.entries()) {
-        const fault = await inject(name);
-        await observe(durationMs);
-        await fault.heal();
-        if (index < steps.length - 1) await steadyAgain(RECOVERY_TIMEOUT_MS);
+    ...(rounds.every((round) => round.faults.length === 1) && { sameHost: true }),
+    faults: Object.fromEntries(declared) as DeclaredFaults,
+    bodyTimeoutMs: totalMs(RECOVERY_TIMEOUT_MS),
+    async body(stage) {
+      for (const [index, round] of rounds.entries()) {
+        if (index > 0) await stage.steadyAgain(RECOVERY_TIMEOUT_MS);
+        await play(round, stage);
       }
     },
+  });
+}
+
+function roundOf({ for: lasts, meanwhile = [], ...first }: z.infer<typeof entry>, index: number): Round {
+  const lengthMs = durationOf(lasts) ?? 0;
+  const [name, path] = [`fault ${index + 1}`, ['faults', index]];
+  const others = meanwhile.map(({ after = '0s', for: own, ...which }, place) => {
+    const fromMs = durationOf(after) ?? 0;
+    const toMs = own === undefined ? lengthMs : fromMs + (durationOf(own) ?? 0);
+    return { name: `${name}.${place + 1}`, path: [...path, 'meanwhile', place], which, fromMs, toMs };
+  });
+  return { lengthMs, faults: [{ name, path, which: first, fromMs: 0, toMs: lengthMs }, ...others] };
+}
+
+function problemsOf({
+  lengthMs,
+  faults,
+}: Round): { readonly path: Planned['path']; readonly text: string }[] {
+  return faults.slice(1).flatMap(({ path, fromMs, toMs }) => {
+    if (fromMs < lengthMs && toMs <= lengthMs) return [];
+    const found =
+      fromMs < lengthMs ? `ends after ${formatDuration(toMs)}` : `begins after ${formatDuration(fromMs)}`;
+    const text = `found a fault that ${found}, expected one within the ${formatDuration(lengthMs)} of the fault that it overlaps`;
+    return { path, text };
   });
 }
 

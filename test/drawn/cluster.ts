@@ -20,6 +20,7 @@ import { FOREIGN_TOPOLOGY, makeForeignCluster } from '../clusters/foreign-cluste
 import { type Ended, endOf, startHoldfast } from '../clusters/holdfast-command.ts';
 import { keepLab, type KeptLab } from '../support/kept-lab.ts';
 import type { Design } from './designs.ts';
+import { whyNoOverlap } from './overlap.ts';
 import { resultIn } from './usable.ts';
 
 const HEALTHY_WITHIN_MS = 120_000;
@@ -76,7 +77,7 @@ export class RunningCluster {
    * @returns why the preview refuses the scenario then; undefined if it can run
    * @throws UnhealthyError
    */
-  async whyNot(file: string): Promise<string | undefined> {
+  async whyNot(file: string, design: Description): Promise<string | undefined> {
     const limit = { timeoutMs: HEALTHY_WITHIN_MS, intervalMs: 2_000, signal: this.#signal };
     return waitFor('a healthy cluster', limit, async () => {
       const { stdout, stderr } = await this.#holdfast('run', file, ...this.flags, '--dry-run', '--json');
@@ -88,7 +89,9 @@ export class RunningCluster {
       if (!preview || !roles.startsWith('resolved on the running cluster'))
         return { missing: `the roles are ${roles}` };
       const unhealthy = preview.refused?.find(({ isOfState }) => isOfState);
-      return unhealthy ? { missing: unhealthy.reason } : { done: whyImpossible(preview) };
+      if (unhealthy) return { missing: unhealthy.reason };
+      const located = preview.faults.filter((fault) => 'preview' in fault);
+      return { done: whyImpossible(preview) ?? whyNoOverlap(located, design) };
     }).catch((thrown: unknown) => {
       throw thrown instanceof WaitTimeoutError ? new UnhealthyError(thrown.message) : thrown;
     });

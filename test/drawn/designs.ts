@@ -8,10 +8,20 @@ export interface Design {
   readonly causes: readonly string[];
 }
 
-/** The timers of Kubernetes itself. */
-const KUBERNETES = ['pods-of-a-dead-node', 'leader-lease-not-expired', 'restart-back-off'];
-/** The VIP leads to one apiserver, which keepalived checks with a timeout. */
-const KEEPALIVED = ['hanging-health-check', 'missed-changes'];
+/** The timers and elections of Kubernetes and etcd themselves. */
+const KUBERNETES = [
+  'pods-of-a-dead-node',
+  'leader-lease-not-expired',
+  'restart-back-off',
+  'slow-etcd-leader',
+];
+/** The VIP leads to one apiserver, which keepalived checks on its own host, with a timeout and a weight. */
+const KEEPALIVED = [
+  'hanging-health-check',
+  'missed-changes',
+  'second-holder-cannot-serve',
+  'impaired-holder-keeps-vip',
+];
 
 const stacked = (name: string): Design => ({
   name,
@@ -31,7 +41,7 @@ export const DESIGNS: readonly Design[] = [
   {
     name: 'behind-haproxy',
     // HAProxy requests /readyz, and each apiserver uses only the member on its own host.
-    causes: [...KUBERNETES, 'ready-without-etcd', 'own-apiserver-without-etcd'],
+    causes: [...KUBERNETES, 'ready-without-etcd', 'own-apiserver-without-etcd', 'impaired-holder-keeps-vip'],
   },
 ];
 

@@ -29,13 +29,19 @@ interface Request {
   readonly signal: AbortSignal;
 }
 
-/** @returns whether its verdict is usable. @throws UnhealthyError before anything is injected */
+interface Tried {
+  readonly isUsable: boolean;
+  /** A single apiserver or etcd member behaved otherwise than predicted: a defect of the model, not of the cluster. */
+  readonly isMispredicted: boolean;
+}
+
+/** @throws UnhealthyError before anything is injected */
 async function tryScenario(
   number: number,
   design: Design,
   cluster: RunningCluster,
   { seed, kept }: Request,
-): Promise<boolean> {
+): Promise<Tried> {
   const startedMs = performance.now();
   const name = `${number}-${design.name}`;
   const folder = join(kept, name);
@@ -45,7 +51,7 @@ async function tryScenario(
   for (let draws = 0; draws < DRAWS; draws += 1) {
     const drawn = await drawScenario(topology, random);
     const file = writeScenario(drawn, folder, `drawn-${seed}-${number}-${draws}`);
-    const refusal = await cluster.whyNot(file);
+    const refusal = await cluster.whyNot(file, topology);
     if (refusal !== undefined) {
       console.log(`${name}: drawing again, because ${describeDrawn(drawn)} is refused: ${refusal}`);
       rmSync(file);
@@ -59,41 +65,42 @@ async function tryScenario(
         `  predicted: ${predictionOf(result)}\n  happened:  ${outcomeOf(result).join('\n             ')}`,
       );
     const took = formatDuration(performance.now() - startedMs);
-    if (problems.length === 0) {
-      console.log(`  usable (${took})`);
-      rmSync(folder, { recursive: true });
-      return true;
+    const mispredicted = typeof result === 'string' ? [] : (result.mispredicted ?? []);
+    const tried = { isUsable: problems.length === 0, isMispredicted: mispredicted.length > 0 };
+    for (const sentence of mispredicted) console.log(`  DEFECT OF THE MODEL: ${sentence}`);
+    console.log(tried.isUsable ? `  usable (${took})` : `  NOT USABLE: ${problems.join('; ')} (${took})`);
+    if (tried.isUsable && !tried.isMispredicted) rmSync(folder, { recursive: true });
+    else {
+      console.log(`  journal:   ${join(folder, 'latest/journal.jsonl')}`);
+      console.log(`  again:     holdfast run ${file} ${cluster.flags.join(' ')}`);
     }
-    console.log(`  NOT USABLE: ${problems.join('; ')} (${took})`);
-    console.log(`  journal:   ${join(folder, 'latest/journal.jsonl')}`);
-    console.log(`  again:     holdfast run ${file} ${cluster.flags.join(' ')}`);
-    return false;
+    return tried;
   }
   throw new HoldfastError(`${name}: the preview refused ${DRAWS} drawn scenarios in a row`);
 }
 
-/** One cluster serves all scenarios of a design, unless one of them leaves it unhealthy. @returns how many verdicts are usable */
-async function tryDesign(design: Design, numbers: readonly number[], request: Request): Promise<number> {
+/** One cluster serves all scenarios of a design, unless one of them leaves it unhealthy. */
+async function tryDesign(design: Design, numbers: readonly number[], request: Request): Promise<Tried[]> {
   const create = (): Promise<RunningCluster> => {
     console.log(`creating a cluster: ${design.name}`);
     return RunningCluster.create(design, request.temporary, request.signal);
   };
   let cluster: RunningCluster | undefined = await create();
-  let usable = 0;
+  const tried: Tried[] = [];
   try {
     for (const number of numbers) {
       try {
-        usable += Number(await tryScenario(number, design, cluster, request));
+        tried.push(await tryScenario(number, design, cluster, request));
       } catch (thrown) {
         if (!(thrown instanceof UnhealthyError)) throw thrown;
         console.log(`${design.name} needs a new cluster: ${thrown.message}`);
         await cluster.remove();
         cluster = undefined;
         cluster = await create();
-        usable += Number(await tryScenario(number, design, cluster, request));
+        tried.push(await tryScenario(number, design, cluster, request));
       }
     }
-    return usable;
+    return tried;
   } finally {
     await cluster?.remove();
   }
@@ -105,17 +112,19 @@ await runProgram(async ({ signal }) => {
   });
   const [seed, count] = [wholeNumber('--seed', values.seed), wholeNumber('--count', values.count, 1)];
   const [kept, temporary] = [keptFolder(`drawn/${seed}`), mkdtempSync(join(tmpdir(), 'holdfast-drawn-'))];
-  let usable = 0;
+  const tried: Tried[] = [];
   try {
     await withEngine(async () => {
       for (const design of DESIGNS) {
         const own = scenariosOn(design, seed, count);
-        if (own.length > 0) usable += await tryDesign(design, own, { seed, kept, temporary, signal });
+        if (own.length > 0) tried.push(...(await tryDesign(design, own, { seed, kept, temporary, signal })));
       }
     });
   } finally {
     rmSync(temporary, { recursive: true });
   }
+  const usable = tried.filter(({ isUsable }) => isUsable).length;
+  console.log(`defects of the model: ${tried.filter(({ isMispredicted }) => isMispredicted).length}`);
   console.log(`${usable} of ${count} verdicts are usable (--seed ${seed} --count ${count})`);
   return usable === count ? EXIT_CODES.pass : EXIT_CODES.fail;
 });

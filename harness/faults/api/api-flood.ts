@@ -8,7 +8,7 @@ import { kubectlOf, releaseOf } from '../../model/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { type FaultCall, type FaultPlan, firstReason, impaired, onEachTarget } from '../fault.ts';
-import { startHog, stopHog } from '../machine/resources.ts';
+import { checkHog, startHog, stopHog } from '../machine/resources.ts';
 import { onHosts } from '../undo/on-host.ts';
 import { independently } from '../undo/own-undo.ts';
 import { createObject, deleteObject, kubectl, whyNoObjects } from './api-objects.ts';
@@ -62,6 +62,8 @@ ${startHog(plan.id, `sh ${folder}/flood.sh`)}`,
     // Afterwards, because the client needs some time to start.
     ...(await onEachTarget(checkPriority)(call)),
   ],
+
+  remains: checkHog,
 });
 
 function folderOf(id: string): string {

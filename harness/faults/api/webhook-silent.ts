@@ -41,6 +41,8 @@ ${createObject(plan, host, { kind: 'webhook', webhooks: [webhookAt(addressOf(pla
     // The question about that pod was dropped.
     ...(await onEachTarget((_, host) => checkDropCounters(call, host, ['in']))(call)),
   ],
+
+  remains: onEachTarget((call, host) => checkDropCounters(call, host, ['in'])),
 });
 
 function webhookAt(address: string): object {

@@ -35,6 +35,8 @@ export const etcdDataLost = onHosts({
   unavailable: ({ topology, targets }) => Promise.resolve(whyIrreplaceable(topology, targets)),
   scripts: (plan) => plan.targets.map((target) => scriptsFor(plan, target)),
   evidence: onEachTarget(checkNothingLeft, checkNoAnswer),
+
+  remains: onEachTarget(checkNothingLeft),
 });
 
 function whyIrreplaceable(topology: Description, targets: readonly string[]): string | undefined {

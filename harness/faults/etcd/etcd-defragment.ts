@@ -3,7 +3,7 @@ import { askEtcd } from '../../kube/etcd.ts';
 import { etcdCurl } from '../../model/etcd-shell.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
-import { startHog, stopHog } from '../machine/resources.ts';
+import { checkHog, startHog, stopHog } from '../machine/resources.ts';
 import { onHosts } from '../undo/on-host.ts';
 
 /** For a database of the largest size that etcd recommends. */
@@ -27,6 +27,8 @@ ${startHog(id, `while :; do ${etcdCurl(topology, host, 'v3/maintenance/defragmen
       undo: `${stopHog(id)}\nrm -f ${countBefore(id)}`,
     })),
   evidence: onEachTarget(checkDuration),
+
+  remains: checkHog,
 });
 
 function countBefore(id: string): string {

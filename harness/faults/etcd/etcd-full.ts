@@ -34,6 +34,8 @@ fi
 rm -f ${memberOf(id)}`,
     })),
   evidence: onEachTarget(checkAlarm, checkWrite),
+
+  remains: onEachTarget(checkAlarm),
 });
 
 /** The file with the ID of the member. */

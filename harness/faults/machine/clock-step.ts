@@ -55,6 +55,8 @@ rm -f ${kept(id)}`,
       ),
     })),
   evidence: onEachTarget(checkClock),
+
+  remains: onEachTarget(checkClock),
 });
 
 async function checkClock({ testbed, params }: FaultCall, target: string): Promise<Evidence> {

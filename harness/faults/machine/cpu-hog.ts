@@ -5,6 +5,7 @@ import { onHosts } from '../undo/on-host.ts';
 import { independently } from '../undo/own-undo.ts';
 import {
   cannotLimit,
+  checkHog,
   CPU_QUOTA,
   hogPids,
   IN_CONTAINER,
@@ -49,10 +50,12 @@ ${startHog(id, loops)}`,
     }));
   },
   evidence: onEachTarget(checkLoops),
+
+  remains: checkHog,
 });
 
 /** Measures the CPU time of the loops in /proc. */
-async function checkLoops({ testbed, id, params }: FaultCall, target: string): Promise<Evidence> {
+async function checkLoops({ testbed, id, params, targets }: FaultCall, target: string): Promise<Evidence> {
   // proc(5), stat: fields 14 and 15, in ticks.
   const ticks = `for pid in $({ ${hogPids(id)}; }); do cat /proc/$pid/stat 2> /dev/null || true; done | awk '{ sum += $14 + $15 } END { print sum + 0 }'`;
   const script = `${ticks}; date +%s.%N; sleep ${MEASURED_S}; ${ticks}; date +%s.%N
@@ -63,13 +66,12 @@ getconf CLK_TCK; nproc; ${IN_CONTAINER} && echo limited || echo whole`;
     .map(Number);
   const used = (after - before) / perSecond / (toS - fromS);
   const loops = Number(params['loops']);
-  const atMost = Math.min(
-    loops,
-    stdout.includes('limited') ? Math.min(cores, Number(params['cores'])) : cores,
-  );
+  // Containers share the cores of one machine with each other, and with the rest of the cluster.
+  const shared = Math.min(cores / (targets.length + 1), Number(params['cores']));
+  const atMost = Math.min(loops, stdout.includes('limited') ? shared : cores);
   return {
     witness: `kernel of ${target}`,
     holds: used >= LEAST_SHARE * atMost,
-    detail: `the busy loops use ${used.toFixed(2)} of ${atMost} cores`,
+    detail: `the busy loops use ${used.toFixed(2)} of ${Number(atMost.toFixed(2))} cores`,
   };
 }

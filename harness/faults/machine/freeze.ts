@@ -30,6 +30,8 @@ export const freeze = {
 
   evidence: onEachTarget(checkPowerState('frozen'), hangs),
 
+  remains: onEachTarget(checkPowerState('frozen')),
+
   heal: (call) => healOutOfBand(call, (power) => power.thaw()),
 } as const satisfies Fault;
 

@@ -28,6 +28,8 @@ export const powerOff = {
 
   evidence: onEachTarget(checkPowerState('off'), checkPing),
 
+  remains: onEachTarget(checkPowerState('off')),
+
   heal: (call) => healOutOfBand(call, (power) => power.on()),
 } as const satisfies Fault;
 

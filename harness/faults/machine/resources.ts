@@ -5,6 +5,8 @@
 import type { Host } from '../../hosts/host.ts';
 import { setOwnLimit } from '../../hosts/own-limits.ts';
 import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
+import { onEachTarget } from '../fault.ts';
+import { checkLoop } from '../process/process-evidence.ts';
 import { begunPath, CLUSTER_UNITS, stopUnit, UNDO_FOLDER } from '../undo/own-undo.ts';
 
 /** Shell: whether the host is a container (systemd, container interface). */
@@ -91,6 +93,9 @@ export function stopHog(id: string): string {
   return `${stopUnit(hogUnit(id))}
 systemctl reset-failed ${hogUnit(id)} 2> /dev/null || true`;
 }
+
+/** For `Fault.remains`. */
+export const checkHog = onEachTarget((call, target) => checkLoop(call, target, hogUnit(call.id)));
 
 /** Shell: prints the process ids of the hog, one per line. */
 export function hogPids(id: string): string {

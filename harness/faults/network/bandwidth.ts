@@ -1,12 +1,11 @@
 // Limits a host's outgoing bandwidth with a token bucket on its interface (tc-tbf(8)).
 import type { Evidence } from '../../record/events.ts';
-import { type FaultCall, type FaultPlan, impaired } from '../fault.ts';
+import { type FaultCall, type FaultPlan, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
 import { ping, refusalOf } from './network-evidence.ts';
 import { addressOf, ownTargets } from './network-hosts.ts';
 import { findInterface } from './network-isolation.ts';
-import { clearQueue, layQueue, queueRehearsal, showQueue } from './network-queues.ts';
-import { findDevice } from './network-rules.ts';
+import { checkQueue, clearQueue, layQueue, queueRehearsal } from './network-queues.ts';
 
 /** Smaller buckets cannot sustain rates around 100 Mbit/s. */
 const BURST_BYTES = 16_384;
@@ -34,6 +33,8 @@ export const bandwidth = onHosts({
     const measured = await Promise.all(call.targets.map((host) => checkPingTime(call, host)));
     return [...(await Promise.all(call.targets.map((host) => checkQueue(call, host)))), ...measured];
   },
+
+  remains: onEachTarget(checkQueue),
 });
 
 function rateOf({ params }: FaultPlan): number {
@@ -42,17 +43,6 @@ function rateOf({ params }: FaultPlan): number {
 
 function bucketOf(plan: FaultPlan): string {
   return `tbf rate ${rateOf(plan)}kbit burst ${BURST_BYTES} latency ${LONGEST_WAIT_MS}ms`;
-}
-
-async function checkQueue(call: FaultCall, host: string): Promise<Evidence> {
-  const script = `${findDevice(addressOf(call.topology, host))}\n${showQueue(call.id)}`;
-  const { stdout } = await call.testbed.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
-  const sent = Number(/Sent \d+ bytes (\d+) pkt/.exec(stdout)?.[1] ?? 0);
-  return {
-    witness: `queue on ${host}`,
-    holds: sent > 0,
-    detail: sent > 0 ? `${sent} packets passed the token bucket` : 'no packet passed the token bucket',
-  };
 }
 
 /**

@@ -5,7 +5,7 @@ import { onHosts } from '../undo/on-host.ts';
 import { ping, refusalOf } from './network-evidence.ts';
 import { addressOf, ownTargets } from './network-hosts.ts';
 import { findInterface } from './network-isolation.ts';
-import { clearQueue, layQueue, queueRehearsal } from './network-queues.ts';
+import { checkQueue, clearQueue, layQueue, queueRehearsal } from './network-queues.ts';
 
 const PINGS = 5;
 
@@ -28,6 +28,8 @@ export const delay = onHosts({
       undo: clearQueue(plan.id),
     })),
   evidence: onEachTarget(checkPingTime),
+
+  remains: onEachTarget(checkQueue),
 });
 
 function numbersOf({ params }: FaultPlan): { readonly delayMs: number; readonly jitterMs: number } {

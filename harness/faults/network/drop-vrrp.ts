@@ -1,7 +1,7 @@
 // Drops only VRRP. Control-plane nodes that receive no adverts from each other all take the VIP.
 import { missingRequirement } from '../../model/facts.ts';
 import type { Evidence } from '../../record/events.ts';
-import type { FaultCall, FaultPlan } from '../fault.ts';
+import { type FaultCall, type FaultPlan, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
 import { cutsBetween, DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
 import { checkDropCounters, refusalOf } from './network-evidence.ts';
@@ -57,6 +57,8 @@ export const dropVrrp = onHosts({
     );
     return [...(await Promise.all(call.targets.map((host) => checkDropCounters(call, host, ways)))), ...seen];
   },
+
+  remains: onEachTarget((call, host) => checkDropCounters(call, host, waysOf(call))),
 });
 
 /** Hosts that holdfast did not install may lack the programs that gather the evidence. */

@@ -55,6 +55,8 @@ rm -f ${loopFile(plan.id)}`,
     }));
   },
   evidence: onEachTarget((call, target) => checkLoop(call, target, loopUnit(call.id)), checkInterrupted),
+
+  remains: onEachTarget((call, target) => checkLoop(call, target, loopUnit(call.id))),
 });
 
 function secondsOf({ params }: FaultPlan): { readonly onS: number; readonly offS: number } {

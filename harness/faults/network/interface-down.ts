@@ -2,7 +2,7 @@
 import { hostsWithRole } from '../../model/description.ts';
 import { hasVrrp } from '../../model/facts.ts';
 import type { Evidence } from '../../record/events.ts';
-import type { FaultCall } from '../fault.ts';
+import { type FaultCall, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
 import { keepNetwork, REFUSE_NEXTHOP_OBJECTS, restoreNetwork } from './interface-network.ts';
 import { cutsBetween, cutsInEffect } from './network-cuts.ts';
@@ -42,6 +42,8 @@ ip link set dev "$device" down`,
     const links = call.targets.map((host) => checkLink(call, host));
     return Promise.all([...links, ...pings]);
   },
+
+  remains: onEachTarget(checkLink),
 });
 
 async function checkLink({ testbed, topology }: FaultCall, host: string): Promise<Evidence> {

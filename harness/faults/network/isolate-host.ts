@@ -1,5 +1,5 @@
 // Drops all packets of a host, in one direction or both, while its interface stays up: as if its cable were unplugged unnoticed.
-import type { FaultPlan } from '../fault.ts';
+import { type FaultPlan, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
 import {
   type Cut,
@@ -34,6 +34,8 @@ export const isolateHost = onHosts({
     const rules = await Promise.all(call.targets.map((host) => checkDropCounters(call, host, waysOf(call))));
     return [...rules, ...pings];
   },
+
+  remains: onEachTarget((call, host) => checkDropCounters(call, host, waysOf(call))),
 });
 
 function cutsOf(plan: FaultPlan): readonly Cut[] {

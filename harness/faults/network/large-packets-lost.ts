@@ -38,6 +38,8 @@ export const largePacketsLost = onHosts({
     ...(await onEachTarget(checkPings)(call)),
     ...(await onEachTarget((_, host) => checkDropCounters(call, host, waysOf(call)))(call)),
   ],
+
+  remains: onEachTarget((call, host) => checkDropCounters(call, host, waysOf(call))),
 });
 
 function mtuOf({ params }: FaultPlan): number {

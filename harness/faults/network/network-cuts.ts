@@ -86,15 +86,22 @@ export function cutFault<Name extends string, ParameterName extends string>({
     scripts: (plan) => rulesFor(plan, cuts(plan)).map((rules) => scriptsFor(plan, rules, only?.(plan))),
     evidence: async (call) => {
       const seen = await (fault.witnesses?.(call) ?? pingsAlong(call, cuts(call)));
-      const counters = rulesFor(call, cuts(call)).map(({ host, senders, losesObserver }) =>
-        checkDropCounters(call, host, [
-          ...(losesObserver ? (['out'] as const) : []),
-          ...(senders.length > 0 ? (['in'] as const) : []),
-        ]),
-      );
-      return [...(await Promise.all(counters)), ...seen];
+      return [...(await checkCounters(call, cuts(call))), ...seen];
     },
+
+    remains: (call) => checkCounters(call, cuts(call)),
   });
+}
+
+function checkCounters(call: FaultCall, cuts: readonly Cut[]): Promise<readonly Evidence[]> {
+  return Promise.all(
+    rulesFor(call, cuts).map(({ host, senders, losesObserver }) =>
+      checkDropCounters(call, host, [
+        ...(losesObserver ? (['out'] as const) : []),
+        ...(senders.length > 0 ? (['in'] as const) : []),
+      ]),
+    ),
+  );
 }
 
 const REHEARSAL =

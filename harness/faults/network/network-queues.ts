@@ -1,7 +1,10 @@
 // Queueing disciplines at the root of a host's interface. Each fault has its own handle, so it only ever removes its own. If
 // SSH uses the interface, the fault's discipline applies to one class and SSH gets another.
-import { digestOf } from './network-rules.ts';
+import type { Evidence } from '../../record/events.ts';
+import type { FaultCall } from '../fault.ts';
+import { addressOf } from './network-hosts.ts';
 import type { Rehearsal } from './network-evidence.ts';
+import { digestOf, findDevice } from './network-rules.ts';
 import { allowInQueue, chooseBySshDevice, USE_MANAGEMENT_NETWORK } from './own-connection.ts';
 import {
   FIND_QUEUES,
@@ -65,7 +68,7 @@ export function clearQueue(id: string): string {
 }
 
 /** Shell: prints the fault's discipline with its statistics, or nothing. Needs $device. */
-export function showQueue(id: string): string {
+function showQueue(id: string): string {
   const handle = handleOf(id);
   return `queues=$(tc -s qdisc show dev "$device")
 echo "$queues" | grep -A 3 ' parent ${handle}:2 ' || echo "$queues" | grep -A 3 ' ${handle}: root' || true`;
@@ -74,4 +77,15 @@ echo "$queues" | grep -A 3 ' parent ${handle}:2 ' || echo "$queues" | grep -A 3 
 /** 1 to 7ffe: the kernel assigns handles from 8000 on, and 0 and ffff are reserved. */
 function handleOf(id: string): string {
   return (1 + (parseInt(digestOf(id, 6), 16) % 0x7ffe)).toString(16);
+}
+
+export async function checkQueue(call: FaultCall, host: string): Promise<Evidence> {
+  const script = `${findDevice(addressOf(call.topology, host))}\n${showQueue(call.id)}`;
+  const { stdout } = await call.testbed.host(host).run(['sh', '-c', script], { timeoutMs: 10_000 });
+  const sent = Number(/Sent \d+ bytes (\d+) pkt/.exec(stdout)?.[1] ?? 0);
+  return {
+    witness: `queue on ${host}`,
+    holds: sent > 0,
+    detail: sent > 0 ? `${sent} packets passed the queue` : 'no packet passed the queue',
+  };
 }

@@ -1,5 +1,5 @@
 // Drops random packets, as a bad cable would: before any process on the host receives them, or after they were sent.
-import { type FaultPlan, impaired } from '../fault.ts';
+import { type FaultPlan, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
 import { DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
 import { checkDropCounters, checkPingsMissed, refusalOf } from './network-evidence.ts';
@@ -49,6 +49,8 @@ export const packetLoss = onHosts({
       ...pings,
     ];
   },
+
+  remains: onEachTarget((call, host) => checkDropCounters(call, host, waysOf(call))),
 });
 
 function percentOf({ params }: FaultPlan): number {

@@ -1,7 +1,10 @@
 // Kills a process repeatedly, so that its supervisor waits longer before each restart.
+import { onEachTarget } from '../fault.ts';
 import { independently } from '../undo/own-undo.ts';
 import { checkLoop, checkProcessStates } from './process-evidence.ts';
 import { endLoop, loopUnit, PROCESS_PARAMETER, processFault, startLoop, startUnit } from './processes.ts';
+
+const checkLoops = onEachTarget((call, target) => checkLoop(call, target, loopUnit(call.id)));
 
 export const crashLoop = processFault({
   name: 'crash-loop',
@@ -21,8 +24,7 @@ sleep 0.2`,
       undo: independently(endLoop(id), unit ? startUnit(unit) : '', forget),
     };
   },
-  evidence: async (call) => [
-    ...(await checkProcessStates(call, 'killed')),
-    ...(await Promise.all(call.targets.map((target) => checkLoop(call, target, loopUnit(call.id))))),
-  ],
+  evidence: async (call) => [...(await checkProcessStates(call, 'killed')), ...(await checkLoops(call))],
+
+  remains: checkLoops,
 });

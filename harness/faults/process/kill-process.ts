@@ -1,7 +1,9 @@
 // Kills a process without a clean shutdown. Its supervisor restarts it, unless `stays` is set.
 import { releaseOf } from '../../model/facts.ts';
+import type { Evidence } from '../../record/events.ts';
+import type { FaultCall } from '../fault.ts';
 import { independently } from '../undo/own-undo.ts';
-import { checkNoneRunning, checkProcessStates, checkSupervisor } from './process-evidence.ts';
+import { checkKeptDown, checkProcessStates } from './process-evidence.ts';
 import {
   endLoop,
   keepEnding,
@@ -42,13 +44,14 @@ export const killProcess = processFault({
           undo: stays ? independently(endLoop(id), shell.restoreManifest, forget) : forget,
         };
   },
-  evidence: async (call) => {
-    const killed = await checkProcessStates(call, 'killed');
-    return call.params['stays'] === true
-      ? [...killed, ...(await checkNoneRunning(call)), ...(await checkSupervisor(call))]
-      : killed;
-  },
+  evidence: async (call) => [...(await checkProcessStates(call, 'killed')), ...(await checkStays(call))],
+
+  remains: checkStays,
 });
+
+async function checkStays(call: FaultCall): Promise<readonly Evidence[]> {
+  return call.params['stays'] === true ? checkKeptDown(call) : [];
+}
 
 /** Shell: until kubelet notices that the manifest is gone, it restarts the pod, which is then killed again. */
 function withdraw({ withdrawManifest, pids }: ProcessShell, id: string, noticedAfterMs: number): string {

@@ -13,4 +13,7 @@ export const pauseProcess = processFault({
     undo: `kill -CONT ${shell.recorded} $({ ${shell.pids}; } || true) 2> /dev/null || true\n${shell.forget}`,
   }),
   evidence: (call) => checkProcessStates(call, 'stopped'),
+
+  // A liveness probe may replace the process. That is the reaction of the cluster, not the end of the fault.
+  remains: (call) => checkProcessStates(call, 'stopped or killed'),
 });

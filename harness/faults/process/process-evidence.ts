@@ -10,7 +10,7 @@ const DONE_WITHIN_TENTHS = 30;
 
 /** States in proc(5), stat field 3, or "gone". */
 const STATES: Readonly<Record<string, string>> = { T: 'stopped', Z: 'defunct' };
-const WANTED = { killed: ['Z', 'gone'], stopped: ['T'] };
+const WANTED = { killed: ['Z', 'gone'], stopped: ['T'], 'stopped or killed': ['T', 'Z', 'gone'] };
 
 /** Checks the state of the recorded processes on each target. */
 export async function checkProcessStates(
@@ -47,8 +47,12 @@ export async function checkProcessStates(
   }
 }
 
-/** Checks that the supervisor does not keep the process running. */
-export const checkSupervisor = onEachTarget(async (call, target) => {
+/** Checks that no such process runs, and that its supervisor starts none. */
+export async function checkKeptDown(call: FaultCall): Promise<readonly Evidence[]> {
+  return (await Promise.all([checkNoneRunning(call), checkSupervisor(call)])).flat();
+}
+
+const checkSupervisor = onEachTarget(async (call, target) => {
   const { process, unit, isChild, hasManifest } = processShell(call, target);
   if (isChild) return checkLoop(call, target, loopUnit(call.id));
   const ask = unit
@@ -63,7 +67,7 @@ export const checkSupervisor = onEachTarget(async (call, target) => {
   };
 });
 
-export const checkNoneRunning = onEachTarget(async (call, target) => {
+const checkNoneRunning = onEachTarget(async (call, target) => {
   const { process, pids: running } = processShell(call, target);
   const ask = `for tenth in $(seq ${DONE_WITHIN_TENTHS}); do
   left=$({ ${running}; })

@@ -23,7 +23,7 @@ export function processFault<Name extends string, ParameterName extends string>(
   down,
   scripts,
   ...fault
-}: Pick<Fault<Name, ParameterName>, 'name' | 'summary' | 'parameters' | 'evidence'> & {
+}: Pick<Fault<Name, ParameterName>, 'name' | 'summary' | 'parameters' | 'evidence' | 'remains'> & {
   readonly down: (plan: FaultPlan) => Pick<ProcessDown, 'how' | 'comesBack'>;
   readonly scripts: (
     shell: ProcessShell,

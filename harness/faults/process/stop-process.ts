@@ -1,9 +1,12 @@
 // Stops a process through its supervisor, with a clean shutdown, and keeps it down until healed.
-import { checkNoneRunning, checkSupervisor } from './process-evidence.ts';
+import { checkKeptDown } from './process-evidence.ts';
 import { endLoop, keepEnding, PROCESS_PARAMETER, processFault, signal, startUnit } from './processes.ts';
 
-/** kubelet notices a changed manifest after up to 20 s. */
-const GONE_WITHIN_S = 25;
+/**
+ * kubelet notices a changed manifest after up to 20 s, and an apiserver waits for its clients until the pod's grace period of 30 s ends.
+ * systemd waits for 90 s.
+ */
+const GONE_WITHIN_S = 90;
 
 export const stopProcess = processFault({
   name: 'stop-process',
@@ -17,9 +20,11 @@ export const stopProcess = processFault({
     const stop = unit
       ? `systemctl stop ${unit}`
       : `${isChild ? `${keepEnding(shell, id)}\n${signal('TERM', shell)}` : withdrawManifest}
-for second in $(seq ${GONE_WITHIN_S}); do { ${isRunning}; } > /dev/null || break; sleep 1; done`;
+for half in $(seq ${2 * GONE_WITHIN_S}); do { ${isRunning}; } > /dev/null || break; sleep 0.5; done`;
     const start = unit ? startUnit(unit) : isChild ? endLoop(id) : restoreManifest;
-    return { inject: `${remember}\n${stop}`, undo: `${start}\n${forget}` };
+    return { inject: `${remember}\n${stop}`, undo: `${start}\n${forget}`, timeoutMs: 1500 * GONE_WITHIN_S };
   },
-  evidence: async (call) => [...(await checkNoneRunning(call)), ...(await checkSupervisor(call))],
+  evidence: checkKeptDown,
+
+  remains: checkKeptDown,
 });

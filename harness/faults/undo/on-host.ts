@@ -4,6 +4,7 @@
 // - a systemd timer, at the fault's time limit;
 // - a systemd unit, at boot, before any part of the cluster starts.
 import { type Host, YIELD } from '../../hosts/host.ts';
+import type { Evidence } from '../../record/events.ts';
 import { asError, CommandError, HoldfastError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
 import type { Fault, FaultCall, HostAction, InjectionTime } from '../fault.ts';
@@ -23,8 +24,22 @@ export function onHosts<Name extends string, ParameterName extends string = neve
   return {
     ...fault,
     inject: (call) => injectOnHosts(call, fault.scripts(call)),
+    remains: async (call) => {
+      const hosts = [...new Set(fault.scripts(call).map(({ host }) => host))];
+      const [undos, own = []] = await Promise.all([
+        Promise.all(hosts.map((host) => checkNotUndone(call, host))),
+        fault.remains?.(call),
+      ]);
+      return [...own, ...undos];
+    },
     heal: (call) => undoOnHosts(call, fault.scripts(call)),
   };
+}
+
+/** The host's timer, a boot or `holdfast heal` may have undone the fault. */
+async function checkNotUndone({ testbed, id }: FaultCall, host: string): Promise<Evidence> {
+  const holds = (await pendingUndosOn(testbed.host(host))).includes(id);
+  return { witness: `undo script on ${host}`, holds, detail: holds ? 'has not run' : 'has run already' };
 }
 
 /** Arms the undo on every host first, then injects on all hosts at once. */

@@ -4,11 +4,13 @@ import type { Capability, LogLine, Sample, ScenarioRecord, VipAddress } from '..
 import { isApiClient } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
 import { parseLimit } from '../limits.ts';
+import { judgedPromises } from '../promises/judged.ts';
+import type { Phase } from '../promises/phases.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import { episodesOf } from '../results/outage-results.ts';
-import { eventsOfType, type InjectedFault, seriesOf } from '../scenario-view.ts';
+import { eventsOfType, type InjectedFault, mastersOf, seriesOf } from '../scenario-view.ts';
 import { failedMs } from '../timelines/series.ts';
-import { overlap, type Span } from '../timelines/span.ts';
+import { lengthMs, overlap, type Span } from '../timelines/span.ts';
 import type { ScenarioCause } from './schema.ts';
 
 export type Proof = Pick<ScenarioCause, 'steps' | 'remedy' | 'effectMs'>;
@@ -98,4 +100,54 @@ export function sinceSteady<Event extends { readonly atMs: number }>(
 ): readonly Event[] {
   const before = eventsOfType(events, 'steady').find(({ when }) => when === 'before');
   return some.filter(({ atMs }) => atMs >= (before?.atMs ?? -Infinity));
+}
+
+/** A fault during which clients of the API waited for longer than the design or the user allows. */
+export interface BrokenPhase {
+  readonly phase: Phase;
+  readonly fault: InjectedFault;
+  /** From the first failed request to the last. */
+  readonly time: Span;
+  /** When the failed requests were sent. */
+  readonly failuresMs: readonly number[];
+}
+
+/** For the series with the longest failure first. */
+export function brokenPhases(record: ScenarioRecord, result: ScenarioResult): readonly BrokenPhase[] {
+  const forbidden = forbiddenOutages(record, result);
+  return judgedPromises(record)
+    .flatMap(({ part: { definition, phase, samples }, promised, verdict }) => {
+      const failuresMs = samples.flatMap(({ ok, atMs }) => (ok ? [] : atMs));
+      const [fromMs, toMs] = [failuresMs[0], failuresMs.at(-1)];
+      if (!THROUGH_VIP.has(definition.capability) || fromMs === undefined || toMs === undefined) return [];
+      const time = { fromMs, toMs };
+      const isForbidden = forbidden.some(
+        (one) => one.probe === definition.name && overlap(spanOf(one), time),
+      );
+      const isBroken = (verdict === 'fail' && promised.kind === 'limits') || isForbidden;
+      return isBroken && phase.kind === 'fault' && phase.fault
+        ? { phase, fault: phase.fault, time, failuresMs }
+        : [];
+    })
+    .toSorted((one, other) => lengthMs(other.time) - lengthMs(one.time));
+}
+
+/** The share of the probes of one host's apiserver or etcd member that failed in that time; undefined without any. */
+export function failedShare(
+  record: ScenarioRecord,
+  of: { readonly capability: 'apiserver' | 'etcd'; readonly host: string },
+  { fromMs, toMs }: Span,
+): number | undefined {
+  const series = seriesOf(record).find(
+    ({ definition }) => definition.capability === of.capability && definition.host === of.host,
+  );
+  const samples = series?.samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs) ?? [];
+  return samples.length === 0 ? undefined : samples.filter(({ ok }) => !ok).length / samples.length;
+}
+
+/** A control-plane node whose apiserver answered most probes in that time. */
+export function workingMaster(record: ScenarioRecord, time: Span): string | undefined {
+  return mastersOf(record).find(
+    (host) => (failedShare(record, { capability: 'apiserver', host }, time) ?? 1) < 0.1,
+  );
 }

@@ -165,12 +165,17 @@ test('after the VIP has moved, nodes do not learn that pods are gone', () => {
 });
 
 describe('etcd', () => {
-  test.each(['v1.36.2-etcd-member-down', 'v1.36.2-cut-vip-holder-from-etcd'])(
-    '%s: apiservers are ready without it',
-    (name) => {
-      expect(namesIn(judgeRun(recorded(name)))).toEqual(['ready-without-etcd']);
-    },
-  );
+  test('apiservers are ready without it', () => {
+    expect(namesIn(judgeRun(recorded('v1.36.2-etcd-member-down')))).toEqual(['ready-without-etcd']);
+  });
+
+  test('one that is, but loses the VIP in time, is only reported', () => {
+    const [result] = judgeRun(recorded('v1.36.2-cut-vip-holder-from-etcd')).scenarios;
+    expect(result).toMatchObject({
+      verdict: 'pass',
+      mispredicted: [expect.stringContaining('should have failed')],
+    });
+  });
 
   test('has lost its quorum when a limit for writes was exceeded', () => {
     const [cause] = causesWithLimit('v1.36.2-etcd-member-down', 'api-write outage 5s');
@@ -182,7 +187,7 @@ describe('etcd', () => {
     const { causes = [] } = judgeRun(recorded('v1.34.3-stacked-etcd'));
     const remedy = causes.find(({ name }) => name === 'lost-own-etcd-member')?.remedy;
     expect(remedy).toBe(
-      'List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to 10.0 s instead of 18.7 s, and the VIP stays. In return, some requests hang for up to 40 s when the host of another member goes silent.',
+      'List all etcd members in --etcd-servers of every apiserver (now only its own): clients then wait for up to 10.0 s instead of 19.7 s, and the VIP stays. In return, some requests hang for up to 40 s when the host of another member goes silent.',
     );
   });
 

@@ -3,6 +3,7 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
 import { overlap, type Span } from '../timelines/span.ts';
+import { allPodsOnOneNode } from './all-pods-on-one-node.ts';
 import { busyMachine } from './busy-machine.ts';
 import { type Cause, failureTimes, type Proof } from './cause.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
@@ -11,6 +12,7 @@ import { lostOwnEtcdMember } from './etcd/lost-own-etcd-member.ts';
 import { memberReturnsWithoutLeader } from './etcd/member-returns-without-leader.ts';
 import { ownApiserverWithoutEtcd } from './etcd/own-apiserver-without-etcd.ts';
 import { readyWithoutEtcd } from './etcd/ready-without-etcd.ts';
+import { slowEtcdLeader } from './etcd/slow-etcd-leader.ts';
 import { hiddenDefects } from './hidden-defects.ts';
 import { leaderLeaseNotExpired } from './leader-lease-not-expired.ts';
 import { missedChanges } from './missed-changes.ts';
@@ -26,11 +28,13 @@ import { blindHealthCheck } from './vip/blind-health-check.ts';
 import { connectionOutlastsCheck } from './vip/connection-outlasts-check.ts';
 import { connectionsFromTheVip } from './vip/connections-from-the-vip.ts';
 import { hangingHealthCheck } from './vip/hanging-health-check.ts';
+import { impairedHolderKeepsVip } from './vip/impaired-holder-keeps-vip.ts';
 import { kubeVipAsksLostMember } from './vip/kube-vip-asks-lost-member.ts';
 import { kubeVipKeepsLease } from './vip/kube-vip-keeps-lease.ts';
 import { kubeVipMissesRenewal } from './vip/kube-vip-misses-renewal.ts';
 import { kubeVipReleasesLate } from './vip/kube-vip-releases-late.ts';
 import { missedGratuitousArp } from './vip/missed-gratuitous-arp.ts';
+import { secondHolderCannotServe } from './vip/second-holder-cannot-serve.ts';
 import { slowHealthCheck } from './vip/slow-health-check.ts';
 import { vipDoesNotMove } from './vip/vip-does-not-move.ts';
 import { vipWaitsForLease } from './vip/vip-waits-for-lease.ts';
@@ -44,6 +48,7 @@ export const CAUSES: readonly Cause[] = [
   vipWaitsForLease,
   etcdWithoutQuorum,
   etcdElectsNoLeader,
+  slowEtcdLeader,
   lostOwnEtcdMember,
   memberReturnsWithoutLeader,
   ownApiserverWithoutEtcd,
@@ -53,10 +58,13 @@ export const CAUSES: readonly Cause[] = [
   hangingHealthCheck,
   slowHealthCheck,
   missedGratuitousArp,
+  secondHolderCannotServe,
+  impairedHolderKeepsVip,
   connectionsFromTheVip,
   connectionOutlastsCheck,
   balancerKeepsLostServer,
   missedChanges,
+  allPodsOnOneNode,
   podsOfADeadNode,
   leaderLeaseNotExpired,
   restartBackOff,

@@ -1,11 +1,15 @@
 // Requires positive evidence for every fault: without it, a scenario proves nothing.
-import { sentences } from '../../util/text.ts';
-import { type Check, invalid, pass } from '../check.ts';
+import { ms, sentences } from '../../util/text.ts';
+import { type Check, inconclusive, invalid, pass } from '../check.ts';
+import { endedEarly, impossibleAnswers } from '../ended-early.ts';
 import { type FaultCourse, faultCourses } from '../scenario-view.ts';
+
+/** An injection that takes longer, such as a clean shutdown, is a measurement in itself. */
+const SLOW_MS = 5_000;
 
 export const faultTookEffect = {
   name: 'fault-took-effect',
-  question: 'Do independent witnesses confirm that every fault took effect?',
+  question: 'Do independent witnesses confirm that every fault took effect, and lasted until it was healed?',
   limit: 'every witness confirms every fault',
   judge(record) {
     const courses = faultCourses(record);
@@ -13,11 +17,23 @@ export const faultTookEffect = {
       return { ...pass('The scenario injects no faults.'), limit: 'no fault' };
     }
     if (courses.length === 0) return invalid('No fault was injected.');
-    const doubts = courses.flatMap(doubtsAbout);
+    const doubts = [...courses.flatMap(doubtsAbout), ...endedEarly(record), ...impossibleAnswers(record)];
     if (doubts.length > 0) return invalid(sentences(doubts));
+    const unconfirmed = courses.flatMap(({ prepared: { kind, target }, remained }) =>
+      remained?.unread === undefined
+        ? []
+        : `${kind} on ${target} could not be confirmed before it was healed: ${remained.unread}`,
+    );
+    if (unconfirmed.length > 0) return inconclusive(sentences(unconfirmed));
     const witnesses = courses.flatMap(({ evidence }) => evidence);
     const confirmations = witnesses.map(({ witness, detail }) => `${witness}: ${detail}`).join('; ');
-    return pass(`Confirmed by ${confirmations}.`, { value: witnesses.length, unit: 'witnesses' });
+    const slow = courses.flatMap(({ prepared: { kind, target }, injectionMs = 0 }) =>
+      injectionMs < SLOW_MS ? [] : ` ${kind} on ${target} took ${ms(injectionMs)} to complete.`,
+    );
+    return pass(`Confirmed by ${confirmations}.${slow.join('')}`, {
+      value: witnesses.length,
+      unit: 'witnesses',
+    });
   },
 } as const satisfies Check;
 

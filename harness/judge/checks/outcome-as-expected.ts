@@ -2,7 +2,8 @@
 import { missingRequirement } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, sentences } from '../../util/text.ts';
-import { type Check, inconclusive } from '../check.ts';
+import { type Check, inconclusive, invalid } from '../check.ts';
+import { endedEarly } from '../ended-early.ts';
 import { compareScheduling, compareVip, type Comparison } from '../expectations/comparison-of-states.ts';
 import { possibleDamages } from '../expectations/damage.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
@@ -10,6 +11,7 @@ import { capabilityOf } from '../expectations/prediction.ts';
 import { type FailoverPremise, failoversOf } from '../failover/premise.ts';
 import { starvedRemark, starvedTimes } from '../measurement/machine.ts';
 import { type JudgedPromise, judgedPromises } from '../promises/judged.ts';
+import { isOfOneHost } from '../promises/promise.ts';
 import { type Verdict, worstVerdict } from '../verdict.ts';
 
 export const outcomeAsExpected = {
@@ -21,9 +23,11 @@ export const outcomeAsExpected = {
     if ('unknown' in spans) {
       return inconclusive(`${spans.unknown}, so there are no expectations to compare with.`);
     }
+    if (endedEarly(record).length > 0)
+      return invalid('A fault ended before it was healed, so the promises for it do not apply.');
     const promises = judgedPromises(record);
     const tested = [
-      ...promises,
+      ...promises.filter(({ part }) => !isOfOneHost(part.definition)),
       ...missedFailovers(record, promises),
       ...spans.flatMap((span) => statesIn(record, span)),
     ].filter(isTested);

@@ -89,7 +89,10 @@ function apiOutcome(plane: ControlPlane): Outcome {
   if (plane.quorum.state === 'lost') return outcome(answer, quorum, ETCD_CHECK_MS);
   const move = moveOfClients(plane);
   const because = `${move.because}${answer === true ? '' : `; ${holdersInWords(plane)}`}; ${quorum}`;
-  const noticeMs = answer === false ? 0 : Math.max(etcdChangeMs(plane), balancerMs(plane));
+  const noticeMs =
+    answer === false
+      ? 0
+      : Math.max(etcdChangeMs(plane), cutMemberMs(usedByClients(plane), plane), balancerMs(plane));
   return outcome(answer, because, Math.max(move.ms, guardsMs, noticeMs));
 }
 
@@ -170,7 +173,11 @@ function apiserverOutcome(host: string, plane: ControlPlane): Outcome {
   const needs = asksOwnMemberOnly(topology, host) ? 'its local etcd member' : 'etcd';
   const because = `the apiserver on ${host} needs ${needs}; ${storeInWords(plane)}`;
   const answer = plane.serves(host);
-  return outcome(answer, because, answer === false ? ETCD_CHECK_MS : etcdChangeMs(plane));
+  return outcome(
+    answer,
+    because,
+    answer === false ? ETCD_CHECK_MS : Math.max(etcdChangeMs(plane), cutMemberMs([host], plane)),
+  );
 }
 
 function etcdOutcome(host: string, plane: ControlPlane): Outcome {
@@ -244,4 +251,20 @@ function etcdChangeMs(plane: ControlPlane): number {
     );
   });
   return etcdElectionMs(topology) + (hasClosedConnections ? 0 : ETCD_CLIENT_GIVES_UP_MS);
+}
+
+function usedByClients({ topology, vip }: ControlPlane): readonly string[] {
+  const isDirect = hasVipHolder(topology) && !topology.cluster.balancer;
+  return isDirect
+    ? vip.flatMap(({ holders }) => holders)
+    : hostsWithRole(topology, 'master').map(({ name }) => name);
+}
+
+/** An apiserver keeps sending to a member that it no longer reaches (fixtures/runs/cases/apiserver-cut-from-one-member.jsonl.gz). */
+function cutMemberMs(masters: readonly string[], { topology, damage, quorum, serves }: ControlPlane): number {
+  const hasCutMember = (master: string): boolean =>
+    (etcdMembersOf(topology, master) ?? quorum.members).some((member) => !damage.linked(master, member));
+  return masters.some((master) => serves(master) === true && hasCutMember(master))
+    ? ETCD_CLIENT_GIVES_UP_MS
+    : 0;
 }

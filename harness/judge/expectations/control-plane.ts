@@ -3,6 +3,7 @@
 import { noticedWithinMs } from '../../config/haproxy/balancer.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
 import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf, rowOf } from '../../model/facts.ts';
+import type { Placement } from '../../model/snapshot.ts';
 import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
 import type { Damage } from './damage.ts';
 import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
@@ -43,6 +44,7 @@ export interface ControlPlane {
   readonly holder: string | undefined;
   /** At that time, if it is known. */
   readonly etcdLeader?: string | undefined;
+  readonly placement?: Placement | undefined;
   readonly damage: Damage;
   readonly quorum: Quorum;
   readonly vip: readonly VipOutcome[];
@@ -118,7 +120,7 @@ function apiserverServes(master: string, topology: Description, quorum: Quorum, 
   const useful = reached.filter((member) => quorum.serving.includes(member));
   if (useful.length === 0) return withoutEtcd;
   const isImpaired = [master, ...reached].some((host) => damage.impairment(host) !== undefined);
-  if (isImpaired || quorum.state === 'possible') return undefined;
+  if (isImpaired || quorum.mayHaveImpairedLeader || quorum.state === 'possible') return undefined;
   if (!asked && useful.length < quorum.members.length) return undefined;
   return useful.length === reached.length ? true : undefined;
 }
@@ -266,7 +268,9 @@ export function holdersInWords(plane: ControlPlane): string {
   const reached = all.filter((host) => damage.linked(topology.observer.name, host));
   if (all.length === 0) return 'no host can hold it';
   if (reached.length === 0) return `${all.join(' and ')} cannot be reached`;
-  return reached.length > 1
-    ? `${reached.join(' and ')} both hold it, and requests reach the one that sent the last gratuitous ARP`
-    : `${reached.join()} may not be serving requests`;
+  const isSure = vip.every(({ holders }) => reached.every((host) => holders.includes(host)));
+  const hosts = isSure ? `${reached.join(' and ')} both hold it` : 'more than one host may hold it';
+  return vip.some(({ holders }) => holders.filter((host) => reached.includes(host)).length > 1)
+    ? `${hosts}, and requests reach the one that sent the last gratuitous ARP`
+    : `${reached.join(' or ')} may not be serving requests`;
 }

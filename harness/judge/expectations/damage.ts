@@ -68,6 +68,11 @@ export function damageOf(effects: readonly FaultEffect[], unheard: readonly stri
   };
 }
 
+/** The hosts on which nothing runs: they are off or frozen. */
+export function hostsAway({ hostsDown = [], hostsFrozen = [] }: FaultEffect = {}): readonly string[] {
+  return [...hostsDown, ...hostsFrozen];
+}
+
 /** One without an effect does no damage. */
 export function damageBy(...faults: readonly { readonly effect?: FaultEffect | undefined }[]): Damage {
   return damageOf(faults.flatMap(({ effect }) => effect ?? []));

@@ -28,6 +28,7 @@ import { type BudgetTerm, budgetOf } from './budget.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { hearsAdverts, prioritiesOf } from './election.ts';
 import { GUARD_NOTICE_MS, GUARD_RETURN_MS, guardStops } from './guard.ts';
+import { ETCD_RESULT_KEPT_MS } from './timers.ts';
 
 /**
  * crash: the holder stopped advertising. isolated: it advertises, but the others do not receive it. clean-stop: keepalived
@@ -118,7 +119,15 @@ function lossOf(
   const apiserver = damage.lostProcess(host, 'kube-apiserver');
   const mayHang = apiserver === undefined || apiserver.how === 'paused';
   const { name, ms } = checkTerm(departed, 'fall', mayHang);
-  return { kind: isFault ? 'fault-state' : 'priority-drop', noticeMs: ms, noticedBy: name };
+  const kind = isFault ? 'fault-state' : 'priority-drop';
+  // An apiserver that has lost etcd first repeats the result of its last check (fixtures/runs/cases/apiserver-notices-etcd-late.jsonl.gz).
+  return apiserver === undefined && damage.impairment(host) === undefined && !topology.cluster.balancer
+    ? {
+        kind,
+        noticeMs: ETCD_RESULT_KEPT_MS + ms,
+        noticedBy: `the apiserver's last check of etcd, and ${name}`,
+      }
+    : { kind, noticeMs: ms, noticedBy: name };
 }
 
 /**

@@ -16,10 +16,10 @@ import {
   seriesOf,
   vrrpInstancesAt,
 } from '../scenario-view.ts';
-import { inOrder } from '../timelines/series.ts';
 import type { Span } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
 import { impact } from './impact.ts';
+import { etcdLeaderAt, placementAt } from './placement.ts';
 import { asExpectation, type Prediction } from './prediction.ts';
 import { NEW_POD } from './workload.ts';
 import { limitOf, worstOfLosses } from './worst-case.ts';
@@ -110,9 +110,8 @@ export function predictorAt(
   atMs: number,
 ): (effects: readonly FaultEffect[], holder?: string) => readonly Prediction[] {
   const [holder, rival] = holdersAt(record, atMs);
-  const members = inOrder(eventsOfType(record.events, 'etcd.member')).filter((one) => one.atMs <= atMs);
-  const leader = members.findLast(({ memberId }) => memberId === members.at(-1)?.leaderId)?.host;
-  const recorded = recordedCluster(record);
+  const leader = etcdLeaderAt(record, atMs);
+  const recorded = { ...recordedCluster(record), placement: placementAt(record, atMs) };
   const startsPods = seriesOf(record).some(({ definition }) => definition.task === NEW_POD);
   return (effects, vipOn = rival === undefined ? holder : undefined) => {
     const all = impact({ ...recorded, vrrp: instances, holder: vipOn, etcdLeader: leader }, effects);
@@ -186,7 +185,8 @@ function whileRecovering(
     const because = `an earlier fault may still have an effect; ${one.because}`;
     const { capability } = one;
     const atWorst = worstOfLosses(all);
-    return { capability, expected: 'may-fail', because, works: undefined, transitionMs, atWorst };
+    const mayBeLost = one.works === false && !one.isAvoidable ? one.because : one.mayBeLost;
+    return { capability, expected: 'may-fail', because, works: undefined, transitionMs, atWorst, mayBeLost };
   });
 }
 

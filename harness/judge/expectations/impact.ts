@@ -5,6 +5,7 @@ import type { FaultEffect } from '../../record/events.ts';
 import { measuredCapabilities } from './capabilities.ts';
 import { type ControlPlane, controlPlaneOf, type Outcome } from './control-plane.ts';
 import { type Damage, damageOf, possibleDamages } from './damage.ts';
+import { limitAtWorst, lossesAtWorst } from './lost-at-worst.ts';
 import { combined, type Prediction } from './prediction.ts';
 import { type Present, presentDamage, withUnlistedMembers } from './present-damage.ts';
 import { etcdQuorum } from './quorum.ts';
@@ -112,13 +113,28 @@ function predicted(
     });
   };
   const losses = asLostHosts(effects).map(under);
+  let atWorst: readonly (readonly Prediction[])[] | undefined;
   return under(effects).map((one, index) => {
-    if (one.works !== undefined || losses.length === 0) return one;
-    const lost = losses.flatMap((loss) => loss[index] ?? []).filter(({ isAvoidable }) => !isAvoidable);
-    const fatal = lost.find((loss) => limitOf(loss) === undefined);
-    const because = fatal ? `the host may be as bad as a lost one, and then ${fatal.because}` : one.because;
-    return { ...one, because, atWorst: worstOfLosses(lost) };
+    if (one.works !== undefined) return one;
+    const own = (all: readonly (readonly Prediction[])[]): Prediction[] =>
+      all.flatMap((each) => each[index] ?? []);
+    const bounded = losses.length === 0 ? one : asIfLost(one, own(losses));
+    if (bounded.atWorst || !isOfClients(one.capability)) return bounded;
+    atWorst ??= lossesAtWorst(effects, snapshot.design, holderOf(snapshot)).map(under);
+    return { ...bounded, ...limitAtWorst(own(atWorst), one.transitionMs) };
   });
+}
+
+/** An impaired host is at worst as bad as a lost one. */
+function asIfLost(one: Prediction, losses: readonly Prediction[]): Prediction {
+  const lost = losses.filter(({ isAvoidable }) => !isAvoidable);
+  const fatal = lost.find((loss) => limitOf(loss) === undefined);
+  const because = fatal ? `the host may be as bad as a lost one, and then ${fatal.because}` : one.because;
+  return { ...one, because, atWorst: worstOfLosses(lost) };
+}
+
+function holderOf({ holder, holders, vrrp }: DescribedSnapshot): string | undefined {
+  return holder ?? ifRead(holders)?.find(({ holds }) => holds)?.host ?? electMaster(ifRead(vrrp) ?? [])?.host;
 }
 
 /** The cluster has got over what is broken already. Only the failure itself can cost a transition. */
@@ -138,15 +154,13 @@ function situationsOf(
   present: Present,
   effects: readonly FaultEffect[],
 ): readonly Situation[] {
-  const { design, etcdLeader } = snapshot;
+  const { design, etcdLeader, placement } = snapshot;
   const instances = ifRead(snapshot.vrrp) ?? [];
-  const holder =
-    snapshot.holder ??
-    ifRead(snapshot.holders)?.find(({ holds }) => holds)?.host ??
-    electMaster(instances)?.host;
+  const holder = holderOf(snapshot);
   const planeOf = (damage: Damage, ofMembers = damage): ControlPlane => ({
-    ...controlPlaneOf(design, instances, damage, holder, etcdQuorum(present.voters, ofMembers)),
+    ...controlPlaneOf(design, instances, damage, holder, etcdQuorum(present.voters, ofMembers, etcdLeader)),
     etcdLeader,
+    placement,
   });
   const faults = effects.map((effect) => withUnlistedMembers(effect, present.voters, design));
   return possibleDamages(faults).map((damage) => {

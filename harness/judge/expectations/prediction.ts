@@ -14,6 +14,8 @@ import type { WorstCase } from './worst-case.ts';
 export interface Prediction extends Outcome, Pick<Expectation, 'capability' | 'expected'> {
   /** The limit of an outcome that is uncertain; absent if the design promises nothing. */
   readonly atWorst?: WorstCase | undefined;
+  /** Without `atWorst`: why the faults may take it away until they are healed. */
+  readonly mayBeLost?: string | undefined;
   /** It must fail because of one host, although another one could serve clients. */
   readonly isAvoidable?: true;
 }

@@ -15,13 +15,16 @@ export interface Quorum {
   readonly state: 'kept' | 'possible' | 'lost';
   /** Members that can serve, because they can exchange messages with a possible leader. */
   readonly serving: readonly string[];
+  /** Every read and write waits for the leader, whichever member it is sent to. */
+  readonly mayHaveImpairedLeader?: true;
 }
 
 /**
  * A leader must exchange messages in both directions with a quorum, itself included. etcd always enables CheckQuorum, so a
  * leader that hears from no quorum for an election timeout steps down.
+ * @param leader before the damage; default: any member
  */
-export function etcdQuorum(members: readonly string[], damage: Damage): Quorum {
+export function etcdQuorum(members: readonly string[], damage: Damage, leader?: string): Quorum {
   // All members run on hosts that holdfast does not know, so no fault affects them.
   if (members.length === 0) return { members, needed: 0, alive: [], state: 'kept', serving: [] };
   const needed = quorumOf(members.length);
@@ -30,7 +33,16 @@ export function etcdQuorum(members: readonly string[], damage: Damage): Quorum {
   const leaders = alive.filter((member) => peersOf(member).length >= needed);
   const serving = alive.filter((member) => leaders.some((leader) => damage.linked(member, leader)));
   const state = isPartition(alive, damage) ? 'kept' : 'possible';
-  return { members, needed, alive, state: leaders.length === 0 ? 'lost' : state, serving };
+  const possible = leaders.filter((member) => member === leader || !leaders.includes(leader ?? ''));
+  const isImpaired = possible.some((member) => damage.impairment(member) !== undefined);
+  return {
+    members,
+    needed,
+    alive,
+    state: leaders.length === 0 ? 'lost' : state,
+    serving,
+    ...(isImpaired && { mayHaveImpairedLeader: true }),
+  };
 }
 
 /** Whether the members form groups that are fully connected inside and fully separated from each other. */

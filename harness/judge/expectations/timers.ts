@@ -92,6 +92,9 @@ export function endpointsRemoved(facts: Description): { readonly ms: number; rea
  */
 export const POD_TOLERATION_MS = 10_000;
 
+/** Time for replacement pods to be scheduled, started and ready, with their image already present. */
+export const POD_START_MS = 30_000;
+
 /** kubeadm: how long programs of the control plane may take to start (timeouts.controlPlaneComponentHealthCheck, and their startup probes). */
 export const START_MS = 240_000;
 
@@ -102,4 +105,5 @@ export const UNDER_WAY_MS = 1_000;
  * kube-apiserver: newer versions check etcd at most once per second, with a timeout of 2 s, and answer health requests in the
  * meantime with the last result (k8s.io/apiserver, storage/storagebackend/factory/etcd3.go).
  */
-export const ETCD_CHECK_MS = 1_000 + 2_000;
+export const ETCD_RESULT_KEPT_MS = 1_000;
+export const ETCD_CHECK_MS = ETCD_RESULT_KEPT_MS + 2_000;

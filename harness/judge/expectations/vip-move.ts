@@ -30,13 +30,14 @@ export function moveOf(plane: ControlPlane): Move {
     return stays(isHeld ? 'the VIP does not move' : 'no other host takes over the VIP');
   }
   const to = departure.takers.map(({ host }) => host).join(' or ');
+  const mayStay = plane.vip.some(({ masters }) => masters.join() === departure.holder);
   return {
     ms: latestTakeoverMs(departure),
     // A holder that lowers its priority keeps the address until it hears a better master; others may never lose it.
     leavesGap:
       departure.kind !== 'priority-drop' &&
       plane.vip.some(({ holders }) => holders.length > 0 && !holders.includes(departure.holder)),
-    because: `the VIP moves to ${to} ${whenTakenOver(departure)}`,
+    because: `the VIP ${mayStay ? 'may move' : 'moves'} to ${to} ${whenTakenOver(departure)}`,
   };
 }
 

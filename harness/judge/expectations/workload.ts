@@ -1,8 +1,24 @@
 // Predicts the availability of services: the workload's and the cluster DNS. Every node forwards to the pods on all nodes, by
 // kernel rules that keep working without the API.
 import { hostsWithRole } from '../../model/description.ts';
-import { agreed, type Answer, anyOf, type ControlPlane, type Outcome, outcome } from './control-plane.ts';
-import { CONNECTION_GIVEN_UP_MS, endpointsRemoved, leaseTimes } from './timers.ts';
+import { hasVipHolder, releaseOf } from '../../model/facts.ts';
+import {
+  agreed,
+  type Answer,
+  anyOf,
+  type ControlPlane,
+  electionWithin,
+  type Outcome,
+  outcome,
+} from './control-plane.ts';
+import { CONTROLLERS } from './present-damage.ts';
+import {
+  CONNECTION_GIVEN_UP_MS,
+  endpointsRemoved,
+  leaseTimes,
+  POD_START_MS,
+  POD_TOLERATION_MS,
+} from './timers.ts';
 
 /** The start of a pod that a client of the VIP creates. */
 export const NEW_POD = 'new-pod';
@@ -25,50 +41,84 @@ export function serviceOn(node: string, client: string, plane: ControlPlane): Ou
   }
   if (!damage.runs(node)) return outcome(false, `${node} is down`);
 
-  const nodes = workloadNodes(plane);
+  const nodes = plane.placement?.logapi ?? workloadNodes(plane);
   const lost = nodes.filter((one) => !damage.runsProcess(one, 'kubelet'));
   if (damage.refusesPods && lost.length > 0) {
     return outcome(undefined, `the API rejects new pods, so those on ${lost.join(' and ')} are not replaced`);
   }
-  const poor = nodes.find((one) => damage.impairment(one) !== undefined);
+  const poor = [node, ...nodes].find((one) => damage.impairment(one) !== undefined);
   if (poor !== undefined) return outcome(undefined, `${poor} is impaired: ${damage.impairment(poor)}`);
-  if (nodes.every((one) => !damage.runsProcess(one, 'kubelet'))) {
+  if (workloadNodes(plane).every((one) => !damage.runsProcess(one, 'kubelet'))) {
     return outcome(undefined, 'no kubelet is running, so all pods eventually become NotReady');
   }
   const apart = nodes.find((one) => damage.runs(one) && !damage.linked(node, one));
   if (apart !== undefined) {
     return outcome(undefined, `${node} forwards to pods on ${apart}, which it cannot reach`);
   }
+  if (nodes.every((one) => mayBecomeNotReady(one, plane))) return untilReplaced(node, nodes, plane);
   const silent = nodes.filter((one) => !damage.runs(one));
-  if (silent.length === 0) return outcome(true, `${node} runs and reaches the pods on every node`);
+  if (silent.length === 0)
+    return outcome(true, `${node} runs and reaches the pods on ${nodes.join(' and ')}`);
   return withoutSilent(`requests to ${node}`, silent, plane);
 }
 
+/** Whether its kubelet may stop reporting, or report that it has no runtime. */
+function mayBecomeNotReady(node: string, plane: ControlPlane): boolean {
+  return !PROGRAMS.every((program) => plane.damage.runsProcess(node, program)) || !reachesApi(node, plane);
+}
+
+/** False only if the node is cut off from hosts with the VIP, or from every control-plane node that runs. */
+function reachesApi(node: string, { damage, topology, vip }: ControlPlane): boolean {
+  const holders = vip
+    .flatMap((one) => one.holders)
+    .filter((host) => damage.linked(topology.observer.name, host));
+  const masters = hostsWithRole(topology, 'master').flatMap(({ name }) => (damage.runs(name) ? name : []));
+  const isCut = (host: string): boolean => !damage.linked(node, host);
+  return !holders.some(isCut) && !(masters.length > 0 && masters.every(isCut));
+}
+
+/** If all pods are on such nodes, the Service has no endpoints from when these are NotReady until new pods run on another node. */
+function untilReplaced(node: string, nodes: readonly string[], plane: ControlPlane): Outcome {
+  const { topology } = plane;
+  const all = `all pods are on ${nodes.join(' and ')}`;
+  const hasRoom = workloadNodes(plane).some((one) => !mayBecomeNotReady(one, plane));
+  if (!hasRoom || canSchedule(plane) !== true || !reachesApi(node, plane))
+    return outcome(undefined, `${all}, and ${node} may not learn of any that replace them`);
+  const removed = endpointsRemoved(topology);
+  const stayMs = Math.max(POD_TOLERATION_MS, releaseOf(topology).podsStayMs);
+  const times = `${removed.because}, toleration ${stayMs / 1000} s, start ${POD_START_MS / 1000} s`;
+  return outcome(
+    true,
+    `${all}, so requests to ${node} can fail until new pods run on another node (${times})`,
+    removed.ms + leaderChangeMs(plane) + stayMs + POD_START_MS,
+  );
+}
+
 /**
- * DNS from a pod on a node. The DNS pods run on the control-plane nodes, and kube-proxy picks any of them. They work without
+ * DNS from a pod on a node. The DNS pods run on the control-plane nodes, unless they were seen elsewhere, and kube-proxy picks any of them. They work without
  * the API, because they keep their data.
  */
 export function dnsFrom(node: string, plane: ControlPlane): Outcome {
   const { damage, topology } = plane;
   if (!damage.runs(node)) return outcome(false, `nothing on ${node} runs`);
 
-  const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
-  const silent = masters.filter((master) => !damage.runs(master));
-  if (silent.length === masters.length) {
-    return outcome(false, 'the DNS pods run on control-plane nodes, all of which are down');
+  const hosts = plane.placement?.dns ?? hostsWithRole(topology, 'master').map(({ name }) => name);
+  const silent = hosts.filter((host) => !damage.runs(host));
+  if (silent.length === hosts.length) {
+    const because = `the DNS pods run on ${hosts.join(' and ')}, and no such host runs`;
+    return outcome(canSchedule(plane) === false ? false : undefined, because);
   }
-  const poor = [node, ...masters].find((one) => damage.impairment(one) !== undefined);
+  const poor = [node, ...hosts].find((one) => damage.impairment(one) !== undefined);
   if (poor !== undefined) return outcome(undefined, `${poor} is impaired: ${damage.impairment(poor)}`);
-  if (masters.every((master) => !damage.runsProcess(master, 'kubelet'))) {
-    const because =
-      'no kubelet is running on a control-plane node, so all DNS pods eventually become NotReady';
+  if (hosts.every((host) => !damage.runsProcess(host, 'kubelet'))) {
+    const because = 'no kubelet is running on their hosts, so all DNS pods eventually become NotReady';
     return outcome(undefined, because);
   }
-  const apart = masters.find((master) => damage.runs(master) && !damage.linked(node, master));
+  const apart = hosts.find((host) => damage.runs(host) && !damage.linked(node, host));
   if (apart !== undefined) {
     return outcome(undefined, `some queries from ${node} go to ${apart}, which it cannot reach`);
   }
-  if (silent.length === 0) return outcome(true, `${node} reaches the DNS pods on all control-plane nodes`);
+  if (silent.length === 0) return outcome(true, `${node} reaches all DNS pods`);
   return withoutSilent('queries', silent, plane);
 }
 
@@ -131,16 +181,28 @@ export function canSchedule(plane: ControlPlane): Answer {
   return works.includes(false) ? false : agreed(works);
 }
 
-/** How long there may be no leader after the loss of a control-plane node, any of which may have led. */
+/** How long there may be no leader. If the leaders are unknown, or an election or a move of the VIP may disturb them, any host may matter. */
 export function leaderChangeMs(plane: ControlPlane): number {
-  const masters = hostsWithRole(plane.topology, 'master');
-  const isWhole = masters.every(
-    ({ name }) =>
-      plane.serves(name) === true &&
-      plane.damage.runsProcess(name, 'kube-scheduler') &&
-      plane.damage.runsProcess(name, 'kube-controller-manager'),
+  const { topology, damage, placement } = plane;
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
+  const isCalm = placement?.leaders?.every((host) => masters.includes(host)) && keepsPaths(plane);
+  const isWhole = ((isCalm && placement?.leaders) || masters).every(
+    (host) =>
+      plane.serves(host) === true && CONTROLLERS.every((program) => damage.runsProcess(host, program)),
   );
-  return isWhole ? 0 : leaseTimes(plane.topology).takeoverMs;
+  return isWhole ? 0 : leaseTimes(topology).takeoverMs;
+}
+
+/** Leaders may reach the API through the VIP or a balancer, and renew their leases in etcd. */
+function keepsPaths(plane: ControlPlane): boolean {
+  const { topology, vip, holder } = plane;
+  const staysPut = hasVipHolder(topology) && vip.every(({ holders }) => holders.join() === holder);
+  return (
+    staysPut &&
+    plane.serves(holder ?? '') === true &&
+    !topology.cluster.balancer &&
+    electionWithin(plane) === 0
+  );
 }
 
 function processWorks(plane: ControlPlane, process: 'kube-scheduler' | 'kube-controller-manager'): Answer {

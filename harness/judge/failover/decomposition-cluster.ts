@@ -3,14 +3,11 @@ import { clusterMembers, hostsWithRole, type ProcessName } from '../../model/des
 import { nodeGraceMs } from '../../model/facts.ts';
 import type { LeaseSeen, PodState } from '../../record/events.ts';
 import { count, formatDuration } from '../../util/text.ts';
-import { leaseTimes, NODE_MONITOR_MS, POD_TOLERATION_MS } from '../expectations/timers.ts';
+import { leaseTimes, NODE_MONITOR_MS, POD_START_MS, POD_TOLERATION_MS } from '../expectations/timers.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
 import { notSeen, seenAt, stampedBy, type Term } from './decomposition-term.ts';
 import { changeMoment, type FailureView, isClusterWatched } from './decomposition-view.ts';
-
-/** Time for replacement pods to be scheduled, started and ready, with their image already present. */
-const POD_START_ALLOWANCE_MS = 30_000;
 
 /** @param clientsBackMs when writes succeeded again, if observed */
 export function clusterTerms(view: FailureView, clientsBackMs: number | undefined): Term[] {
@@ -96,7 +93,7 @@ function podsTerm(view: FailureView, nodes: readonly Term[]): Term[] {
   if (affected.length === 0) return [];
 
   const notReadyMs = nodes.map(({ moment }) => moment?.toMs ?? -Infinity);
-  const dueMs = Math.max(injection.toMs, ...notReadyMs) + POD_TOLERATION_MS + POD_START_ALLOWANCE_MS;
+  const dueMs = Math.max(injection.toMs, ...notReadyMs) + POD_TOLERATION_MS + POD_START_MS;
   const isElsewhere = (atMs: number): boolean => {
     const now = readyByWorkload(pods.filter((pod) => pod.atMs <= atMs));
     return affected.every(({ workload, hosts }) => {

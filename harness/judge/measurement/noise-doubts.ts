@@ -3,10 +3,12 @@ import type { ProberNoise, Sample, ScenarioRecord } from '../../record/events.ts
 import { isTroubled, weightOf } from '../../record/folding.ts';
 import { count, ms } from '../../util/text.ts';
 import { type Series, seriesOf } from '../scenario-view.ts';
-import { type Sampler, samplerName } from './samplers.ts';
+import { isExcused, type Sampler, samplerName } from './samplers.ts';
 
 export function noiseDoubts(record: ScenarioRecord, sampler: Sampler): string[] {
-  const troubled = troubledControls(record, sampler.from);
+  const troubled = troubledControls(record, sampler.from).filter(
+    ({ atMs }) => sampler.from === undefined || !isExcused(sampler, atMs),
+  );
   return [
     ...doubtsAboutTiming(sampler),
     ...sampler.series

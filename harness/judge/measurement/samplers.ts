@@ -1,5 +1,6 @@
 // The samplers of a scenario: one on the observer, others on nodes, each with its series and noise reports.
-import type { ProberNoise, ProbesStopped, ScenarioRecord } from '../../record/events.ts';
+import type { FaultEffect, ProberNoise, ProbesStopped, ScenarioRecord } from '../../record/events.ts';
+import { damageBy } from '../expectations/damage.ts';
 import {
   eventsOfType,
   injectedFaults,
@@ -42,7 +43,9 @@ export function samplersOf(record: ScenarioRecord): Sampler[] {
   return places.map((from) => {
     const stopped = stops.findLast((event) => event.from === from);
     const noise = eventsOfType(record.events, 'noise').filter((event) => event.from === from);
-    const undisturbed = noise.filter((event) => !away.some((span) => overlap(span, windowOf(event))));
+    const absences = from === undefined ? away : absencesOf(record, from);
+    const excused = [...away, ...absences];
+    const undisturbed = noise.filter((event) => !excused.some((span) => overlap(span, windowOf(event))));
     const starts = eventsOfType(record.events, 'probes.started').filter(({ probes }) =>
       probes.some((definition) => definition.from === from),
     );
@@ -53,7 +56,7 @@ export function samplersOf(record: ScenarioRecord): Sampler[] {
       stopped,
       dueUntilMs: stopped?.ordered ? stopped.atMs : lastMs,
       noise: undisturbed.length > 0 ? undisturbed : noise,
-      absences: from === undefined ? away : absencesOf(record, from),
+      absences,
     };
   });
 }
@@ -70,11 +73,17 @@ function windowOf({ atMs, windowMs }: ProberNoise): Span {
 function absencesOf(record: ScenarioRecord, host: string): Span[] {
   if (record.started.changedByOthers) return restartsOf(record, host);
   return injectedFaults(record)
-    .filter(({ effect }) => [...(effect?.hostsDown ?? []), ...(effect?.hostsFrozen ?? [])].includes(host))
+    .filter(({ effect }) => mayStopPrograms(effect, host))
     .map(({ injected, healed }) => ({
       fromMs: injected.fromMs,
       toMs: (healed?.atMs ?? recordEndMs(record)) + RETURN_MS,
     }));
+}
+
+/** A sampler on a node runs in a pod, which needs the runtime, CPU time and memory of its host. */
+function mayStopPrograms(effect: FaultEffect | undefined, host: string): boolean {
+  const damage = damageBy({ effect });
+  return !damage.runsProcess(host, 'containerd') || damage.impairment(host) !== undefined;
 }
 
 /** Others may restart or remove the nodes of a cluster that holdfast only watches. */

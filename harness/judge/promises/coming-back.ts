@@ -43,7 +43,10 @@ function dueAfter(subject: Subject, fault: InjectedFault, before: Promised): Due
     ];
   }
   if (!THROUGH_VIP.has(capability)) return [backMs + ENDPOINTS_ALLOWANCE_MS, back];
-  const wasServed = before.kind === 'limits' && predictionUnder(fault)?.isAvoidable !== true;
+  const { isAvoidable, atWorst } = predictionUnder(fault) ?? {};
+  // Clients may be using a host that was frozen or half connected, and its programs have to recover first.
+  const wasDoubtful = atWorst?.kind === 'lost host' && !fault.effect?.impaired;
+  const wasServed = before.kind === 'limits' && !before.mayBeLost && !isAvoidable && !wasDoubtful;
   const [readyMs, because] = wasServed
     ? [healing.toMs, 'the fault ends with its healing']
     : apiReady(subject, healing);

@@ -8,7 +8,7 @@ import { starvedTimes } from '../measurement/machine.ts';
 import { faultCourses, seriesOf } from '../scenario-view.ts';
 import { judgePromise, type Kept, type Part, partsOf } from './keeping.ts';
 import { phasesOf } from './phases.ts';
-import type { Promised } from './promise.ts';
+import { isOfOneHost, type Promised } from './promise.ts';
 import { promisesOf } from './promises.ts';
 import type { PromiseResult } from './schema.ts';
 
@@ -32,12 +32,27 @@ export const judgedPromises = memoize(
           if (!promised)
             throw new Error(`no promise for ${part.definition.name} at ${ms(part.phase.fromMs)}`);
           const kept = judgePromise(part, promised, starved);
-          return { ...withoutEarlierCauses(kept, index, parts), part, promised };
+          const judged = asPredictedLoss({ ...kept, part, promised });
+          return { ...judged, ...withoutEarlierCauses(judged, index, parts) };
         });
       });
   },
   ({ events }) => events.length,
 );
+
+/** If the faults may take something away, the record shows whether they did: the outage then lasts until the next phase. */
+function asPredictedLoss(judged: JudgedPromise): JudgedPromise {
+  const { part, promised } = judged;
+  const because = promised.kind === 'limits' ? promised.mayBeLost : undefined;
+  if (because === undefined || !part.open || part.open.failures < 2 || part.phase.endsWith === 'record')
+    return judged;
+  return {
+    ...judged,
+    promised: { kind: 'loss', fromMs: part.open.startMs, untilMs: part.phase.untilMs, because },
+    verdict: 'pass',
+    text: `${part.definition.name} failed, as it may`,
+  };
+}
 
 /** No fault is to blame for what did not work before the first one. */
 function withoutEarlierCauses(kept: Kept, index: number, parts: readonly Part[]): Kept {
@@ -57,12 +72,12 @@ function withoutEarlierCauses(kept: Kept, index: number, parts: readonly Part[])
 /** For result.json. Of single apiservers and etcd members only those that are not kept. */
 export function promiseResults(record: ScenarioRecord): readonly PromiseResult[] {
   return judgedPromises(record).flatMap(({ part: { definition, phase }, promised, verdict, figure }) => {
-    const isOfOneHost = definition.capability === 'apiserver' || definition.capability === 'etcd';
-    if (isOfOneHost && (verdict ?? 'pass') === 'pass') return [];
+    if (isOfOneHost(definition) && (verdict ?? 'pass') === 'pass') return [];
     return {
       probe: definition.name,
       phase: phase.kind,
-      fault: phase.fault && faultCourses(record).indexOf(phase.fault),
+      fault:
+        phase.fault && faultCourses(record).findIndex(({ prepared }) => prepared === phase.fault?.prepared),
       fromMs: phase.fromMs,
       untilMs: phase.untilMs,
       kind: promised.kind,
@@ -76,6 +91,13 @@ export function promiseResults(record: ScenarioRecord): readonly PromiseResult[]
       outage: figure,
     };
   });
+}
+
+/** Where a single apiserver or etcd member behaved otherwise than the model predicts. One sentence each. */
+export function mispredictions(record: ScenarioRecord): readonly string[] {
+  return judgedPromises(record).flatMap(({ part, verdict, text }) =>
+    isOfOneHost(part.definition) && verdict === 'fail' ? `${text}.` : [],
+  );
 }
 
 export interface Allowed {

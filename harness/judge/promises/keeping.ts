@@ -125,8 +125,9 @@ function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): K
     if (!deadline || outage.startMs - (outage.uncertaintyMs ?? 0) > dueMs(deadline)) continue;
     const recovery = judgeRecovery(part, outage, deadline, starved);
     // One that only happens to cross the deadline, or the end of the record, is like any later one.
+    const earliestDueMs = deadline.since.fromMs + deadline.withinMs;
     const crosses =
-      (outage.endMs ?? Infinity) > Math.min(dueMs(deadline), isEndless(part, outage) ? Infinity : lastMs) &&
+      (outage.endMs ?? Infinity) > Math.min(earliestDueMs, isEndless(part, outage) ? Infinity : lastMs) &&
       (outage.upperMs ?? Infinity) <= limits.longestMs;
     if (recovery.verdict === 'pass' || !crosses) recoveries.set(outage, recovery);
   }

@@ -12,7 +12,7 @@ import { type JudgedPromise, judgedPromises } from './judged.ts';
 import type { NotJudged } from './schema.ts';
 
 /** What clients do. Other series explain outages. */
-const SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
+export const NOT_JUDGED_SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
   api: 'API',
   'api-read': 'API reads',
   'api-write': 'API writes',
@@ -36,7 +36,7 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
     .toSorted((one, other) => (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0))
     .flatMap(openPromise);
   const all = [...ofClients, ...leases(record, promises), ...nodes(record, checks), ...survivor(record)];
-  const hasApi = all.some(({ what }) => what === SUBJECTS.api);
+  const hasApi = all.some(({ what }) => what === NOT_JUDGED_SUBJECTS.api);
   return all
     .filter(({ what }, index) => all.findIndex((one) => one.what === what) === index)
     .filter(({ what }) => !hasApi || !/^API (reads|writes|watches)$/.test(what));
@@ -46,7 +46,7 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
 function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudged[] {
   const { definition, phase, samples } = part;
   const { capability, name, cached, intervalMs, timeoutMs } = definition;
-  const what = capability === 'own' ? name : SUBJECTS[capability];
+  const what = capability === 'own' ? name : NOT_JUDGED_SUBJECTS[capability];
   const failedMs = samples.filter(({ ok }) => !ok).length * intervalMs;
   if (what === undefined || cached || promised.kind === 'loss') return [];
   const limit = `${capability === 'own' ? name : capability} outage 10s`;

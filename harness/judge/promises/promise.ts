@@ -1,5 +1,5 @@
 // What the design promises the clients of one series in one phase.
-import type { ScenarioRecord } from '../../record/events.ts';
+import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import type { Prediction } from '../expectations/prediction.ts';
 import type { Series } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
@@ -15,6 +15,8 @@ export interface Limits {
   /** For the time that all failed requests stand for: their number × the interval. */
   readonly totalMs: number;
   readonly because: string;
+  /** Why the faults may take it away until they are healed. An outage that lasts until then is that loss, and breaks no limit. */
+  readonly mayBeLost?: string | undefined;
 }
 
 /** No request can succeed. */
@@ -60,4 +62,9 @@ export interface Subject {
 
 export function dueMs({ since, withinMs }: Deadline): number {
   return since.toMs + withinMs;
+}
+
+/** Whether a series asks a single apiserver or etcd member. Clients do not, so it explains a verdict, but decides none. */
+export function isOfOneHost({ capability }: Pick<ProbeDefinition, 'capability'>): boolean {
+  return capability === 'apiserver' || capability === 'etcd';
 }

@@ -2,13 +2,24 @@
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { capabilityOf, type Prediction } from '../expectations/prediction.ts';
+import { GENEROUS_MS } from '../expectations/worst-case.ts';
 import { noticeMs, type Series } from '../scenario-view.ts';
 import { MERGE_GAP_MS } from '../timelines/series.ts';
+import { holdersAt } from '../timelines/vip-view.ts';
 import { deadlineOfReturn } from './coming-back.ts';
 import { lostUntilMs } from './end-of-hang.ts';
 import type { Phase } from './phases.ts';
-import { type Allowance, type Deadline, dueMs, type Limits, type Promised, type Subject } from './promise.ts';
+import {
+  type Allowance,
+  type Deadline,
+  dueMs,
+  isOfOneHost,
+  type Limits,
+  type Promised,
+  type Subject,
+} from './promise.ts';
 import { allowancesOfReturn, handovers, returnsOfVip } from './return-costs.ts';
+import { staleConnections } from './stale-connections.ts';
 
 /** Beside one outage that is shorter than the timeout, so many requests may fail at any time: clients that retry do not notice that. */
 const TOLERATED_SHARE = 0.02;
@@ -45,9 +56,7 @@ export function promisesOf(
 
 function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[]): Promised {
   const { series, phase, prediction } = subject;
-  const { works, transitionMs, atWorst, because } = prediction;
-  const { capability } = series.definition;
-  const isOfOneHost = capability === 'apiserver' || capability === 'etcd';
+  const { works, transitionMs, atWorst, mayBeLost, because } = prediction;
   if (prediction.isAvoidable) {
     return limitsOf(subject, [], [], `another apiserver works, so clients must get there, but ${because}`);
   }
@@ -56,9 +65,21 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
     const fromMs = phase.kind === 'fault' ? phase.since.toMs + transitionMs + noticeOfLoss(series) : Infinity;
     return { kind: 'loss', fromMs, untilMs: lostUntilMs(subject), because };
   }
+  if (works === undefined && !atWorst && mayBeLost !== undefined) {
+    const interruption = {
+      ms: GENEROUS_MS,
+      times: 1,
+      because: `an outage ends by itself, or else lasts until the healing: at worst, ${mayBeLost}`,
+    };
+    return { ...limitsOf(subject, earlier, [interruption], undefined), mayBeLost };
+  }
   if (works === undefined && !atWorst)
     return { kind: 'not judged', because: `the design promises nothing: ${because}` };
-  if (isOfOneHost && phase.kind !== 'fault' && !earlier.some((one) => one?.after === 'healing')) {
+  if (
+    isOfOneHost(series.definition) &&
+    phase.kind !== 'fault' &&
+    !earlier.some((one) => one?.after === 'healing')
+  ) {
     return {
       kind: 'not judged',
       because: 'clients do not use it directly, and it does not have to come back',
@@ -72,7 +93,11 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
           because: atWorst ? `${atWorst.because}; ${because}` : because,
         }
       : undefined;
-  const allowances = [...allowancesOfFault(subject), ...allowancesOfReturn(subject)];
+  const allowances = [
+    ...allowancesOfFault(subject),
+    ...allowancesOfReturn(subject),
+    ...staleConnections(subject),
+  ];
   return limitsOf(subject, [...earlier, own], allowances, phase.kind === 'fault' ? because : undefined);
 }
 
@@ -88,7 +113,13 @@ function allowancesOfFault(subject: Subject): readonly Allowance[] {
   const { atWorst } = subject.prediction;
   if (!atWorst || atWorst.kind === 'unknown' || atWorst.ms === 0) return [];
   // A host that gets the VIP back can be lost again.
-  if (atWorst.kind === 'lost host') return [{ ...atWorst, times: 1 + returnsOfVip(subject) }];
+  if (atWorst.kind === 'lost host') {
+    const { record, phase } = subject;
+    const formerHolders = [...phase.inForce, ...phase.recovering].flatMap(({ beganMs }) =>
+      holdersAt(record, beganMs),
+    );
+    return [{ ...atWorst, times: 1 + returnsOfVip(subject, formerHolders) }];
+  }
   return [{ ...atWorst, times: handovers(subject, true), isHandover: true }];
 }
 

@@ -35,13 +35,14 @@ function isWithin(atMs: number, { fromMs, toMs }: Span): boolean {
   return atMs >= fromMs && atMs <= toMs;
 }
 
-/** How often the VIP went to the target of an earlier fault. */
-export function returnsOfVip(subject: Subject): number {
+/** How often the VIP went to the target of an earlier fault. @param hosts only these count; default: all */
+export function returnsOfVip(subject: Subject, hosts?: readonly string[]): number {
   const { record } = subject;
   return eventsOfType(record.events, 'vip.address').filter(
     ({ host, present, source, atMs }) =>
       present &&
       source === 'event' &&
+      (hosts?.includes(host) ?? true) &&
       isWithin(atMs, around(subject)) &&
       injectedFaults(record).some(
         ({ prepared, injected }) => injected.toMs < atMs && prepared.target.split(',').includes(host),

@@ -50,6 +50,13 @@ export const promiseKeys = {
     .readonly()
     .optional()
     .describe('what the verdict does not cover; absent if nothing'),
+  mispredicted: z
+    .array(z.string())
+    .readonly()
+    .optional()
+    .describe(
+      'in a scenario that passed: single apiservers and etcd members that behaved otherwise than predicted',
+    ),
 };
 
 export type Figure = z.infer<typeof figure>;

@@ -28,14 +28,20 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
       ],
     };
   }
-  const [was, is] = [before.parts, after.parts];
   const meant = eventsOfType(record.events, 'fault.prepared').flatMap(({ changes = [] }) => changes);
-  const parts = Object.keys({ ...was, ...is })
-    .filter((part) => !meant.includes(part))
-    // Pods that are not Ready matter most.
-    .sort((one, other) => Number(other === CONTROL_PLANE_PODS) - Number(one === CONTROL_PLANE_PODS));
-  const differences = [...unsteady(record), ...parts.flatMap((part) => differenceIn(part, was, is))];
+  const differences = [...unsteady(record), ...leftovers(before.parts, after.parts, meant)];
   return { cleanliness: differences.length === 0 ? 'clean' : 'dirty', differences };
+}
+
+/** One line for each part that differs. @param meant the parts that steps of maintenance change for good */
+export function leftovers(was: Parts, is: Parts, meant: readonly string[]): readonly string[] {
+  return (
+    Object.keys({ ...was, ...is })
+      .filter((part) => !meant.includes(part))
+      // Pods that are not Ready matter most.
+      .sort((one, other) => Number(other === CONTROL_PLANE_PODS) - Number(one === CONTROL_PLANE_PODS))
+      .flatMap((part) => differenceIn(part, was, is))
+  );
 }
 
 /** A cluster that does not work as before is not restored, even if its configuration is. */

@@ -24,7 +24,7 @@ const DECISIVE: Partial<Record<JournalEvent['type'], Verdict>> = {
   'fault.prepared': 'invalid',
   'fault.injected': 'invalid',
   'fault.evidence': 'invalid',
-  'fault.healed': 'fail',
+  'fault.healed': 'invalid',
   nodes: 'inconclusive',
 };
 

@@ -12,7 +12,7 @@ import { expectationsFor } from '../expectations/fault-spans.ts';
 import { decompositionOf } from '../failover/decomposition.ts';
 import { failoverPremise } from '../failover/premise.ts';
 import { writesOf } from '../ledger.ts';
-import { promiseResults } from '../promises/judged.ts';
+import { mispredictions, promiseResults } from '../promises/judged.ts';
 import { notJudgedIn } from '../promises/not-judged.ts';
 import {
   type CheckResult,
@@ -66,8 +66,8 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
   };
   const decomposition = derive('The failover breakdown', () => decompositionOf(record));
   const expectations = derive('The expectations', () => expectationsFor(record));
-  const promises = derive('The promises', () => promiseResults(record)) ?? [];
-  const notJudged = derive('What was not judged', () => notJudgedIn(record, checks)) ?? [];
+  const verdict = worstVerdict(checks.map((check) => check.verdict));
+  const promised = derive('The promises', () => promisedIn(record, checks, verdict));
   const stretches = stretchResults(record);
   const conditions = conditionsOf(record);
   const betterOrder = derive('The better order', () => betterOrders(record)) ?? [];
@@ -84,7 +84,7 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     command: commandOf(record),
     changes: started.changedByOthers && changesOf(record),
     hypothesis: started.hypothesis,
-    verdict: worstVerdict(checks.map(({ verdict }) => verdict)),
+    verdict,
     cleanliness,
     startedAt: timestamp(run, started.atMs),
     finishedAt: finished && timestamp(run, finished.atMs),
@@ -104,12 +104,26 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     budget: 'missing' in failover ? undefined : failover.budget,
     decomposition,
     expectations,
-    ...(promises.length > 0 && { promises }),
-    ...(notJudged.length > 0 && { notJudged }),
+    ...promised,
     ...(betterOrder.length > 0 && { betterOrder }),
     writes,
     ...derive('The bystanders', () => workloadsIn(record)),
     findings: [...differences, ...findings, ...doubtsAbout(record), ...skipped, ...errors],
+  };
+}
+
+function promisedIn(
+  record: ScenarioRecord,
+  checks: readonly CheckResult[],
+  verdict: ScenarioResult['verdict'],
+): Pick<ScenarioResult, 'promises' | 'notJudged' | 'mispredicted'> {
+  const [promises, notJudged] = [promiseResults(record), notJudgedIn(record, checks)];
+  // After a failure, or a fault that was not as declared, the predictions do not apply.
+  const mispredicted = verdict === 'pass' ? mispredictions(record) : [];
+  return {
+    ...(promises.length > 0 && { promises }),
+    ...(notJudged.length > 0 && { notJudged }),
+    ...(mispredicted.length > 0 && { mispredicted }),
   };
 }
 
@@ -264,13 +278,17 @@ function judgeCheck(name: string, record: ScenarioRecord): readonly CheckResult[
 }
 
 function faultResults(record: ScenarioRecord): FaultResult[] {
-  return faultCourses(record).map(({ prepared, injected, evidence, healed, healedAfterwards }) => ({
-    kind: prepared.kind,
-    target: prepared.target,
-    injectedAtMs: injected?.fromMs,
-    healedAtMs: (healed ?? healedAfterwards)?.atMs,
-    evidence,
-  }));
+  return faultCourses(record).map(
+    ({ prepared, injected, injectionMs, evidence, remained, healed, healedAfterwards }) => ({
+      kind: prepared.kind,
+      target: prepared.target,
+      injectedAtMs: injected?.fromMs,
+      healedAtMs: (healed ?? healedAfterwards)?.atMs,
+      injectionMs,
+      evidence,
+      ...(remained && { evidenceAtEnd: remained.evidence }),
+    }),
+  );
 }
 
 /** Why planned scenarios are missing; undefined when the run is complete. */

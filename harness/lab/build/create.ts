@@ -56,7 +56,6 @@ const CLUSTER_STEPS: readonly ClusterStep[] = [
     430,
     controlPlane.initializeControlPlane,
   ),
-  step('workload deployed', ['first master initialized'], 30, services.deployWorkload),
   step('nodes joined', ['first master initialized'], 120, controlPlane.joinNodes),
   step('other masters joined', ['first master initialized'], 120, controlPlane.joinMasters),
   step('nodes labelled', ['nodes joined'], 90, (context) => controlPlane.label(context, 'node')),
@@ -66,7 +65,9 @@ const CLUSTER_STEPS: readonly ClusterStep[] = [
   step('VIP answering', ['keepalived on the other masters'], 90, services.verifyVip),
   step('all hosts Ready', ['nodes labelled', 'masters labelled'], 120, controlPlane.awaitHostsReady),
   step('kube-proxy on every host', ['all hosts Ready'], 200, controlPlane.awaitKubeProxy),
-  step('workload answering', ['workload deployed', 'nodes labelled'], 120, services.verifyWorkload),
+  // Earlier, all pods would go to the first worker that is Ready.
+  step('workload deployed', ['all hosts Ready'], 30, services.deployWorkload),
+  step('workload answering', ['workload deployed'], 120, services.verifyWorkload),
 ];
 
 /** Until kube-vip has the first lease, the VIP is the one that was bound for kubeadm. Whatever needs the VIP waits for kube-vip. */

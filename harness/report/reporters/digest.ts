@@ -14,6 +14,7 @@ import type { Bounds } from '../../judge/verdict.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import { count, percent, readableBounds, readableTime, withReadableTimes } from '../../util/text.ts';
+import { unjudgedIn } from './unjudged.ts';
 
 /** Reads and writes can fail although the API says that it is ready. */
 export const OF_API = [
@@ -117,7 +118,7 @@ export function stretchText({ failures, samples, lengthMs }: StretchResult, long
 
 /** What the verdicts do not cover, each once: "not judged: DNS, other nodes". */
 export function notJudgedSummary(scenarios: readonly ScenarioResult[]): string | undefined {
-  const subjects = new Set(scenarios.flatMap(({ notJudged = [] }) => notJudged.map(({ what }) => what)));
+  const subjects = new Set(unjudgedIn(scenarios).map(({ what }) => what));
   return subjects.size === 0 ? undefined : `not judged: ${[...subjects].join(', ')}`;
 }
 

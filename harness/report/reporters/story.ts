@@ -37,7 +37,7 @@ export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLi
   return lines.toSorted((one, other) => one.atMs - other.atMs);
 }
 
-function faultLines({ faults }: ScenarioResult): StoryLine[] {
+export function faultLines({ faults }: ScenarioResult): StoryLine[] {
   return faults.flatMap(({ kind, target, injectedAtMs, healedAtMs }) => {
     const hosts = target.split(',');
     const text = `${kind} on ${target}`;
@@ -61,7 +61,7 @@ function outageLines(episode: Episode): StoryLine[] {
   return endMs === undefined ? [fails] : [fails, { atMs: endMs, text: `${probe} recovers` }];
 }
 
-function vipLine({ from, to, atMs }: VipMove): StoryLine {
+export function vipLine({ from, to, atMs }: VipMove): StoryLine {
   if (to === undefined) {
     const text = `${from ?? 'the holder'} lost the VIP, no new holder`;
     return { atMs, text, ...(from !== undefined && { hosts: [from] }) };

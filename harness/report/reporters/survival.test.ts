@@ -100,7 +100,14 @@ test('faults are not blamed for the part of an outage that came before them', ()
   expect(text).toContain(
     'the loss of an etcd member: no API for 4.0 s, until the repair, and 5.2 s more; etcd',
   );
-  expect(text).toMatch(/Survives a hang of .*\(API back after 3\.7–3\.9 s\)/);
+  const hang = survivalOf(stored('scenarios/soak')).find(({ loss }) => loss.startsWith('a hang of'));
+  expect(hang?.upperMs).toBeLessThan(4_000);
+});
+
+test('an outage that had no limit is not called survived', () => {
+  expect(textOf(stored('scenarios/soak')).join('\n')).toMatch(
+    /Unclear whether it survives a hang of .*an earlier fault may still have an effect/,
+  );
 });
 
 test('a known weakness is not named again for each fault that came with it', () => {
@@ -129,7 +136,7 @@ describe('the recorded run', () => {
     ],
     [
       'v1.36.2-cut-vip-holder-from-etcd',
-      'Fails after the loss of the link to etcd on a control-plane node: apiserver-10-10-102-91.master answered 3.3 s after the fault (and 105 more times) but should have failed',
+      'Survives the loss of the link to etcd on a control-plane node (API reads back after 8.5–8.7 s)',
     ],
     ['v1.36.2-power-off-vip-holder', 'Survives the loss of a control-plane node (API back after 2.6–2.8 s)'],
   ])('%s: %s', (name, text) => {

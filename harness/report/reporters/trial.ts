@@ -188,8 +188,13 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
   // A takeover may have been due only after the repair.
   const deadline = last?.promised.kind === 'limits' ? last.promised.deadline : undefined;
   const isTooShort = !longest && deadline?.after === 'fault' && dueMs(deadline) > healedMs;
+  const unjudged = promises.find(
+    ({ part, promised }) => promised.kind === 'not judged' && part.phase.kind === 'fault',
+  );
+  const isOpen = unjudged !== undefined && longest !== undefined && !isImpaired;
   return {
-    outcome: isImpaired ? 'impaired' : isTooShort ? 'unclear' : 'survived',
+    ...(isOpen && { because: unjudged.promised.because }),
+    outcome: isImpaired ? 'impaired' : isTooShort || isOpen ? 'unclear' : 'survived',
     lowerMs: longest?.lowerMs ?? 0,
     upperMs: longest ? longest.upperMs : 0,
     stretch,

@@ -181,7 +181,7 @@ export const RUN_OPTIONS = {
   durationMs: option(
     '--for <duration>',
     durationUpTo('8h'),
-    'duration of open-ended scenarios (soak, without-api): 90s, 10m',
+    'length of each fault, or of the whole scenario soak: 90s, 10m',
   ),
   shard: option(
     '--shard <part/total>',

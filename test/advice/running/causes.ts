@@ -137,5 +137,15 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
   },
   'unreachable-webhook': { says: 'at least two replicas', like: 'dns-on-one-node' },
   'node-keeps-lost-server': { says: 'like other clients', like: 'pinned-to-one-apiserver' },
+  'second-holder-cannot-serve': {
+    says: 'Remove the weight from the health check',
+    follow: onMasters(`edit ${CONF} '/^ *weight /d'`),
+  },
+  'impaired-holder-keeps-vip': {
+    says: 'Put a load balancer on other hosts',
+    nothingToSet: 'it needs more hosts',
+  },
+  'slow-etcd-leader': { says: 'etcdctl move-leader', nothingToSet: 'it is about hardware and alerts' },
+  'all-pods-on-one-node': { says: 'topologySpreadConstraints', nothingToSet: 'it is about the application' },
   'busy-machine': { says: 'Run the scenario again', nothingToSet: 'it is about the machine' },
 };

@@ -24,10 +24,12 @@ const PACK_VAR = `tar -C /var --one-file-system --xattrs --xattrs-include='*' --
   --exclude=./lib/containerd --exclude=./lib/docker/containers --exclude=./lib/dockershim --exclude=./lib/kubelet/pods \\
   --exclude='./lib/kubelet/*_state' --exclude='./lib/kubelet/plugins*' -cf ${SAVED_VAR} . || [ $? = 1 ]`;
 
-/** If holdfast dies meanwhile, etcd goes on by itself. */
-const PAUSE_ETCD = `pkill -STOP -x etcd
-setsid sh -c 'sleep ${TIMEOUT_MS / 1000}; pkill -CONT -x etcd' > /dev/null 2>&1 < /dev/null &`;
-const RESUME_ETCD = 'pkill -CONT -x etcd';
+const PAUSED = '/run/holdfast-etcd-paused';
+/** If holdfast dies meanwhile, a timer resumes etcd. Otherwise the timer must do nothing: by then, a fault may have paused etcd. */
+const PAUSE_ETCD = `touch ${PAUSED}
+pkill -STOP -x etcd
+setsid sh -c 'sleep ${TIMEOUT_MS / 1000}; rm ${PAUSED} && pkill -CONT -x etcd' > /dev/null 2>&1 < /dev/null &`;
+const RESUME_ETCD = `rm -f ${PAUSED}; pkill -CONT -x etcd`;
 
 /** Tags of the saved disks by host; undefined unless there are all. */
 export async function findSavedDisks(

@@ -40,7 +40,12 @@ test('an unexplained failure shows what the cluster logged, but not on the termi
   };
   const lines = [{ ...line(0), times: 12 }, ...Array.from({ length: 500 }, (_, index) => line(index + 1))];
   const logs = { type: 'logs.collected' as const, atMs: 0, lines, missing: ['cp-b: no answer'] };
-  const report = { ...reportOf(goodRun()), scenarios: [{ ...scenario, result, logs }] };
+  const account = {
+    deviation: 'Writes failed.',
+    lines: [{ atMs: MOMENTS.faultFromMs, text: 'cp-a became NotReady' }],
+    logs: lines,
+  };
+  const report = { ...reportOf(goodRun()), scenarios: [{ ...scenario, result, logs, account }] };
   const unexplained = { ...report, result: { ...report.result, unexplained: [result.name] } };
   const markdown = reportMd(unexplained);
   expect(markdown).toContain('What the cluster logged in power-off-vip-holder');
@@ -49,6 +54,8 @@ test('an unexplained failure shows what the cluster logged, but not on the termi
   expect(reportHtml(unexplained, { script: '', style: '' })).toContain(
     'lost leader 500\nNot collected: cp-b',
   );
+  expect(renderTerminal(unexplained)).toMatch(/Writes failed\./);
+  expect(markdown).toMatch(/What happened in power-off-vip-holder[^]*cp-a became NotReady/);
   expect(renderTerminal(unexplained)).not.toContain('lost leader');
 });
 
@@ -62,8 +69,9 @@ test('a shortened line of etcd keeps its message', () => {
     id: 'c'.repeat(200),
   });
   const lines: LogLine[] = [{ atMs: MOMENTS.faultFromMs, host: 'cp-a', program: 'etcd', text }];
-  const logs = { type: 'logs.collected' as const, atMs: 0, lines, missing: [] };
-  const blocks = logExcerpts([{ ...scenario, logs }]).flatMap((one) => one.blocks);
+  const blocks = logExcerpts([{ ...scenario, account: { deviation: '', lines: [], logs: lines } }]).flatMap(
+    (one) => one.blocks,
+  );
   expect(blocks).toMatchObject([
     { text: expect.stringContaining('etcd: warn: lost \\"b\\" "id":"ccc') as string },
   ]);

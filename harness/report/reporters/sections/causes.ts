@@ -8,16 +8,22 @@ import { paragraph, section, type Section, table } from './blocks.ts';
 import { logExcerpts } from './logs.ts';
 import { linkTo } from './scenario.ts';
 
+/** The report has to fit into a comment. Each scenario's own section has its events, too. */
+const ACCOUNTS_MAX = 6;
+const ACCOUNT_LINES_MAX = 20;
+
 /** Without content if nothing failed. */
 export function causesSection(
   { causes = [], unexplained = [] }: RunResultFile,
   scenarios: readonly ScenarioReport[],
 ): Section {
+  const accounts = scenarios.filter(({ account }) => account !== undefined);
   return section(
     'Why it failed, and what helps',
     ...causes.map((cause) => causeSection(cause, scenarios)),
     paragraph(...(unexplained.length === 0 ? [] : [`Unexplained: ${unexplained.join(', ')}.`])),
-    ...logExcerpts(scenarios.filter(({ result }) => result.verdict === 'fail' && !result.causes)),
+    ...accounts.slice(0, ACCOUNTS_MAX).flatMap(accountSection),
+    ...logExcerpts(accounts),
   );
 }
 
@@ -56,4 +62,18 @@ function causeSection(
     ),
     ...steps,
   );
+}
+
+function accountSection({ result, account }: ScenarioReport): Section[] {
+  if (!account) return [];
+  const rows = account.lines
+    .slice(0, ACCOUNT_LINES_MAX)
+    .map(({ atMs, text }) => [relativeTime(atMs, result), text]);
+  return [
+    section(
+      `What happened in ${nameOf(result)}`,
+      paragraph(account.deviation),
+      table([sinceOrigin(result), 'event'], rows),
+    ),
+  ];
 }

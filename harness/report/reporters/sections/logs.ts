@@ -19,11 +19,11 @@ export function allLogs({ logs, result }: ScenarioReport): Block[] {
   return [{ kind: 'log', text: [...lines, ...missing].join('\n') }];
 }
 
-/** The lines closest to what happened, of each scenario as far as there is room. */
+/** The lines that concern the first deviation, of each scenario as far as there is room. */
 export function logExcerpts(scenarios: readonly ScenarioReport[]): readonly Section[] {
   const lines = Math.max(EXCERPT_LINES_MIN, Math.floor(EXCERPT_LINES / scenarios.length));
-  return scenarios.slice(0, EXCERPT_LINES / EXCERPT_LINES_MIN).map(({ logs, result }) => {
-    const closest = closestLines(logs?.lines ?? [], result, { lines, bytes: Infinity });
+  return scenarios.slice(0, EXCERPT_LINES / EXCERPT_LINES_MIN).map(({ account, result }) => {
+    const closest = closestLines(account?.logs ?? [], result, { lines, bytes: Infinity });
     const texts = closest.map((line) =>
       shortened(lineText({ ...line, text: messageFirst(line.text) }, result), EXCERPT_TEXT_MAX),
     );

@@ -53,10 +53,12 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
       nameOf(result),
       paragraph(result.hypothesis),
       { kind: 'figure', title: 'Sequence diagram', chart, diagram: sequenceDiagram(scenario) },
-      facts(...(isAlone ? [] : [...mainFacts(scenario), notJudged]), ...moreFacts(result), [
-        'Beside outages',
-        ...(result.changes ? [] : (result.conditions ?? []).map(conditionText)),
-      ]),
+      facts(
+        ...(isAlone ? [] : [...mainFacts(scenario), notJudged]),
+        ...moreFacts(result),
+        mispredicted(result),
+        ['Beside outages', ...(result.changes ? [] : (result.conditions ?? []).map(conditionText))],
+      ),
       ...(isJudged(result) ? [section('Checks', checkTable(result))] : []),
       section('Steps', faultSteps(result), betterOrder(result)),
       ...failover(result),
@@ -82,6 +84,10 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
     ],
     isFolded,
   };
+}
+
+function mispredicted({ mispredicted: sentences = [] }: ScenarioResult): string[] {
+  return ['Otherwise than predicted, without effect on the verdict', ...sentences.map(withReadableTimes)];
 }
 
 /** To the section of a scenario. */
@@ -159,10 +165,10 @@ function untilClientsRecover({ terms }: Decomposition): BarPart[] {
 function evidenceTable({ faults }: ScenarioResult): Block {
   return table(
     ['fault', 'witness', 'confirmed', 'detail'],
-    faults.flatMap(({ kind, target, evidence }) =>
-      evidence.map(({ witness, holds, detail }) => [
+    faults.flatMap(({ kind, target, evidence, evidenceAtEnd = [] }) =>
+      [...evidence, ...evidenceAtEnd].map(({ witness, holds, detail }, index) => [
         `${kind} on ${target}`,
-        witness,
+        index < evidence.length ? witness : `${witness}, before the healing`,
         holds ? 'yes' : 'NO',
         detail,
       ]),

@@ -5,6 +5,7 @@ import { readableBounds, readableTime } from '../../../util/text.ts';
 import type { Outcome } from '../trial.ts';
 import { nameOf, notJudgedText, stretchText } from '../digest.ts';
 import type { Survival, Untried } from '../survival.ts';
+import { unjudgedIn } from '../unjudged.ts';
 import { type Block, type CostRow, facts, type MarkedText, plain, section, type Text } from './blocks.ts';
 
 const ANSWERS: Readonly<Record<Outcome, MarkedText>> = {
@@ -168,7 +169,7 @@ function costInWords({ client, lowerMs, upperMs, repair, stretch }: Survival): s
 
 /** One line for each subject, with the reason in its first scenario. */
 export function notJudgedFacts(results: readonly ScenarioResult[]): Block {
-  const all = results.flatMap((result) => (result.notJudged ?? []).map((one) => ({ ...one, result })));
+  const all = unjudgedIn(results);
   const lines = [...groupedBy(all, ({ what }) => what).values()].flatMap(([first, ...others]) => {
     if (!first) return [];
     const more = others.length === 0 ? '' : ` and ${others.length} more`;

@@ -1,0 +1,44 @@
+// Two hosts have the VIP, and clients are sent to the one that cannot serve them.
+//
+// A check with a weight only lowers keepalived's priority. A host that hears no adverts becomes master with any priority, whereas a failed check
+// without a weight puts it into the state FAULT (keepalived.conf(5), vrrp_script). A frozen host keeps the address, and its kernel answers ARP.
+import { formatDuration } from '../../../util/text.ts';
+import { damageBy } from '../../expectations/damage.ts';
+import { lengthMs } from '../../timelines/span.ts';
+import { holdersAt } from '../../timelines/vip-view.ts';
+import { brokenPhases, type Cause, failedShare, injection, workingMaster } from '../cause.ts';
+
+export const secondHolderCannotServe: Cause = {
+  name: 'second-holder-cannot-serve',
+  title: 'A second host has the VIP, and cannot serve clients',
+  explanation:
+    'A host that is frozen, or does not hear the others, has the VIP beside the host that works. Both answer for the address, and clients follow whichever announced it last.',
+  prove(record, result) {
+    const [proof] = brokenPhases(record, result).flatMap(({ phase, fault, time, failuresMs }) => {
+      const split = failuresMs.filter((atMs) => holdersAt(record, atMs).length > 1);
+      const [fromMs, working] = [split[0], workingMaster(record, time)];
+      if (fromMs === undefined || working === undefined || split.length < failuresMs.length / 2) return [];
+      const holders = holdersAt(record, fromMs);
+      const unfit = holders.find(
+        (host) => (failedShare(record, { capability: 'apiserver', host }, time) ?? 0) > 0.5,
+      );
+      if (unfit === undefined) return [];
+      const remedy = damageBy(...phase.inForce).isFrozen(unfit)
+        ? 'Let a hardware watchdog reset a host that freezes (RuntimeWatchdogSec in systemd), or put a load balancer in front of the apiservers'
+        : 'Remove the weight from the health check of keepalived, so that a host whose apiserver does not work gives up the VIP even if it hears no other host';
+      return {
+        steps: [
+          injection(fault),
+          {
+            atMs: fromMs,
+            text: `${holders.join(' and ')} have the VIP, but the apiserver on ${unfit} does not work`,
+          },
+          { atMs: time.toMs, text: `the last request fails, although the apiserver on ${working} works` },
+        ],
+        remedy: `${remedy}. Requests failed over ${formatDuration(lengthMs(time))}.`,
+        effectMs: lengthMs(time),
+      };
+    });
+    return proof;
+  },
+};

@@ -1,0 +1,34 @@
+// Where pods and leaders were at one time of a record.
+import type { Placement } from '../../model/snapshot.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
+import { eventsOfType } from '../scenario-view.ts';
+import { inOrder } from '../timelines/series.ts';
+import { CONTROLLERS } from './present-damage.ts';
+
+const LOGAPI = /^default\/logapi-/;
+const DNS = /^kube-system\/(kube-dns|(rke2-)?coredns)-(?!.*autoscaler)/;
+
+/** What the record does not show is absent. */
+export function placementAt({ events }: ScenarioRecord, atMs: number): Placement {
+  const states = inOrder(eventsOfType(events, 'pod')).filter((one) => one.atMs <= atMs);
+  const serving = [...new Map(states.map((state) => [state.pod, state])).values()].filter(
+    ({ ready, deleted }) => ready && !deleted,
+  );
+  const nodesOf = (name: RegExp): readonly string[] | undefined => {
+    const nodes = serving.flatMap(({ pod, node }) => (name.test(pod) && node) || []);
+    return nodes.length === 0 ? undefined : [...new Set(nodes)].toSorted();
+  };
+  const leases = inOrder(eventsOfType(events, 'lease')).filter((one) => one.atMs <= atMs);
+  const leaders = CONTROLLERS.flatMap((name) => leases.findLast(({ lease }) => lease === name)?.holder ?? []);
+  return {
+    logapi: nodesOf(LOGAPI),
+    dns: nodesOf(DNS),
+    leaders: leaders.length === CONTROLLERS.length ? leaders : undefined,
+  };
+}
+
+/** The host of the member that the latest report names as the leader. */
+export function etcdLeaderAt({ events }: ScenarioRecord, atMs: number): string | undefined {
+  const members = inOrder(eventsOfType(events, 'etcd.member')).filter((one) => one.atMs <= atMs);
+  return members.findLast(({ memberId }) => memberId === members.at(-1)?.leaderId)?.host;
+}

@@ -1,0 +1,38 @@
+// After a node with pods was lost, a few new connections to the Service still go there.
+//
+// The node that forwards them keeps each unanswered attempt in its connection tracking for two minutes, with the pod that it chose
+// (nf_conntrack_tcp_timeout_syn_sent), and kube-proxy removes such entries only for UDP. A client that uses the same source port again
+// meets that entry (fixtures/runs/cases/source-port-used-again.jsonl.gz).
+import { hostsAway } from '../expectations/damage.ts';
+import { workloadNodes } from '../expectations/workload.ts';
+import { injectedFaults } from '../scenario-view.ts';
+import type { Allowance, Subject } from './promise.ts';
+
+const SYN_SENT_MS = 120_000;
+/** Linux counts source ports up from a new start every 10 s, so the hits come in bursts. */
+const BURSTS = 3;
+
+export function staleConnections({ record, series, phase }: Subject): readonly Allowance[] {
+  const { capability, connection, timeoutMs } = series.definition;
+  if (capability !== 'service' || connection !== 'new') return [];
+  const workers = workloadNodes(record.run);
+  const losses = injectedFaults(record).filter(({ effect }) =>
+    hostsAway(effect).some((host) => workers.includes(host)),
+  );
+  const unanswered = series.samples.filter(
+    ({ atMs, failure, connectMs }) =>
+      failure === 'timeout' &&
+      connectMs === undefined &&
+      atMs > phase.fromMs - SYN_SENT_MS &&
+      atMs < phase.untilMs &&
+      losses.some(({ beganMs, healingMs = Infinity }) => atMs >= beganMs && atMs < healingMs),
+  );
+  if (unanswered.length === 0) return [];
+  return [
+    {
+      ms: timeoutMs,
+      times: BURSTS,
+      because: 'a connection that reuses a source port can still go to a lost pod',
+    },
+  ];
+}

@@ -1,0 +1,129 @@
+// What happened in a scenario that failed without a known cause: the first thing that deviated, and the events that led there.
+import { etcdLeaderAt, placementAt } from '../../judge/expectations/placement.ts';
+import { messageOf } from '../../judge/log-lines.ts';
+import { judgedPromises } from '../../judge/promises/judged.ts';
+import { isOfOneHost } from '../../judge/promises/promise.ts';
+import type { CheckResult, ScenarioResult } from '../../judge/result.ts';
+import { beginningMs, eventsOfType } from '../../judge/scenario-view.ts';
+import { inOrder } from '../../judge/timelines/series.ts';
+import type { Span } from '../../judge/timelines/span.ts';
+import { holdersAt } from '../../judge/timelines/vip-view.ts';
+import { changesIn } from '../../record/cluster-changes.ts';
+import type { Capability, LogLine, PodState, ScenarioRecord } from '../../record/events.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { count, withReadableTimes } from '../../util/text.ts';
+import type { Account, StoryLine } from '../report.ts';
+import { changeText } from './cluster-change-text.ts';
+import { firstSentence } from './digest.ts';
+import { faultLines, vipLine } from './story.ts';
+
+/** Events and log lines this close to the deviation still belong to it. */
+const NEARBY_MS = 3_000;
+
+const OF_API = /keepalived|kube-vip|haproxy|etcd|kube-apiserver|k3s|rke2|k0s|kubelite/i;
+/** Which log lines concern a deviation, by what deviated. For the API, the program decides. */
+const CONCERNS: Readonly<Partial<Record<Capability, RegExp>>> = {
+  service: /logapi|Node became|NodeNotReady/,
+  dns: /kube-dns|coredns|Node became|NodeNotReady/,
+  scheduling: /^kube-scheduler |Node became|NodeNotReady|webhook/,
+};
+
+/** undefined unless the scenario failed without a known cause. */
+export function accountOf(record: ScenarioRecord, result: ScenarioResult): Account | undefined {
+  if (result.verdict !== 'fail' || result.causes || result.watched) return undefined;
+  const startOf = ({ moment }: CheckResult): number => moment?.fromMs ?? Number.MAX_VALUE;
+  const [check] = result.checks
+    .filter(({ verdict }) => verdict === 'fail')
+    .toSorted((one, other) => startOf(one) - startOf(other));
+  if (!check) return undefined;
+  const beganMs = beginningMs(record) ?? result.startedAtMs;
+  const { fromMs = beganMs, toMs = Infinity } = check.moment ?? {};
+  const deviation = firstSentence(withReadableTimes(check.explanation));
+  const events = eventsOf(record, result).filter(({ atMs }) => atMs >= beganMs && atMs <= toMs + NEARBY_MS);
+  const lines = [
+    { atMs: beganMs, text: stateAt(record, beganMs) },
+    ...events,
+    ...(check.moment ? [{ atMs: fromMs, text: `first deviation, found by ${check.name}` }] : []),
+  ];
+  return {
+    deviation,
+    lines: lines.filter(({ text }) => text !== '').toSorted((one, other) => one.atMs - other.atMs),
+    logs: logsAbout(record, beganMs, { fromMs, toMs }),
+  };
+}
+
+function stateAt(record: ScenarioRecord, atMs: number): string {
+  const { logapi = [], leaders: [controller, scheduler] = [] } = placementAt(record, atMs);
+  const places = {
+    'the VIP': holdersAt(record, atMs).join(' and '),
+    'the leader of etcd': etcdLeaderAt(record, atMs),
+    'the leading controller-manager': controller,
+    'the leading scheduler': scheduler,
+    logapi: logapi.join(' and '),
+  };
+  const known = Object.entries(places).flatMap(([what, where]) => (where ? `${what} on ${where}` : []));
+  return known.length === 0 ? '' : `before: ${known.join(', ')}`;
+}
+
+function eventsOf(record: ScenarioRecord, result: ScenarioResult): readonly StoryLine[] {
+  return [
+    ...faultLines(result),
+    ...result.vip.moves.map(vipLine),
+    ...changesIn(record.events).map((change) => ({ atMs: change.atMs, text: changeText(change) })),
+    ...etcdLeaders(record),
+    ...podLines(record),
+  ];
+}
+
+function etcdLeaders({ events }: ScenarioRecord): readonly StoryLine[] {
+  const leaders = inOrder(eventsOfType(events, 'etcd.member')).filter(
+    ({ memberId, leaderId }) => memberId === leaderId,
+  );
+  return leaders.flatMap(({ atMs, host }, index) =>
+    index > 0 && host !== leaders[index - 1]?.host ? { atMs, text: `${host} became the leader of etcd` } : [],
+  );
+}
+
+/** One line for the pods of a workload on one node to which the same happened. */
+function podLines({ events }: ScenarioRecord): readonly StoryLine[] {
+  const states = new Map<string, string>();
+  const changes = inOrder(eventsOfType(events, 'pod')).flatMap((pod) => {
+    const [was, is] = [states.get(pod.pod), stateOf(pod)];
+    states.set(pod.pod, is);
+    const isNews = is !== was && (is === 'Ready' || was === 'Ready' || is === 'deleted');
+    return isNews && pod.owner !== undefined ? { ...pod, is } : [];
+  });
+  const alike = groupedBy(changes, ({ owner, node, is, atMs }) =>
+    [owner, node, is, Math.floor(atMs / 10_000)].join(),
+  );
+  return [...alike.values()].flatMap(([first, ...others]) =>
+    first
+      ? {
+          atMs: first.atMs,
+          text: `${count(others.length + 1, 'pod')} of ${first.owner ?? ''} on ${first.node ?? 'no node'}: ${first.is}`,
+        }
+      : [],
+  );
+}
+
+function stateOf({ ready, deleted }: PodState): string {
+  return deleted ? 'deleted' : ready ? 'Ready' : 'not Ready';
+}
+
+/** Those about what deviated, from the fault until the deviation ended. What a program logged before the fault too is its usual noise. */
+function logsAbout(record: ScenarioRecord, beganMs: number, { fromMs, toMs }: Span): readonly LogLine[] {
+  const broken = judgedPromises(record).find(
+    ({ part, verdict, moment }) =>
+      verdict === 'fail' && moment?.fromMs === fromMs && !isOfOneHost(part.definition),
+  );
+  const pattern = broken && CONCERNS[broken.part.definition.capability];
+  const lines = record.logs?.lines ?? [];
+  const usual = new Set(lines.filter(({ atMs }) => atMs < beganMs - NEARBY_MS).map(messageOf));
+  return lines.filter(
+    (line) =>
+      line.atMs >= beganMs - NEARBY_MS &&
+      line.atMs <= toMs + NEARBY_MS &&
+      !usual.has(messageOf(line)) &&
+      (pattern ? pattern.test(`${line.program} ${line.text}`) : OF_API.test(line.program)),
+  );
+}

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { goodRun } from '../../../fixtures/runs/good-run.ts';
+import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { scenarioResult } from '../../judge/results/judge.ts';
+import { unjudgedIn } from './unjudged.ts';
+
+const judged = scenarioResult(recordOf(goodRun()));
+const open = {
+  ...judged,
+  notJudged: ['API', 'other nodes'].map((what) => ({ what, why: 'the fault was too short' })),
+};
+const long = {
+  ...judged,
+  notJudged: [],
+  checks: [{ name: 'other-nodes-ready', verdict: 'pass' as const, limit: '', explanation: '' }],
+};
+
+test.each([
+  ['no other scenario', [open], ['API', 'other nodes']],
+  ['one that judged the API', [open, { ...judged, notJudged: [] }], ['other nodes']],
+  ['one that judged both', [open, long], []],
+])('a run with %s', (_, results, subjects) => {
+  expect(unjudgedIn(results).map(({ what }) => what)).toEqual(subjects);
+});

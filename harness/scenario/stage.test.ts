@@ -1,0 +1,131 @@
+import { describe, expect, test } from 'vitest';
+import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { loadTopology } from '../config/read-topology.ts';
+import type { JournalEvent } from '../record/events.ts';
+import { LiveState } from '../record/live-state.ts';
+import { clockOriginNow, runClock } from '../util/clock.ts';
+import type { ExecuteOptions } from './context.ts';
+import { scenario, type ScenarioDefinition } from './definition.ts';
+import { Injections } from './injections.ts';
+import { Performance } from './stage.ts';
+import type { Survivor } from './survivor.ts';
+
+const { topology } = loadTopology();
+const MASTER2 = '10-10-102-92.master';
+const HOUR_MS = 3_600_000;
+
+function withBody(
+  body: (stage: Parameters<ScenarioDefinition<'off'>['body']>[0]) => Promise<unknown>,
+): ScenarioDefinition {
+  return scenario({
+    hypothesis: '',
+    faults: { off: { fault: 'power-off', target: 'master2' } },
+    body: async (stage) => void (await body(stage)),
+  });
+}
+
+async function eventsOf(
+  definition: ScenarioDefinition,
+  durationMs?: number,
+  lab: FakeLab = fakeLab(topology),
+): Promise<readonly JournalEvent[]> {
+  lab.observer.when('sh -c', {});
+  const events: JournalEvent[] = [];
+  const recorder = { append: (event: JournalEvent): void => void events.push(event) };
+  const clock = runClock(clockOriginNow());
+  const injections = new Injections(lab, recorder, clock, { policy: {}, losesQuorum: true });
+  const options = {
+    name: 'mine',
+    iteration: 1,
+    seed: 1,
+    definition,
+    durationMs,
+    recorder,
+    clock,
+    signal: new AbortController().signal,
+    measuring: { live: new LiveState() },
+  };
+  const survivor = { ask: () => Promise.resolve() };
+  await new Performance(
+    options as ExecuteOptions,
+    { topology } as Cluster,
+    injections,
+    survivor as Survivor,
+  ).run();
+  await injections.healAll();
+  return events;
+}
+
+function lengthMs(events: readonly JournalEvent[]): number {
+  const [injected, healed] = ['fault.injected', 'fault.healed'].map((wanted) =>
+    events.find(({ type }) => type === wanted),
+  );
+  return (healed?.atMs ?? NaN) - (injected?.atMs ?? NaN);
+}
+
+describe('--for', () => {
+  test('prolongs a fault, whether the body or its end heals it', async () => {
+    for (const body of [
+      withBody(({ inject }) => inject('off')),
+      withBody(async ({ inject }) => (await inject('off')).heal()),
+    ])
+      expect(lengthMs(await eventsOf(body, 300))).toBeGreaterThan(290);
+  });
+
+  test('shortens a fault', async () => {
+    const definition = withBody(async ({ inject, observe, kubernetesReacts }) => {
+      await inject('off');
+      await observe(HOUR_MS);
+      await kubernetesReacts();
+    });
+    expect(lengthMs(await eventsOf(definition, 50))).toBeLessThan(HOUR_MS);
+  });
+
+  test('applies to scenarios in the form of 0.1', async () => {
+    const definition = scenario({
+      hypothesis: '',
+      body: async ({ inject }) => void (await inject('power-off', 'master2')),
+    });
+    expect(lengthMs(await eventsOf(definition, 300))).toBeGreaterThan(290);
+  });
+
+  test('is left to a body that reads it', async () => {
+    const definition = withBody(({ inject, durationMs }) =>
+      inject(durationMs === HOUR_MS ? 'off' : ('' as 'off')),
+    );
+    expect(lengthMs(await eventsOf(definition, HOUR_MS))).toBeLessThan(HOUR_MS);
+  });
+
+  test('is said to have no effect without a fault', async () => {
+    const definition = withBody(() => Promise.resolve());
+    expect(await eventsOf(definition, HOUR_MS)).toMatchObject([
+      { text: expect.stringContaining('--for has no effect on mine') as string },
+    ]);
+    expect(await eventsOf(definition)).toEqual([]);
+  });
+});
+
+describe('before a fault is healed', () => {
+  test('it is confirmed once more', async () => {
+    const events = await eventsOf(withBody(async ({ inject }) => (await inject('off')).heal()));
+    expect(events.slice(-3)).toMatchObject([
+      { type: 'fault.evidence' },
+      { type: 'fault.remained', evidence: [{ holds: true }] },
+      { type: 'fault.healed' },
+    ]);
+  });
+
+  test('a host that was switched on meanwhile is noticed', async () => {
+    const lab = fakeLab(topology);
+    const events = await eventsOf(
+      withBody(({ inject }) => inject('off').then(() => lab.power(MASTER2).on())),
+      undefined,
+      lab,
+    );
+    expect(events.at(-2)).toMatchObject({
+      type: 'fault.remained',
+      evidence: [{ holds: false, detail: `${MASTER2} is on` }],
+    });
+  });
+});
