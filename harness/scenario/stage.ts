@@ -152,6 +152,6 @@ export class Performance {
   }
 }
 
-export function withoutEffect(scenario: string): string {
+function withoutEffect(scenario: string): string {
   return `--for has no effect on ${scenario}: it injects no fault that lasts`;
 }

@@ -1,5 +1,5 @@
-// Scenarios in YAML, for users who do not write TypeScript: a list of faults, each healed before the next one. Others may
-// overlap it.
+// Scenarios in YAML, for users who do not write TypeScript: a list of faults, each healed before the next one. An entry
+// can name further faults that overlap it.
 import { basename } from 'node:path';
 import { z } from 'zod';
 import { LocatedYaml } from '../config/located-yaml.ts';

@@ -81,11 +81,11 @@ test('with both roles, lint finds what an administrator finds', async () => {
 test('with the first role, lint names the rights that it lacks', async () => {
   const report = await lintAs('reader');
   expect(report.notChecked).toEqual([]);
+  // The webhook has no pod, so no right would help to call it.
   expect(missingRights(report).map((text) => text.split(' through')[0])).toEqual([
     'Secrets',
     'kubelets',
     'tokens of pods',
-    'webhooks',
   ]);
 });
 

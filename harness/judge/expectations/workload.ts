@@ -95,8 +95,8 @@ function untilReplaced(node: string, nodes: readonly string[], plane: ControlPla
 }
 
 /**
- * DNS from a pod on a node. The DNS pods run on the control-plane nodes, unless they were seen elsewhere, and kube-proxy picks any of them. They work without
- * the API, because they keep their data.
+ * DNS from a pod on a node. The DNS pods run on the control-plane nodes, unless they were seen elsewhere, and kube-proxy picks any of them.
+ * They work without the API, because they keep their data.
  */
 export function dnsFrom(node: string, plane: ControlPlane): Outcome {
   const { damage, topology } = plane;
