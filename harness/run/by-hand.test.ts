@@ -68,6 +68,7 @@ describe('a fault by hand', () => {
       'fault.prepared',
       'fault.injected',
       'fault.evidence',
+      'fault.remained',
       'step.started',
       'fault.healed',
       'step.finished',
