@@ -71,7 +71,9 @@ export function controlPlaneOf(
   const isLeased = ['kube-vip', 'Talos'].includes(topology.cluster.vip.by);
   // Any control-plane node may be the first to hold the lease.
   const holder = knownHolder ?? (isLeased ? masters[0] : undefined);
-  const serves = (master: string): Answer => apiserverServes(master, topology, quorum, damage);
+  const known = new Map(masters.map((master) => [master, apiserverServes(master, topology, quorum, damage)]));
+  const serves = (master: string): Answer =>
+    known.has(master) ? known.get(master) : apiserverServes(master, topology, quorum, damage);
   const checkSucceeds: ScriptOutcome = ({ host }, script) => {
     if (looksForHaproxy(script)) return true;
     return isAboutBalancer(topology, script)
@@ -87,7 +89,8 @@ export function controlPlaneOf(
     isLeased && holder !== undefined
       ? leaseOutcomes(masters, holder, left, renews)
       : vipOutcomes(instances, left, holder, checkSucceeds);
-  const vip = outcomes(guardedDamage(topology, damage));
+  const guarded = guardedDamage(topology, damage);
+  const vip = outcomes(guarded);
   return {
     topology,
     instances,
@@ -95,7 +98,7 @@ export function controlPlaneOf(
     damage,
     quorum,
     vip,
-    vipBeforeGuards: outcomes(damage),
+    vipBeforeGuards: guarded === damage ? vip : outcomes(damage),
     serves,
     checkSucceeds,
   };

@@ -90,7 +90,8 @@ export function vipOutcomes(
   const leftWithIt = holder !== undefined && keepsAddress(holder, damage, 'keepalived') ? [holder] : [];
   const hears = (to: string, from: string): boolean => hearsAdverts(running, damage, to, from);
   return candidateLists(running, outcomeOf).flatMap((candidates) => {
-    const elections = [undefined, ...running.map(({ host }) => host)].map((quickest) =>
+    const isRace = new Set(candidates.map(({ priority }) => priority)).size < candidates.length;
+    const elections = [undefined, ...(isRace ? running.map(({ host }) => host) : [])].map((quickest) =>
       electHolders(candidates, hears, holder, quickest),
     );
     const different = groupedBy(elections, (masters) => masters.toSorted().join());
