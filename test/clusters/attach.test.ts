@@ -144,7 +144,8 @@ describe('a cluster that holdfast did not build', () => {
 
     test('passes a scenario, and reports what cannot be observed or injected', async () => {
       const { exitCode, stdout, stderr } = await stranger.holdfast(
-        ...['run', 'kill-kubelet-on-standby', 'power-off-master2'],
+        // At the full pace, two cores have no time left for the commands that inspect the hosts over SSH.
+        ...['run', 'kill-kubelet-on-standby', 'power-off-master2', '--interval', '250ms'],
         ...['--cluster', 'foreign', '--yes-break', 'foreign', ...NO_RETRIES],
       );
       const journal = join(folder, 'stranger.jsonl');
