@@ -1,5 +1,5 @@
 // A running cluster of one design, used through the command line.
-import { writeFileSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunPreview } from '../../harness/advise/preview.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
@@ -11,21 +11,25 @@ import type { Description } from '../../harness/model/description.ts';
 import { describePlan } from '../../harness/model/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { prepareImages } from '../../harness/run/labs/prepare-images.ts';
-import { whyImpossible } from '../../harness/run/scenario-preview.ts';
 import { claimTestbed } from '../../harness/run/testbeds/leases.ts';
-import { HoldfastError, WaitTimeoutError } from '../../harness/util/errors.ts';
+import { HoldfastError } from '../../harness/util/errors.ts';
 import { phaseInLines, silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';
 import { FOREIGN_TOPOLOGY, makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { type Ended, endOf, startHoldfast } from '../clusters/holdfast-command.ts';
 import { keepLab, type KeptLab } from '../support/kept-lab.ts';
 import type { Design } from './designs.ts';
-import { whyNoOverlap } from './overlap.ts';
-import { resultIn } from './usable.ts';
+import { resultsIn } from './usable.ts';
 
 const HEALTHY_WITHIN_MS = 120_000;
 /** A careful user allows faults on several hosts, but not the loss of the quorum. */
 const CONSENT = ['--cluster', 'foreign', '--yes-break', 'foreign', '--allow-hosts', '5'];
+/** holdfast cannot know that this attached cluster shares the cores of its machine, so it does not slow down by itself. */
+const PACE = ['--interval', '200ms'];
+
+interface Saved {
+  readonly file: string;
+}
 
 export function topologyOf({ topology }: Design): Description {
   if (topology === undefined) return FOREIGN_TOPOLOGY;
@@ -53,7 +57,7 @@ export class RunningCluster {
     const runId = newRunId(new Date());
     await claimTestbed(runId);
     const files = join(folder, runId);
-    const lab = { flags: CONSENT, remove: async () => void (await provider.destroy(runId)) };
+    const lab = { flags: [...CONSENT, ...PACE], remove: async () => void (await provider.destroy(runId)) };
     const cluster = new RunningCluster(lab, join(files, 'state'), signal);
     try {
       const where = { provider, runId, folder: files, progress: silentProgress, signal };
@@ -72,49 +76,32 @@ export class RunningCluster {
     return this.#lab.flags;
   }
 
-  /**
-   * Waits until the cluster is healthy.
-   * @returns why the preview refuses the scenario then; undefined if it can run
-   * @throws UnhealthyError
-   */
-  async whyNot(file: string, design: Description): Promise<string | undefined> {
+  /** Waits until the cluster is healthy, and previews the scenarios then. */
+  preview(scenarios: readonly Saved[]): Promise<RunPreview['scenarios']> {
     const limit = { timeoutMs: HEALTHY_WITHIN_MS, intervalMs: 2_000, signal: this.#signal };
     return waitFor('a healthy cluster', limit, async () => {
-      const { stdout, stderr } = await this.#holdfast('run', file, ...this.flags, '--dry-run', '--json');
+      const { stdout, stderr } = await this.#run(scenarios, '--dry-run');
       if (stdout === '') return { missing: stderr };
-      const {
-        roles,
-        scenarios: [preview],
-      } = JSON.parse(stdout) as RunPreview;
-      if (!preview || !roles.startsWith('resolved on the running cluster'))
-        return { missing: `the roles are ${roles}` };
-      const unhealthy = preview.refused?.find(({ isOfState }) => isOfState);
-      if (unhealthy) return { missing: unhealthy.reason };
-      const located = preview.faults.filter((fault) => 'preview' in fault);
-      return { done: whyImpossible(preview) ?? whyNoOverlap(located, design) };
-    }).catch((thrown: unknown) => {
-      throw thrown instanceof WaitTimeoutError ? new UnhealthyError(thrown.message) : thrown;
+      const { roles, scenarios: previews } = JSON.parse(stdout) as RunPreview;
+      if (!roles.startsWith('resolved on the running cluster')) return { missing: `the roles are ${roles}` };
+      const unhealthy = previews.flatMap(({ refused = [] }) => refused).find(({ isOfState }) => isOfState);
+      return unhealthy ? { missing: unhealthy.reason } : { done: previews };
     });
   }
 
-  /** @param reports gets the folder of the run. @returns the result, or why there is none */
-  async run(file: string, reports: string): Promise<ScenarioResult | string> {
-    const { stdout, stderr } = await this.#holdfast(
-      'run',
-      file,
-      ...this.flags,
-      '--retries',
-      '0',
-      '--reports',
-      reports,
-      '--json',
-    );
-    writeFileSync(join(reports, 'terminal.log'), stderr);
-    return resultIn(stdout);
+  /** @param reports gets the folder of the run. @returns the results, or why there are none */
+  async run(scenarios: readonly Saved[], reports: string): Promise<readonly ScenarioResult[] | string> {
+    const { stdout, stderr } = await this.#run(scenarios, '--retries', '0', '--reports', reports);
+    appendFileSync(join(reports, 'terminal.log'), stderr);
+    return resultsIn(stdout);
   }
 
   remove(): Promise<void> {
     return this.#lab.remove();
+  }
+
+  #run(scenarios: readonly Saved[], ...flags: readonly string[]): Promise<Ended> {
+    return this.#holdfast('run', ...scenarios.map(({ file }) => file), ...this.flags, ...flags, '--json');
   }
 
   async #holdfast(...words: readonly string[]): Promise<Ended> {
@@ -123,5 +110,3 @@ export class RunningCluster {
     return ended;
   }
 }
-
-export class UnhealthyError extends HoldfastError {}

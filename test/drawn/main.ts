@@ -1,24 +1,21 @@
 // The part drawn of the night; by itself: npx tsx test/drawn/main.ts --seed n --count n. Runs random scenarios on healthy clusters,
-// and counts the usable verdicts. Every other scenario stays in reports/tests/drawn, with its journal. Exit code 1 if there is one.
+// and counts the usable verdicts. Every other scenario stays in reports/tests/drawn, with the journal of its run. Exit code 1 if there is one.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { withEngine } from '../../harness/run/labs/prepare-images.ts';
-import { EXIT_CODES, HoldfastError } from '../../harness/util/errors.ts';
-import { seededRandom, seedFor } from '../../harness/util/random.ts';
-import { formatDuration } from '../../harness/util/text.ts';
+import { EXIT_CODES } from '../../harness/util/errors.ts';
+import { count } from '../../harness/util/text.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { runProgram } from '../support/program.ts';
 import { wholeNumber } from '../support/whole-number.ts';
-import { RunningCluster, topologyOf, UnhealthyError } from './cluster.ts';
+import { type Allowed, drawAllowed } from './allowed.ts';
+import { RunningCluster } from './cluster.ts';
 import { type Design, DESIGNS, scenariosOn } from './designs.ts';
-import { drawScenario } from './draw.ts';
-import { describeDrawn, writeScenario } from './scenario-file.ts';
-import { outcomeOf, predictionOf, whyUnusable } from './usable.ts';
-
-/** Draws for one scenario, until the preview allows one. */
-const DRAWS = 30;
+import { describeDrawn } from './scenario-file.ts';
+import { isHeldUp, outcomeOf, predictionOf, resultOf, whyUnusable } from './usable.ts';
 
 interface Request {
   readonly seed: number;
@@ -35,88 +32,69 @@ interface Tried {
   readonly isMispredicted: boolean;
 }
 
-/** @throws UnhealthyError before anything is injected */
-async function tryScenario(
-  number: number,
+/** Prints the prediction and what happened. The file stays if somebody has to look at it. */
+function assess(
+  { number, drawn, file }: Allowed,
+  result: ScenarioResult | string,
   design: Design,
-  cluster: RunningCluster,
-  { seed, kept }: Request,
-): Promise<Tried> {
-  const startedMs = performance.now();
-  const name = `${number}-${design.name}`;
-  const folder = join(kept, name);
-  // Each scenario has random numbers of its own, so a larger count only adds scenarios.
-  const [topology, random] = [topologyOf(design), seededRandom(seedFor(seed, `scenario ${number}`))];
-  mkdirSync(folder, { recursive: true });
-  for (let draws = 0; draws < DRAWS; draws += 1) {
-    const drawn = await drawScenario(topology, random);
-    const file = writeScenario(drawn, folder, `drawn-${seed}-${number}-${draws}`);
-    const refusal = await cluster.whyNot(file, topology);
-    if (refusal !== undefined) {
-      console.log(`${name}: drawing again, because ${describeDrawn(drawn)} is refused: ${refusal}`);
-      rmSync(file);
-      continue;
-    }
-    console.log(`${name}: ${describeDrawn(drawn)}`);
-    const result = await cluster.run(file, folder);
-    const problems = typeof result === 'string' ? [result] : whyUnusable(result, design.causes);
-    if (typeof result !== 'string')
-      console.log(
-        `  predicted: ${predictionOf(result)}\n  happened:  ${outcomeOf(result).join('\n             ')}`,
-      );
-    const took = formatDuration(performance.now() - startedMs);
-    const mispredicted = typeof result === 'string' ? [] : (result.mispredicted ?? []);
-    const tried = { isUsable: problems.length === 0, isMispredicted: mispredicted.length > 0 };
-    for (const sentence of mispredicted) console.log(`  DEFECT OF THE MODEL: ${sentence}`);
-    console.log(tried.isUsable ? `  usable (${took})` : `  NOT USABLE: ${problems.join('; ')} (${took})`);
-    if (tried.isUsable && !tried.isMispredicted) rmSync(folder, { recursive: true });
-    else {
-      console.log(`  journal:   ${join(folder, 'latest/journal.jsonl')}`);
-      console.log(`  again:     holdfast run ${file} ${cluster.flags.join(' ')}`);
-    }
-    return tried;
+  flags: readonly string[],
+): Tried {
+  const again = `  again:     holdfast run ${file} ${flags.join(' ')}`;
+  console.log(`${number}-${design.name}: ${describeDrawn(drawn)}`);
+  if (typeof result === 'string') {
+    console.log(`  NOT USABLE: ${result}\n${again}`);
+    return { isUsable: false, isMispredicted: false };
   }
-  throw new HoldfastError(`${name}: the preview refused ${DRAWS} drawn scenarios in a row`);
+  const [problems, mispredicted] = [whyUnusable(result, design.causes), result.mispredicted ?? []];
+  console.log(
+    `  predicted: ${predictionOf(result)}\n  happened:  ${outcomeOf(result).join('\n             ')}`,
+  );
+  for (const sentence of mispredicted) console.log(`  DEFECT OF THE MODEL: ${sentence}`);
+  console.log(problems.length === 0 ? '  usable' : `  NOT USABLE: ${problems.join('; ')}`);
+  if (problems.length + mispredicted.length === 0) rmSync(file);
+  else console.log(again);
+  return { isUsable: problems.length === 0, isMispredicted: mispredicted.length > 0 };
 }
 
-/** One cluster serves all scenarios of a design, unless one of them leaves it unhealthy. */
+/** One run performs all scenarios of a design. Those that it could not start on a healthy cluster get a new one. */
 async function tryDesign(design: Design, numbers: readonly number[], request: Request): Promise<Tried[]> {
-  const create = (): Promise<RunningCluster> => {
-    console.log(`creating a cluster: ${design.name}`);
-    return RunningCluster.create(design, request.temporary, request.signal);
-  };
-  let cluster: RunningCluster | undefined = await create();
+  const folder = join(request.kept, design.name);
+  mkdirSync(folder);
   const tried: Tried[] = [];
-  try {
-    for (const number of numbers) {
-      try {
-        tried.push(await tryScenario(number, design, cluster, request));
-      } catch (thrown) {
-        if (!(thrown instanceof UnhealthyError)) throw thrown;
-        console.log(`${design.name} needs a new cluster: ${thrown.message}`);
-        await cluster.remove();
-        cluster = undefined;
-        cluster = await create();
-        tried.push(await tryScenario(number, design, cluster, request));
+  let open: readonly Allowed[] | undefined;
+  while (open?.length !== 0) {
+    console.log(`creating a cluster: ${design.name}`);
+    const cluster = await RunningCluster.create(design, request.temporary, request.signal);
+    try {
+      open ??= await drawAllowed(numbers, { seed: request.seed, design, cluster, folder });
+      console.log(`running ${count(open.length, 'scenario')}; reports: ${join(folder, 'latest')}`);
+      const results = await cluster.run(open, folder);
+      const left: Allowed[] = [];
+      for (const [index, one] of open.entries()) {
+        if (index > 0 && isHeldUp(results, one.name)) left.push(one);
+        else tried.push(assess(one, resultOf(results, one.name), design, cluster.flags));
       }
+      open = left;
+    } finally {
+      await cluster.remove();
     }
-    return tried;
-  } finally {
-    await cluster?.remove();
   }
+  if (tried.every(({ isUsable, isMispredicted }) => isUsable && !isMispredicted))
+    rmSync(folder, { recursive: true });
+  return tried;
 }
 
 await runProgram(async ({ signal }) => {
   const { values } = parseArgs({
     options: { seed: { type: 'string', default: '1' }, count: { type: 'string', default: '20' } },
   });
-  const [seed, count] = [wholeNumber('--seed', values.seed), wholeNumber('--count', values.count, 1)];
+  const [seed, wanted] = [wholeNumber('--seed', values.seed), wholeNumber('--count', values.count, 1)];
   const [kept, temporary] = [keptFolder(`drawn/${seed}`), mkdtempSync(join(tmpdir(), 'holdfast-drawn-'))];
   const tried: Tried[] = [];
   try {
     await withEngine(async () => {
       for (const design of DESIGNS) {
-        const own = scenariosOn(design, seed, count);
+        const own = scenariosOn(design, seed, wanted);
         if (own.length > 0) tried.push(...(await tryDesign(design, own, { seed, kept, temporary, signal })));
       }
     });
@@ -125,6 +103,6 @@ await runProgram(async ({ signal }) => {
   }
   const usable = tried.filter(({ isUsable }) => isUsable).length;
   console.log(`defects of the model: ${tried.filter(({ isMispredicted }) => isMispredicted).length}`);
-  console.log(`${usable} of ${count} verdicts are usable (--seed ${seed} --count ${count})`);
-  return usable === count ? EXIT_CODES.pass : EXIT_CODES.fail;
+  console.log(`${usable} of ${wanted} verdicts are usable (--seed ${seed} --count ${wanted})`);
+  return usable === wanted ? EXIT_CODES.pass : EXIT_CODES.fail;
 });

@@ -3,7 +3,7 @@ import { recorded } from '../../fixtures/runs/recorded/read.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { storedRecord } from '../journals/stored.ts';
-import { outcomeOf, predictionOf, resultIn, whyUnusable } from './usable.ts';
+import { isHeldUp, outcomeOf, predictionOf, resultsIn, whyUnusable } from './usable.ts';
 
 const PASSED = scenarioResult(storedRecord('power-off-vip-holder'));
 
@@ -39,6 +39,20 @@ test('a failure is usable only if all its causes are true of the design', () => 
 });
 
 test('a run without a valid result has no usable verdict', () => {
-  expect(resultIn('')).toBe('the run did not start');
-  expect(resultIn('{ "schemaVersion": 1 }')).toMatch(/^result.json does not match its schema at run: /);
+  expect(resultsIn('')).toBe('the run did not start');
+  expect(resultsIn('{ "schemaVersion": 1 }')).toMatch(/^result.json does not match its schema at run: /);
+});
+
+test('only a scenario that an earlier one has held up is run again', () => {
+  const checks = PASSED.checks.map((one) =>
+    one.name === 'steady-before' ? { ...one, verdict: 'invalid' as const } : one,
+  );
+  const [unsteady, dirty] = [
+    { ...PASSED, name: 'next', checks },
+    { ...PASSED, cleanliness: 'dirty' as const },
+  ];
+  expect(isHeldUp([PASSED], 'next')).toBe(true);
+  expect(isHeldUp([dirty, unsteady], 'next')).toBe(true);
+  expect(isHeldUp([dirty, { ...PASSED, name: 'next' }], 'next')).toBe(false);
+  expect(isHeldUp([PASSED, unsteady], 'next')).toBe(false);
 });

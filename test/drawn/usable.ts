@@ -6,13 +6,28 @@ const OF_THE_API = ['API', 'API reads', 'API writes'];
 const SHOWN = { api: 'API', 'api-write': 'writes', service: 'service' } as const;
 const EXPLANATION_CHARACTERS = 300;
 
-/** @param json from `holdfast run --json`. @returns the result of its scenario, or why there is no usable one */
-export function resultIn(json: string): ScenarioResult | string {
+/** @param json from `holdfast run --json`. @returns the results of its scenarios, or why there are none */
+export function resultsIn(json: string): readonly ScenarioResult[] | string {
   if (json === '') return 'the run did not start';
   const { data, error } = runResultSchema.safeParse(JSON.parse(json));
   const [issue] = error?.issues ?? [];
   if (issue) return `result.json does not match its schema at ${issue.path.join('.')}: ${issue.message}`;
-  return data?.scenarios[0] ?? 'the scenario did not start';
+  return data?.scenarios ?? [];
+}
+
+export function resultOf(results: ReturnType<typeof resultsIn>, scenario: string): ScenarioResult | string {
+  if (typeof results === 'string') return results;
+  return results.find(({ name }) => name === scenario) ?? 'the scenario did not start';
+}
+
+/** Whether an earlier scenario has ended the run, or left the cluster unhealthy. That counts against the earlier one. */
+export function isHeldUp(results: ReturnType<typeof resultsIn>, scenario: string): boolean {
+  if (typeof results === 'string') return true;
+  const index = results.findIndex(({ name }) => name === scenario);
+  const [before, own] = [results[index - 1], results[index]];
+  if (!own) return true;
+  const wasSteady = own.checks.every(({ name, verdict }) => name !== 'steady-before' || verdict === 'pass');
+  return !wasSteady && before !== undefined && before.cleanliness !== 'clean';
 }
 
 /**

@@ -63,7 +63,7 @@ function drawnScenarios(seed: number, count: number): NightPart {
   return {
     name: 'drawn',
     // With its share of the time that its cluster takes to build.
-    minutes: 3 * count,
+    minutes: 2 * count,
     argv: program('test/drawn/main.ts', '--seed', String(seed), '--count', String(count)),
     when: 'every night',
     onlyReports: /^\d+ of \d+ verdicts are usable/,
