@@ -76,12 +76,14 @@ jobs:
           ./k0s version
           echo "HOLDFAST_TEST_KUBE_VIP=$PWD/kube-vip" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_K0S=$PWD/k0s" >> "$GITHUB_ENV"
+      # memory-pressure is refused on a machine with swap space.
+      - run: sudo swapoff -a
       # The Vagrant parts build their box on Debian, and the runner has Ubuntu. Any other part that cannot run fails the job.
       - run: >-
           sudo --preserve-env env "PATH=$PATH" npm run test:night -- ${{ inputs.all && '--all' || '' }}
           --seed ${{ needs.seed.outputs.seed }} --shard ${{ matrix.shard }}/${{ strategy.job-total }}
           --may-skip vagrant --may-skip vagrant-verdict
-      # Also after a pass, which keeps the drawn scenarios whose verdict was not usable.
+      # Also after a pass, which keeps the drawn scenarios that showed a defect of the model.
       - if: ${{ !cancelled() }}
         run: sudo mkdir -p reports && sudo chmod -R a+rX reports
       - if: ${{ !cancelled() }}

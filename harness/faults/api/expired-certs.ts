@@ -43,7 +43,7 @@ export const expiredCerts = onHosts({
   summary: 'Replaces the certificates of a control-plane node, as kubeadm makes them, by expired ones.',
   effect: ({ targets }) => impaired(targets, 'its certificates have expired'),
   unavailable: firstReason(async ({ testbed }, target) => {
-    const script = `for file in ${NEEDED.join(' ')}; do [ -e $file ] || echo "has no $file"; done
+    const script = `for file in ${NEEDED.join(' ')}; do [ -e $file ] || { echo "has no $file"; break; }; done
 openssl version | grep -q '^OpenSSL [3-9]' || echo 'needs OpenSSL 3'`;
     const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout === '' ? undefined : `${target} ${stdout.trim().replaceAll('\n', ', ')}`;

@@ -118,9 +118,10 @@ function hogOfMachine(kills: boolean, left: number, isVictim: boolean): string {
 for hog in $(seq ${HOGS}); do { ${each}; } & done; wait`;
 }
 
-/** Why the memory of a machine cannot be used up. */
+/** Why the memory cannot be used up. A container shares the swap space of its machine, unless its control group forbids that. */
 async function whyNotFilled(host: Host): Promise<string | undefined> {
-  const script = `${IN_CONTAINER} || [ "$(wc -l < /proc/swaps)" -le 1 ] || echo "it has swap space, which would be filled first"`;
+  const script = `[ "$(wc -l < /proc/swaps)" -le 1 ] || { ${IN_CONTAINER} && grep -qsx 0 ${GROUP}.swap.max; } ||
+  echo "its machine has swap space, which would be filled first; swapoff -a switches it off"`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });
   return stdout.trim() === '' ? undefined : `${host.name}: ${stdout.trim()}`;
 }

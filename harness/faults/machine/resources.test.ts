@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import { etcdDataLost } from '../etcd/etcd-data-lost.ts';
@@ -153,6 +154,23 @@ kill -- -$!; echo "held $held"`,
   expect(heldMiB).toBeGreaterThan(availableMiB - leftMiB - 1);
   // With the memory of the programs themselves.
   expect(heldMiB).toBeLessThan(2 * (availableMiB - leftMiB));
+});
+
+test.each([
+  ['no swap space', 0, 'max', undefined],
+  ['swap space', 1, 'max', 'swapoff -a'],
+  ['swap space that the container may not use', 1, '0', undefined],
+])('memory-pressure in a container on a machine with %s', async (_, devices, swapMax, refusal) => {
+  const { folder, shell } = workbench();
+  writeFileSync(join(folder, 'swaps'), `Filename\n${'/swap.img\n'.repeat(devices)}`);
+  writeFileSync(join(folder, 'memory.swap.max'), `${swapMax}\n`);
+  const host = new FakeHost(MEMBER).when('sh', ({ argv: [, , script = ''] }) => {
+    if (!script.includes('/proc/swaps')) return {};
+    const inContainer = script.replace('/run/systemd/container', folder);
+    return shell(inContainer.replace(/\/proc|\/sys\/fs\/cgroup/g, folder));
+  });
+  const call = { testbed: { host: () => host }, targets: [MEMBER] } as unknown as FaultCall;
+  expect(await memoryPressure.unavailable?.(call)).toEqual(refusal && expect.stringContaining(refusal));
 });
 
 test('clock-step stops what would correct the clock, and starts it again', () => {

@@ -21,18 +21,24 @@ const PING = ['ping', '-n', '-q', '-i', (PING_INTERVAL_MS / 1000).toFixed(1)];
 /** Shell: how long ping waits for an answer. That of macOS counts in milliseconds. */
 const WAIT_A_SECOND = '-W $([ "$(uname)" = Darwin ] && echo 1000 || echo 1)';
 
+/** Shell. With eBPF host routing, the packets of pods do not pass the firewall of their host. */
+const FIND_CILIUM = '[ ! -e /sys/class/net/cilium_host ] || echo cilium';
+
 /** Every direction must have dropped at least one packet. */
 export async function checkDropCounters(
   { testbed, id }: FaultCall,
   host: string,
   ways: readonly Way[],
 ): Promise<Evidence> {
-  const { stdout } = await testbed.host(host).run(['sh', '-c', countDrops(id)], { timeoutMs: TIMEOUT_MS });
+  const script = `${countDrops(id)}\n${FIND_CILIUM}`;
+  const { stdout } = await testbed.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
   const counts = ways.map((way) => ({ way, packets: droppedIn(stdout, way) }));
+  const dropped = counts.map(({ way, packets }) => `${packets} ${way === 'in' ? 'incoming' : 'outgoing'}`);
+  const caveat = stdout.includes('cilium') ? ', but Cilium may route the packets of pods past them' : '';
   return {
     witness: `rules on ${host}`,
     holds: counts.every(({ packets }) => packets > 0),
-    detail: `dropped ${counts.map(({ way, packets }) => `${packets} ${way === 'in' ? 'incoming' : 'outgoing'}`).join(' and ')} packets`,
+    detail: `dropped ${dropped.join(' and ')} packets${caveat}`,
   };
 }
 

@@ -1,8 +1,12 @@
 import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
+import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { UsageError } from '../../util/errors.ts';
-import type { Fault, FaultParams, FaultPlan, HostAction } from '../fault.ts';
+import type { Fault, FaultCall, FaultParams, FaultPlan, HostAction } from '../fault.ts';
 import { completeParams } from '../parameters.ts';
 import { bandwidth } from './bandwidth.ts';
 import { cutLink } from './cut-link.ts';
@@ -12,6 +16,7 @@ import { flapLink } from './flap-link.ts';
 import { interfaceDown } from './interface-down.ts';
 import { isolateHost } from './isolate-host.ts';
 import { largePacketsLost } from './large-packets-lost.ts';
+import { checkDropCounters } from './network-evidence.ts';
 import { packetLoss } from './packet-loss.ts';
 import { partition } from './partition.ts';
 
@@ -136,4 +141,19 @@ test('interface-down stops keepalived on a control-plane node and no process on 
     interfaceDown.effect(planOf(interfaceDown, [host], {})).processesDown;
   expect(stoppedBy(MASTER)).toEqual([{ host: MASTER, process: 'keepalived', how: 'stopped' }]);
   expect(stoppedBy(TOPOLOGY.hosts.at(-1)?.name ?? '')).toEqual([]);
+});
+
+test.each([
+  ['eth0', 'dropped 7 incoming packets'],
+  ['cilium_host', 'dropped 7 incoming packets, but Cilium may route the packets of pods past them'],
+])('the evidence of a cut on a host with the interface %s', async (device, detail) => {
+  const { folder, program, shell } = workbench();
+  program('iptables', 'echo "-A chain -c 7 420 -j DROP"');
+  program('arptables', '');
+  writeFileSync(join(folder, device), '');
+  const host = new FakeHost(MASTER).when('sh', ({ argv: [, , script = ''] }) =>
+    shell(script.replace('/sys/class/net', folder)),
+  );
+  const call = { testbed: { host: () => host }, id: 'fault-1' } as unknown as FaultCall;
+  expect(await checkDropCounters(call, MASTER, ['in'])).toMatchObject({ holds: true, detail });
 });
