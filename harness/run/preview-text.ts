@@ -30,6 +30,7 @@ export function renderScenarioPreview(preview: ScenarioPreview): string {
     ...(faults.length === 0
       ? [`${undecided === undefined ? 'no declared faults' : `faults unknown: ${undecided}`}\n`]
       : []),
+    ...(preview.ignoresDuration ? ['--for has no fault here whose length it could set\n'] : []),
     ...faults.map((fault) => `${renderFault(fault)}\n`),
     '\n',
   ].join('');

@@ -19,7 +19,11 @@ import {
 
 const { topology: reference } = loadTopology();
 
-function previewOf(given: Partial<ScenarioDefinition>, topology = reference): Promise<ScenarioPreview> {
+function previewOf(
+  given: Partial<ScenarioDefinition>,
+  topology = reference,
+  durationMs?: number,
+): Promise<ScenarioPreview> {
   const body = (): Promise<void> => Promise.reject(new Error('a preview does not run the body'));
   const definition = { hypothesis: 'It holds.', faults: {}, checks: [], body, ...given };
   const clusterRecord = { provider: 'containers', topology };
@@ -28,8 +32,19 @@ function previewOf(given: Partial<ScenarioDefinition>, topology = reference): Pr
     policy: {},
     who: rolesByDesign(topology),
     seed: 1,
+    durationMs,
   });
 }
+
+it.each<[string, Partial<ScenarioDefinition>, number | undefined, boolean]>([
+  ['without a fault', {}, 60_000, true],
+  ['without a fault, and without --for', {}, undefined, false],
+  ['with a fault', { faults: { one: { fault: 'freeze', target: 'master2' } } }, 60_000, false],
+  ['that plans its own length', { plannedMs: (durationMs = 0) => durationMs }, 60_000, false],
+])('whether the preview says that --for has no effect on a scenario %s', async (_, given, forMs, isSaid) => {
+  const text = renderScenarioPreview(await previewOf(given, reference, forMs));
+  expect(text.includes('--for has no fault here')).toBe(isSaid);
+});
 
 // The compiler rejects these names too, but scenarios run without type checking.
 it.each<[string, Partial<ScenarioDefinition>, string]>([

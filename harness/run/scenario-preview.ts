@@ -86,6 +86,8 @@ export interface ScenarioPreview {
   readonly refused?: readonly Refusal[];
   /** What clients may see in this scenario, beside the limits of the run. */
   readonly limits?: readonly string[];
+  /** --for was given, but the scenario has no fault whose length it could set. */
+  readonly ignoresDuration?: true;
   /** Why its faults are not known yet. */
   readonly undecided?: string;
   /** Why the scenario cannot run on this cluster. */
@@ -116,13 +118,15 @@ export async function previewDefinition(
   const { topology } = request.clusterRecord;
   const isRepaired = !topology.cluster.isLab && mayRepair(topology, definition, 'after');
   const otherChanges = [...(definition.otherChanges ?? []), ...(isRepaired ? [POSSIBLE_REPAIR] : [])];
-  const isUndeclared =
-    definition.faultless === false && !lastingChanges && Object.keys(definition.faults).length === 0;
+  const declaresNoFault = Object.keys(definition.faults).length === 0;
+  const isUndeclared = definition.faultless === false && !lastingChanges && declaresNoFault;
+  const hasLength = !declaresNoFault || isUndeclared || definition.plannedMs !== undefined;
   const preview = {
     ...{ scenario: name, hypothesis, otherChanges, ...(limits && { limits }) },
     ...(lastingChanges && { lastingChanges }),
     ...(definition.losesApi && { losesApi: definition.losesApi }),
     ...(isUndeclared && { undecided: UNDECLARED }),
+    ...(request.durationMs !== undefined && !hasLength && { ignoresDuration: true as const }),
   };
   const unavailable = missingRequirement(topology, definition.needs);
   if (unavailable !== undefined) return { ...preview, faults: [], unavailable };

@@ -29,7 +29,7 @@ const SPREADING = { fromLimitMs: 10_000, calmMs: 3_000 };
 const TAIL_MAX_MS = 10_000;
 const LOOK_MS = 50;
 
-interface Observed<Known extends keyof LiveState> {
+export interface Observed<Known extends keyof LiveState> {
   readonly live: Pick<LiveState, Known>;
   readonly topology: Description;
   readonly signal: AbortSignal;

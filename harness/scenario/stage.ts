@@ -1,6 +1,7 @@
 // The operations that the body of a scenario can use, and the end of its faults.
 import { type Cluster, publicCluster } from '../cluster/cluster.ts';
 import { hostsAway } from '../judge/expectations/damage.ts';
+import type { LiveState } from '../record/live-state.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
 import { letTimePass } from '../util/wait.ts';
 import type { ExecuteOptions } from './context.ts';
@@ -8,7 +9,7 @@ import { declaredInjection } from './declared-faults.ts';
 import type { Stage } from './definition.ts';
 import { createDemand } from './demands.ts';
 import type { Injected, Injections } from './injections.ts';
-import { awaitVipMove, outlastGracePeriod, outlastOutage } from './observing.ts';
+import { awaitVipMove, type Observed, outlastGracePeriod, outlastOutage } from './observing.ts';
 import { awaitReplacements, awaitSteady, logapiOf } from './state.ts';
 import type { Survivor } from './survivor.ts';
 import { resolveTargets, type Targets } from './targets.ts';
@@ -68,18 +69,18 @@ export class Performance {
     return this.#injections.inForce.flatMap(({ effect }) => hostsAway(effect));
   }
 
+  get #observed(): Observed<keyof LiveState> {
+    const { measuring, signal } = this.#options;
+    return { live: measuring.live, topology: this.#cluster.topology, signal };
+  }
+
   #outlastOutage(): Promise<void> {
-    const { measuring, signal, clock } = this.#options;
-    return outlastOutage({ live: measuring.live, topology: this.#cluster.topology, signal }, () =>
-      clock.now(),
-    );
+    return outlastOutage(this.#observed, () => this.#options.clock.now());
   }
 
   #stage(): Stage {
     const [options, cluster, injections] = [this.#options, this.#cluster, this.#injections];
     const { name, iteration, seed, signal, recorder, clock } = options;
-    const { live } = options.measuring;
-    const observed = { live, signal, topology: cluster.topology };
     const random = seededRandom(seedFor(seed, `${name} ${iteration}`));
     const note = (text: string): void => recorder.append({ type: 'note', atMs: clock.now(), text });
     const hosts = (target: Targets): Promise<readonly string[]> =>
@@ -106,7 +107,7 @@ export class Performance {
         return letTimePass(Math.min(wantedMs, mostMs), signal);
       },
       vipLeaves: async (formerHolders, timeoutMs) => {
-        const missing = await awaitVipMove(observed, formerHolders, timeoutMs);
+        const missing = await awaitVipMove(this.#observed, formerHolders, timeoutMs);
         if (missing !== undefined) note(missing);
       },
       kubernetesReacts: () => this.#awaitKubernetes(note),
@@ -120,21 +121,17 @@ export class Performance {
         return takeDuration();
       },
       sinceAdvertMs: (host) => {
-        const advertisedMs = live.advertisedMs(host);
+        const advertisedMs = options.measuring.live.advertisedMs(host);
         return advertisedMs === undefined ? undefined : clock.now() - advertisedMs;
       },
     };
   }
 
   async #awaitKubernetes(note: Stage['note']): Promise<void> {
-    const { measuring, signal, clock } = this.#options;
+    const { signal, clock } = this.#options;
     const sinceMs = this.#injections.inForce.at(-1)?.sinceMs;
     if (sinceMs === undefined || this.#lengthMs !== undefined) return;
-    await outlastGracePeriod(
-      { live: measuring.live, topology: this.#cluster.topology, signal },
-      sinceMs,
-      () => clock.now(),
-    );
+    await outlastGracePeriod(this.#observed, sinceMs, () => clock.now());
     const missing = await awaitReplacements(this.#cluster, this.#away(), signal);
     if (missing !== undefined) note(missing);
   }
