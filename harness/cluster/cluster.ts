@@ -194,7 +194,12 @@ export class Cluster {
     ];
     if (replicas.length === 0) return undefined;
     const sum = (index: 0 | 1): number => replicas.reduce((total, one) => total + (one[index] ?? 0), 0);
-    return { wanted: sum(0), available: sum(1) };
+    // Only a controller-manager that leads updates these numbers. After a power cut, kubelet reports the pods before that.
+    const pods = await this.#ask((api) =>
+      listPods(api, { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' }),
+    );
+    const ready = pods.length > 0 ? pods.filter(isPodReady).length : Infinity;
+    return { wanted: sum(0), available: Math.min(sum(1), ready) };
   }
 
   /** Endpoints of healthy etcd members. */

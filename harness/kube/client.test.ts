@@ -39,6 +39,10 @@ const ANSWERS: Readonly<Record<string, object>> = {
   '/apis/apps/v1/namespaces/kube-system/deployments?labelSelector=k8s-app%3Dkube-dns': {
     items: [{ spec: { replicas: 3 }, status: { availableReplicas: 2 } }],
   },
+  // The Deployment does not know yet that only one is ready.
+  '/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns&limit=250': {
+    items: ['True', 'False', 'False'].map((status) => node('kube-dns', status)),
+  },
   '/apis/apps/v1/namespaces/kube-system/daemonsets?labelSelector=k8s-app%3Dkube-dns': { items: [] },
   '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler': {
     spec: { holderIdentity: 'cp-2_1234' },
@@ -172,7 +176,7 @@ test('the state of a cluster comes from the first apiserver that answers', async
     expect.objectContaining({ pod: 'kube-system/kube-apiserver-cp-1', host: 'cp-1', ids: ['e0a3'] }),
   );
   expect(await cluster.logapiReplicas()).toEqual({ wanted: 6, available: 5 });
-  expect(await cluster.dnsReplicas()).toEqual({ wanted: 3, available: 2 });
+  expect(await cluster.dnsReplicas()).toEqual({ wanted: 3, available: 1 });
   expect(await cluster.leaseHolder('kube-scheduler')).toBe('cp-2');
   await expect(cluster.leaseHolder('other')).rejects.toThrow('no lease other');
   expect(await cluster.serviceAddress('default', 'missing')).toBeUndefined();

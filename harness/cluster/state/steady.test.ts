@@ -8,7 +8,7 @@ import type { HostPlan } from '../../model/description.ts';
 import { etcdEndpoints } from '../../model/etcd-shell.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import type { VrrpInstance } from '../../model/vrrp.ts';
-import type { Cluster, PodContainers } from '../cluster.ts';
+import type { Cluster, PodContainers, Replicas } from '../cluster.ts';
 import { steadyStateAttempts } from './steady.ts';
 
 describe('steady state', () => {
@@ -52,6 +52,7 @@ ${RUNNING_CONTAINER}
     readonly containers?: readonly PodContainers[];
     /** Host → when its kubelet last reported; default: a second ago. */
     readonly leaseRenewedS?: Readonly<Record<string, number>>;
+    readonly dns?: Replicas;
     /** Masters whose apiserver says so. */
     readonly notReady?: readonly string[];
   }
@@ -79,7 +80,7 @@ ${RUNNING_CONTAINER}
           ...controlPlanePods(topology, new Map(Object.entries({ ...allPods, ...pods }))),
           containers: seen.containers ?? [],
         }),
-      dnsReplicas: () => Promise.resolve(undefined),
+      dnsReplicas: () => Promise.resolve(seen.dns),
       etcdHealthy: () => Promise.resolve(etcdEndpoints(topology)),
       vrrpInstances: () => Promise.resolve(instances),
       mastersNotReady: () => Promise.resolve(seen.notReady ?? []),
@@ -141,6 +142,19 @@ ${RUNNING_CONTAINER}
     expect(await attempt()).toEqual({ missing: `${waiting} cp-3`, asked: ['cp-3'] });
     leaseRenewedS['cp-3'] = 1_099;
     expect(await attempt()).toEqual({ missing: 'steady', asked: everyone });
+  });
+
+  test('while the VIP has yet to return, inspects only the hosts that can hold it', async () => {
+    const attempt = attemptsOn(STACKED, { holder: 'cp-2' });
+    await attempt();
+    expect((await attempt()).asked).toEqual(['cp-1', 'cp-2', 'cp-3']);
+  });
+
+  test('while DNS lacks a pod, runs no command on any host', async () => {
+    expect(await attemptsOn(STACKED, { dns: { wanted: 2, available: 1 } })()).toEqual({
+      missing: 'no pod of kube-dns missing: no, 1 of 2 available',
+      asked: [],
+    });
   });
 
   test('lists control-plane pods that are missing or not Ready', async () => {

@@ -1,5 +1,5 @@
 // Steady state: the conditions that must hold before a fault is injected, and again afterwards.
-import { clusterMembers, type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { clusterMembers, type HostPlan, hostsWithRole, vipHosts } from '../../model/description.ts';
 import { etcdEndpoints } from '../../model/etcd-shell.ts';
 import { missingRequirement, type Need, releaseOf, supervisorOf } from '../../model/facts.ts';
 import { effectivePriority, electMaster } from '../../model/vrrp.ts';
@@ -10,13 +10,13 @@ import { type HostStates, inspectHosts } from './host-state.ts';
 import { askForVip, misledBy } from './vip-neighbours.ts';
 
 /** What was found instead of the condition; undefined when it holds. `because`: why it does not apply to this cluster. */
-type Finding = string | OnHost | { readonly because: string } | undefined;
+type Finding = string | OnHosts | { readonly because: string } | undefined;
 
-/** Of a condition that each host meets by itself. Its check skips the hosts that were not inspected. */
-interface OnHost {
+/** Of a condition whose check skips the hosts that were not inspected. */
+interface OnHosts {
   readonly instead: string;
-  /** One of the hosts that do not meet it. */
-  readonly host: string;
+  /** Inspecting these is enough to see that it still does not hold. */
+  readonly hosts: readonly string[];
 }
 
 interface Condition {
@@ -25,7 +25,7 @@ interface Condition {
   readonly isForAttached?: true;
   /** Needs only requests to the API, no commands on hosts. */
   readonly asksApi?: true;
-  readonly check: (cluster: Cluster, inspected: Promise<HostStates>) => Promise<Finding>;
+  readonly check: (cluster: Cluster, inspected: () => Promise<HostStates>) => Promise<Finding>;
 }
 
 /** Twice the interval at which kubelet reports. */
@@ -39,7 +39,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'every kubelet reports to the API': {
     check: async (cluster, inspected) => {
       const { kubeletSettlesS } = releaseOf(cluster.topology);
-      const [hosts, reportedMs] = await Promise.all([inspected, cluster.heartbeatsMs()]);
+      const [hosts, reportedMs] = await Promise.all([inspected(), cluster.heartbeatsMs()]);
       const silent = clusterMembers(cluster.topology).filter(({ name }) => {
         const kubelet = hosts.get(name)?.kubelet;
         if (!kubelet) return false;
@@ -48,19 +48,19 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
         return (reportedMs.get(name) ?? 0) <= sinceS * 1000;
       });
       const [first] = silent;
-      return first && { instead: `waiting for ${namesOf(silent).join(', ')}`, host: first.name };
+      return first && { instead: `waiting for ${namesOf(silent).join(', ')}`, hosts: [first.name] };
     },
   },
   // After a reboot or a network failure, the API can show the old state of a pod for another 10 s.
   'control-plane processes run': {
     check: async (cluster, inspected) => {
-      const [hosts, { ready, containers }] = await Promise.all([inspected, cluster.controlPlanePods()]);
+      const [hosts, { ready, containers }] = await Promise.all([inspected(), cluster.controlPlanePods()]);
       const ended = containers.filter(({ pod, host, ids }) => {
         const running = hosts.get(host)?.containers;
         return running && ready.includes(pod) && ids.some((id) => !running.includes(id));
       });
       const [first] = ended;
-      return first && { instead: `ended: ${ended.map(({ pod }) => pod).join(', ')}`, host: first.host };
+      return first && { instead: `ended: ${ended.map(({ pod }) => pod).join(', ')}`, hosts: [first.host] };
     },
   },
   'all nodes Ready': {
@@ -89,13 +89,13 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'VIP on the preferred master alone': {
     needs: ['vip'],
     check: async (cluster, inspected) => {
-      const hosts = await inspected;
+      const hosts = await inspected();
       const holders = [...hosts].flatMap(([name, { vip }]) => (vip.holds ? [name] : []));
       const preferred = await preferredNow(cluster, hosts);
       const isRight = preferred === undefined || holders[0] === preferred;
-      return holders.length === 1 && isRight
-        ? undefined
-        : `held by ${holders.join(', ') || 'no master'}, expected ${preferred ?? 'exactly one master'}`;
+      if (holders.length === 1 && isRight) return undefined;
+      const instead = `held by ${holders.join(', ') || 'no master'}, expected ${preferred ?? 'exactly one master'}`;
+      return { instead, hosts: namesOf(vipHosts(cluster.topology)) };
     },
   },
   // Even when the VIP is on the right master, clients may still send to the previous one.
@@ -104,7 +104,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     needs: ['vip'],
     check: async ({ testbed }, inspected) => {
       const observer = await askForVip(testbed.observer, testbed.descriptor.topology.vip.address);
-      const views = [...(await inspected)].map(([name, { vip }]) => [name, vip] as const);
+      const views = [...(await inspected())].map(([name, { vip }]) => [name, vip] as const);
       const misled = misledBy(new Map([...views, observer]));
       return misled ? without('outdated ARP entry on', misled.hosts) : 'not exactly one master holds it';
     },
@@ -114,6 +114,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'kube-vip runs on every master': { needs: ['kube-vip'], check: runsOnMasters('kube-vip') },
   // A scenario may have deployed another variant than the topology's.
   'no pod of kube-dns missing': {
+    asksApi: true,
     check: async (cluster) => {
       const { dns = 'none' } = cluster.topology;
       const replicas = await cluster.dnsReplicas();
@@ -149,7 +150,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
 
 function runsOnMasters(process: 'keepalived' | 'kube-vip'): Condition['check'] {
   return async ({ topology }, inspected) => {
-    const hosts = await inspected;
+    const hosts = await inspected();
     const isUnit = supervisorOf(process, topology) === 'systemd';
     const silent = hostsWithRole(topology, 'master').filter(({ name }) => {
       const lives = hosts.get(name)?.lives ?? {};
@@ -204,7 +205,7 @@ export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindin
     Promise.all(
       conditions
         .filter(([, condition]) => (condition.asksApi ?? false) === asksApi)
-        .map((condition) => inspect(cluster, condition, inspected)),
+        .map((condition) => inspect(cluster, condition, () => inspected)),
     );
   const ofHosts = await inspectWhere(false);
   // Until every kubelet has reported, the API may show an old state. It may also report a pod that has just started meanwhile.
@@ -216,19 +217,19 @@ export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindin
 
 /**
  * Attempts for waitFor: the findings once all conditions hold, or the first that does not. Commands on hosts slow down a cluster that
- * is recovering on the same machine. So they run only when the API reports no problem, and while one host is behind, only there.
+ * is recovering on the same machine. So they run only when the API reports no problem, and while one condition is missing, only for that.
  */
 export function steadyStateAttempts(cluster: Cluster): () => Promise<SteadyAttempt> {
   const conditions = conditionsFor(cluster);
   let awaited: Inspected | undefined;
   return async () => {
     for (const condition of conditions.filter(([, { asksApi }]) => asksApi)) {
-      const found = await inspect(cluster, condition, Promise.resolve(new Map()));
+      const found = await inspect(cluster, condition, () => Promise.resolve(new Map()));
       if (!found.ok) return missing(found);
     }
     const condition = conditions.find(([name]) => name === awaited?.condition);
-    if (condition && awaited?.host !== undefined) {
-      const found = await inspect(cluster, condition, inspectHosts(cluster.testbed, [awaited.host]));
+    if (condition) {
+      const found = await inspect(cluster, condition, () => inspectHosts(cluster.testbed, awaited?.hosts));
       if (!found.ok) return missing(found);
     }
     const findings = await inspectSteadyState(cluster);
@@ -250,19 +251,19 @@ interface Inspected {
   readonly condition: string;
   readonly ok: boolean;
   readonly line: string;
-  /** Inspecting this host is enough to see that the condition still does not hold. */
-  readonly host?: string;
+  /** Inspecting these is enough to see that the condition still does not hold. Absent: all, if it needs any. */
+  readonly hosts?: readonly string[];
 }
 
 async function inspect(
   cluster: Cluster,
   [name, { check }]: readonly [name: string, Condition],
-  inspected: Promise<HostStates>,
+  inspected: () => Promise<HostStates>,
 ): Promise<Inspected> {
   const found = await check(cluster, inspected).catch((thrown: unknown) => asError(thrown).message);
   if (typeof found === 'string') return { condition: name, ok: false, line: `${name}: no, ${found}` };
-  if (found && 'host' in found) {
-    return { condition: name, ok: false, line: `${name}: no, ${found.instead}`, host: found.host };
+  if (found && 'hosts' in found) {
+    return { condition: name, ok: false, line: `${name}: no, ${found.instead}`, hosts: found.hosts };
   }
   return {
     condition: name,
