@@ -38,6 +38,11 @@ test.each([
   },
 );
 
+test('slow cores that have too many hosts get a slower pace still, and fast ones do not', async () => {
+  expect(await findPace(server(0, 9), {}, 2, true)).toMatchObject({ intervalMs: 500 });
+  expect(await findPace(server(0, 6), {}, 2, true)).toMatchObject({ intervalMs: 100 });
+});
+
 test('without an answer there is no pace', async () => {
   expect(await findPace(() => Promise.resolve([]), {})).toBeUndefined();
 });

@@ -30,11 +30,13 @@ const SAMPLES_PER_WRITE = 2;
 /**
  * Requests to a distant cluster take as long together as alone; those to a slow one queue. undefined without any answer.
  * @param sharedCores of this machine, if the cluster runs on them too
+ * @param isCrowded it has more hosts than these cores are enough for
  */
 export async function findPace(
   time: Timer,
   wanted: PaceRequest,
   sharedCores = Infinity,
+  isCrowded = false,
 ): Promise<Pace | undefined> {
   const timings = [...(await time(1)), ...(await time(1)), ...(await time(1))];
   const [best] = timings.toSorted((one, other) => one.usualMs - other.usualMs);
@@ -43,7 +45,7 @@ export async function findPace(
   const slowestMs = Math.max(best.usualMs, ...burst.map(({ usualMs }) => usualMs));
   const neededMs = Math.max(
     (COSTS_PER_INTERVAL * (slowestMs - best.usualMs)) / (BURST - 1),
-    best.usualMs > SLOW_MS_PER_CORE * sharedCores ? 2 * FULL_PACE.intervalMs : 0,
+    best.usualMs > SLOW_MS_PER_CORE * sharedCores ? (isCrowded ? 5 : 2) * FULL_PACE.intervalMs : 0,
   );
   return {
     roundTripMs: Math.ceil(best.roundTripMs),

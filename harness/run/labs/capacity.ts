@@ -56,7 +56,7 @@ function hostsOf(labs: readonly TestbedDescriptor[]): number {
   return labs.reduce((sum, { topology }) => sum + topology.hosts.length, 0);
 }
 
-function coresFor(hosts: number): number {
+export function coresFor(hosts: number): number {
   return (hosts * REFERENCE.cores) / REFERENCE.hosts;
 }
 

@@ -8,6 +8,7 @@ import { endpointUrl, releaseOf } from '../../model/facts.ts';
 import { FULL_PACE, isFullPace, type Pace } from '../../model/pace.ts';
 import { withDefects } from '../defects.ts';
 import type { Frame } from '../experiment.ts';
+import { coresFor } from '../labs/capacity.ts';
 import { type CompleteRequest, previewRequestOf } from '../options/complete-request.ts';
 import { requirePossible } from '../scenario-preview.ts';
 import { withCluster } from './find.ts';
@@ -67,7 +68,13 @@ export async function takeBaseline(
     timeoutMs: request.timeoutMs ?? (slowness && slowness * EMULATED.timeoutMs),
   };
   const { intervalMs = FULL_PACE.intervalMs, timeoutMs = FULL_PACE.timeoutMs } = wanted;
-  const found = await findPace(time, wanted, testbed.cpuSeconds && availableParallelism());
+  const cores = availableParallelism();
+  const found = await findPace(
+    time,
+    wanted,
+    testbed.cpuSeconds && cores,
+    coresFor(topology.hosts.length) > cores,
+  );
   if (!found && isFullPace({ intervalMs, timeoutMs })) return undefined;
   const pace = { intervalMs, timeoutMs, roundTripMs: 0, usualMs: 0, ...found, slowness };
   journal.append({ type: 'baseline', atMs: clock.now(), pace });
