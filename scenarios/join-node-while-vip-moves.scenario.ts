@@ -10,7 +10,7 @@ export default scenario({
   needs: ['own build', 'vrrp'],
   checks: ['demands-kept'],
   // The node's pods restart when it joins, which probes inside them would report as outages.
-  probes: { without: ['service-from-<node>', 'dns-from-<node>'] },
+  probes: { without: ['service-from-<node>', 'dns-from-<node>', 'dns-from-<node>-reused'] },
   setting: { prepare: () => Promise.resolve(), clear: labelAllNodes },
   otherChanges: [
     'node2 is deleted from the API and joins again with a new token',

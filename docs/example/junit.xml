@@ -24,7 +24,7 @@
 <testcase classname="kill-apiserver" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="kill-apiserver" name="baseline-load" time="0.000">
@@ -126,7 +126,7 @@ required: every capability fails or works as the design promises
 <testcase classname="hang-apiserver" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="hang-apiserver" name="baseline-load" time="0.000">
@@ -220,7 +220,7 @@ required: every capability fails or works as the design promises
 <testcase classname="isolate-master" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="isolate-master" name="baseline-load" time="0.000">
@@ -317,7 +317,7 @@ required: every capability fails or works as the design promises
 <testcase classname="power-off-master" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="power-off-master" name="baseline-load" time="0.000">
@@ -421,7 +421,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="reboot-master" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="reboot-master" name="baseline-load" time="0.000">
@@ -522,7 +522,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="reboot-masters-in-turn" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="reboot-masters-in-turn" name="baseline-load" time="0.000">
@@ -623,7 +623,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="kill-controller-manager-leader" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="kill-controller-manager-leader" name="baseline-load" time="0.000">
@@ -724,7 +724,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="kill-scheduler-leader" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="kill-scheduler-leader" name="baseline-load" time="0.000">
@@ -825,7 +825,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="etcd-member-down" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="etcd-member-down" name="baseline-load" time="0.000">
@@ -923,7 +923,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="etcd-leader-down" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="etcd-leader-down" name="baseline-load" time="0.000">
@@ -960,8 +960,8 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="limit" value="every capability fails or works as the design promises"/>
 <property name="value" value="37 comparisons"/>
 </properties>
-<error message="api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 5 more like these." type="inconclusive">
-api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 5 more like these.
+<error message="api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these." type="inconclusive">
+api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these.
 measured: 37 comparisons
 required: every capability fails or works as the design promises
 </error>
@@ -1031,7 +1031,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <testcase classname="kill-kubelet-on-vip-holder" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="kill-kubelet-on-vip-holder" name="baseline-load" time="0.000">
@@ -1122,7 +1122,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <testcase classname="kill-kubelet-on-standby" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="kill-kubelet-on-standby" name="baseline-load" time="0.000">
@@ -1214,7 +1214,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <testcase classname="kill-apiserver-on-vip-holder" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="kill-apiserver-on-vip-holder" name="baseline-load" time="0.000">
@@ -1325,7 +1325,7 @@ required: every capability fails or works as the design promises
 <testcase classname="hang-apiserver-on-vip-holder" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="hang-apiserver-on-vip-holder" name="baseline-load" time="0.000">
@@ -1444,7 +1444,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <testcase classname="isolate-vip-holder" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="isolate-vip-holder" name="baseline-load" time="0.000">
@@ -1562,7 +1562,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <testcase classname="isolate-standby" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="isolate-standby" name="baseline-load" time="0.000">
@@ -1659,7 +1659,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <testcase classname="flap-vip-holder-link" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="flap-vip-holder-link" name="baseline-load" time="0.000">
@@ -1767,7 +1767,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <testcase classname="power-off-vip-holder" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="power-off-vip-holder" name="baseline-load" time="0.000">
@@ -1872,7 +1872,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <testcase classname="power-off-master2" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="power-off-master2" name="baseline-load" time="0.000">
@@ -1977,7 +1977,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="reboot-vip-holder" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="reboot-vip-holder" name="baseline-load" time="0.000">
@@ -2071,7 +2071,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="power-off-node1" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="power-off-node1" name="baseline-load" time="0.000">
@@ -2162,7 +2162,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="scale-logapi-while-master2-down" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="scale-logapi-while-master2-down" name="baseline-load" time="0.000">
@@ -2280,7 +2280,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="roll-logapi-while-master2-down" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="roll-logapi-while-master2-down" name="baseline-load" time="0.000">
@@ -2391,7 +2391,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="heal-logapi" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="heal-logapi" name="baseline-load" time="0.000">
@@ -2497,7 +2497,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <testcase classname="hang-kube-vip-on-vip-holder" name="steady-before" time="0.000">
 <properties>
 <property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and no failed API sample"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
 </properties>
 </testcase>
 <testcase classname="hang-kube-vip-on-vip-holder" name="baseline-load" time="0.000">

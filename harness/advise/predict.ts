@@ -3,7 +3,7 @@ import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
 import { readState } from '../cluster/snapshot/state.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import { betterTimes } from '../judge/causes/vip/kube-vip-settings.ts';
-import { impact } from '../judge/expectations/impact.ts';
+import { holderOf, impact } from '../judge/expectations/impact.ts';
 import type { Prediction } from '../judge/expectations/prediction.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
 import { COMPARED } from '../judge/results/design-change.ts';
@@ -11,7 +11,6 @@ import { plannedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
 import type { Description } from '../model/description.ts';
 import { missingRequirement, timerOf } from '../model/facts.ts';
-import { ifRead } from '../model/snapshot.ts';
 import { hostAliases } from '../model/topology/host-names.ts';
 import {
   type Change,
@@ -21,7 +20,6 @@ import {
   withChanges,
 } from '../model/topology/settings.ts';
 import type { Plan } from '../model/topology/topology.ts';
-import { electMaster } from '../model/vrrp.ts';
 import type { DesignChange } from '../record/design-change.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { locateFaults } from '../run/scenario-preview.ts';
@@ -223,7 +221,7 @@ export async function effectsOf(
   { topology, instances, state }: Design,
 ): Promise<FaultEffect[]> {
   const planned = rolesByDesign(topology);
-  const holder = ifRead(state?.holders)?.find(({ holds }) => holds)?.host ?? electMaster(instances)?.host;
+  const holder = holderOf({ ...state, vrrp: instances });
   const vipHolders = holder === undefined ? planned.vipHolders : () => Promise.resolve([holder]);
   const cluster = { ...planned, vipHolders };
   const isRandom = Object.values(definition.faults).some((one) => describeTarget(one).includes('random'));

@@ -66,6 +66,8 @@ export interface FaultEffect {
   readonly etcdRefusesWrites?: true;
   /** The API rejects every new pod. */
   readonly podsRefused?: true;
+  /** Nodes whose pods may start again at any time, while the rest of the host works. */
+  readonly podsRestart?: readonly string[];
   /** etcd gets the data of a snapshot with this revision, so writes after it are lost, and no others. */
   readonly etcdRestoredTo?: number;
 }

@@ -11,6 +11,7 @@ export interface Design {
 /** The timers and elections of Kubernetes and etcd themselves. */
 const KUBERNETES = [
   'pods-of-a-dead-node',
+  'unreachable-pods-stay-ready',
   'leader-lease-not-expired',
   'restart-back-off',
   'slow-etcd-leader',
@@ -30,7 +31,7 @@ const stacked = (name: string): Design => ({
   causes: [...KUBERNETES, ...KEEPALIVED, 'member-returns-without-leader'],
 });
 
-/** A cluster takes as long to build as two or three scenarios take to run. */
+/** A cluster takes as long to build as a few scenarios take to run. */
 export const SCENARIOS_PER_CLUSTER = 5;
 
 export const DESIGNS: readonly Design[] = [

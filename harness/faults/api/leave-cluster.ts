@@ -15,6 +15,8 @@ export const leaveCluster = onHosts({
   effect: ({ targets }) => ({
     // kubelet runs again as soon as the host has joined.
     processesDown: targets.map((host) => ({ host, process: 'kubelet', how: 'stopped', comesBack: true })),
+    // If its node was deleted meanwhile, kubelet ends the containers that it finds.
+    podsRestart: targets,
   }),
   unavailable: firstReason(async ({ topology, testbed }, target) => {
     if (hostsWithRole(topology, 'master').some(({ name }) => name === target))

@@ -22,6 +22,7 @@ import { podsOfADeadNode } from './pods-of-a-dead-node.ts';
 import { rejectedCertificate } from './rejected-certificate.ts';
 import { restartBackOff } from './restart-back-off.ts';
 import type { RunCause, ScenarioCause } from './schema.ts';
+import { unreachablePodsStayReady } from './unreachable-pods-stay-ready.ts';
 import { unreachableWebhook } from './unreachable-webhook.ts';
 import { balancerKeepsLostServer } from './vip/balancer-keeps-lost-server.ts';
 import { blindHealthCheck } from './vip/blind-health-check.ts';
@@ -66,6 +67,7 @@ export const CAUSES: readonly Cause[] = [
   missedChanges,
   allPodsOnOneNode,
   podsOfADeadNode,
+  unreachablePodsStayReady,
   leaderLeaseNotExpired,
   restartBackOff,
   rejectedCertificate,

@@ -1,31 +1,45 @@
 import { expect, test } from 'vitest';
 import { changed, failed } from '../../../fixtures/runs/altered.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import type { FailureKind } from '../../record/events.ts';
 import { beginningMs } from '../scenario-view.ts';
 import { steadyBefore } from './steady-before.ts';
 
+/** The good run with failures that end shortly before the fault. */
+function judgedWith(
+  failures: number,
+  failure: FailureKind,
+  isBusy: boolean,
+): ReturnType<typeof steadyBefore.judge> {
+  const events = changed('machine', (event) =>
+    isBusy ? { ...event, busyCores: 1.98, labCores: 0.9 } : event,
+  );
+  const faultMs = beginningMs(recordOf(events)) ?? 0;
+  const last = events
+    .filter((one) => one.type === 'sample' && one.probe === 'api-vip-new' && one.atMs < faultMs - 1_500)
+    .slice(-failures);
+  const edited = events.map((one) =>
+    last.includes(one) && one.type === 'sample' ? { ...failed(one), failure } : one,
+  );
+  return steadyBefore.judge(recordOf(edited));
+}
+
 test.each([
-  ['timeout', false, 'invalid'],
-  ['timeout', true, 'inconclusive'],
-  ['refused', true, 'invalid'],
+  [12, 'timeout', false, 'invalid'],
+  [12, 'timeout', true, 'inconclusive'],
+  [1, 'refused', true, 'invalid'],
 ] as const)(
-  'one sample with %s before the fault, on a machine that is busy (%s), is %s',
-  (failure, isBusy, verdict) => {
-    const events = changed('machine', (event) =>
-      isBusy ? { ...event, busyCores: 1.98, labCores: 0.9 } : event,
-    );
-    const faultMs = beginningMs(recordOf(events)) ?? 0;
-    const last = events.findLast(
-      (one) => one.type === 'sample' && one.probe === 'api-vip-new' && one.atMs < faultMs - 1_500,
-    );
-    const edited = events.map((one) =>
-      one === last && one.type === 'sample' ? { ...failed(one), failure } : one,
-    );
-    expect(steadyBefore.judge(recordOf(edited))).toMatchObject({
+  '%d samples with %s before the fault, on a machine that is busy (%s), are %s',
+  (failures, failure, isBusy, verdict) => {
+    expect(judgedWith(failures, failure, isBusy)).toMatchObject({
       verdict,
       explanation: expect.stringMatching(
-        `failed in 1 of \\d+ samples before the fault \\(${failure}\\)`,
+        `failed in ${failures} of \\d+ samples before the fault \\(${failure}\\)`,
       ) as string,
     });
   },
 );
+
+test('a single timeout before the fault is tolerated', () => {
+  expect(judgedWith(1, 'timeout', false).verdict).toBe('pass');
+});

@@ -1,14 +1,15 @@
 // Requires a healthy cluster before the fault; otherwise later failures cannot be attributed to it.
-import type { Sample } from '../../record/events.ts';
+import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
 import { count, sentences } from '../../util/text.ts';
 import { type Check, inconclusive, invalid, pass } from '../check.ts';
 import { type Starved, starvedRemark, starvedTimes } from '../measurement/machine.ts';
+import { besideStalls } from '../promises/stalls-of-lab.ts';
 import { beginningMs, eventsOfType, type Series, seriesOf } from '../scenario-view.ts';
 
 export const steadyBefore = {
   name: 'steady-before',
   question: 'Was the cluster in its steady state, and the API answering, before the fault?',
-  limit: 'steady state before the fault, and no failed API sample',
+  limit: 'steady state before the fault, and an API that answers',
   judge(record) {
     const steady = eventsOfType(record.events, 'steady').find(({ when }) => when === 'before');
     if (!steady) return invalid('The steady state was not checked before the fault.');
@@ -17,7 +18,7 @@ export const steadyBefore = {
     const faultMs = beginningMs(record) ?? Infinity;
     const doubts = seriesOf(record)
       .filter(({ definition }) => definition.capability === 'api')
-      .flatMap((series) => doubtAboutBaseline(series, faultMs));
+      .flatMap((series) => doubtAboutBaseline(record, series, faultMs));
     if (doubts.length === 0) return pass(`Steady state before the fault: ${found}.`);
     const text = sentences(doubts.map((doubt) => doubt.text));
     // Without CPU time, a healthy apiserver answers too late.
@@ -38,14 +39,21 @@ interface Doubt {
   readonly failed: readonly Sample[];
 }
 
-function doubtAboutBaseline({ definition: { name }, samples }: Series, faultMs: number): Doubt[] {
+function doubtAboutBaseline(record: ScenarioRecord, series: Series, faultMs: number): Doubt[] {
+  const { definition, samples } = series;
+  const { name } = definition;
   const baseline = samples.filter(({ atMs, durationMs }) => atMs + durationMs < faultMs);
-  const failed = baseline.filter(({ ok }) => !ok);
+  const failed = besideStalls(record, definition, baseline).filter(({ ok }) => !ok);
   if (baseline.length === 0) return [{ text: `${name} has no sample from before the fault`, failed }];
-  if (failed.length === 0) return [];
+  if (areTolerated(failed, definition)) return [];
   const kinds = [
     ...new Set(failed.map(({ failure, status }) => (failure === 'status' ? status : failure))),
   ].join(', ');
   const share = `${failed.length} of ${count(baseline.length, 'sample')}`;
   return [{ text: `${name} failed in ${share} before the fault (${kinds})`, failed }];
+}
+
+/** As at any other time, a few requests may time out (fixtures/runs/cases/one-timeout-before-the-fault.jsonl.gz). */
+function areTolerated(failed: readonly Sample[], { intervalMs, timeoutMs }: ProbeDefinition): boolean {
+  return failed.every(({ failure }) => failure === 'timeout') && failed.length * intervalMs <= timeoutMs;
 }

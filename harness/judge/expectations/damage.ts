@@ -22,6 +22,8 @@ export interface Damage {
   linked(one: string, other: string): boolean;
   /** Why the host is unreliable, if it is. */
   impairment(host: string): string | undefined;
+  /** Its pods may start again at any time. */
+  restartsPods(host: string): boolean;
   /** etcd answers reads only. */
   readonly refusesWrites: boolean;
   /** The API rejects every new pod. */
@@ -65,6 +67,7 @@ export function damageOf(effects: readonly FaultEffect[], unheard: readonly stri
     hears,
     linked: (one, other) => hears(one, other, 'all') && hears(other, one, 'all'),
     impairment: (host) => impaired.get(host),
+    restartsPods: (host) => effects.some(({ podsRestart }) => podsRestart?.includes(host)),
   };
 }
 

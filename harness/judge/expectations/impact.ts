@@ -5,12 +5,12 @@ import type { FaultEffect } from '../../record/events.ts';
 import { measuredCapabilities } from './capabilities.ts';
 import { type ControlPlane, controlPlaneOf, type Outcome } from './control-plane.ts';
 import { type Damage, damageOf, possibleDamages } from './damage.ts';
-import { limitAtWorst, lossesAtWorst } from './lost-at-worst.ts';
+import { withLimitsAtWorst } from './lost-at-worst.ts';
 import { combined, type Prediction } from './prediction.ts';
 import { type Present, presentDamage, withUnlistedMembers } from './present-damage.ts';
 import { etcdQuorum } from './quorum.ts';
 import { REDUNDANCIES, type Situation } from './redundancy.ts';
-import { asLostHosts, limitOf, worstCaseOfApi, worstOfLosses } from './worst-case.ts';
+import { worstCaseOfApi } from './worst-case.ts';
 
 const NOT_READ = 'a part of the control plane could not be read';
 
@@ -112,28 +112,15 @@ function predicted(
       return isOfClients(name) ? { ...one, ...worstCaseOfApi(one, planes, some) } : one;
     });
   };
-  const losses = asLostHosts(effects).map(under);
-  let atWorst: readonly (readonly Prediction[])[] | undefined;
-  return under(effects).map((one, index) => {
-    if (one.works !== undefined) return one;
-    const own = (all: readonly (readonly Prediction[])[]): Prediction[] =>
-      all.flatMap((each) => each[index] ?? []);
-    const bounded = losses.length === 0 ? one : asIfLost(one, own(losses));
-    if (bounded.atWorst || !isOfClients(one.capability)) return bounded;
-    atWorst ??= lossesAtWorst(effects, snapshot.design, holderOf(snapshot)).map(under);
-    return { ...bounded, ...limitAtWorst(own(atWorst), one.transitionMs) };
-  });
+  return withLimitsAtWorst(effects, { design: snapshot.design, holder: holderOf(snapshot) }, under);
 }
 
-/** An impaired host is at worst as bad as a lost one. */
-function asIfLost(one: Prediction, losses: readonly Prediction[]): Prediction {
-  const lost = losses.filter(({ isAvoidable }) => !isAvoidable);
-  const fatal = lost.find((loss) => limitOf(loss) === undefined);
-  const because = fatal ? `the host may be as bad as a lost one, and then ${fatal.because}` : one.because;
-  return { ...one, because, atWorst: worstOfLosses(lost) };
-}
-
-function holderOf({ holder, holders, vrrp }: DescribedSnapshot): string | undefined {
+/** As recorded, else as read from the hosts, else by keepalived's files. */
+export function holderOf({
+  holder,
+  holders,
+  vrrp,
+}: Pick<DescribedSnapshot, 'holder' | 'holders' | 'vrrp'>): string | undefined {
   return holder ?? ifRead(holders)?.find(({ holds }) => holds)?.host ?? electMaster(ifRead(vrrp) ?? [])?.host;
 }
 

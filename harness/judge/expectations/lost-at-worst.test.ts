@@ -51,10 +51,29 @@ describe('the failure of one host', () => {
     expect(unlimited).toEqual([]);
   });
 
+  test.each(STACKED.hosts.map(({ name }) => name))('has a limit for clients of Services too: %s', (host) => {
+    const design = { ...STACKED, dns: 'deployment' as const };
+    const ofServices = faultsOf(host)
+      .flatMap((effect) => impact({ design, vrrp: VRRP_INSTANCES, holder: HOLDER }, [effect]))
+      .filter(({ capability }) => /^(service|dns)\S* /.test(capability));
+    expect(new Set(ofServices.map(({ capability }) => capability.split(' ')[0]))).toContain('dns-from');
+    expect(ofServices.filter((one) => one.works === undefined && !one.atWorst && !one.mayBeLost)).toEqual([]);
+  });
+
   test('names the weakness if the design cannot do without that host', () => {
     const { mayBeLost, atWorst } = writes(TOPOLOGY, { impaired: [{ host: NODES[0], by: 'it is slow' }] });
     expect([mayBeLost, atWorst]).toEqual([expect.stringContaining('2 etcd members need 2'), undefined]);
   });
+});
+
+test('a node whose pods restart costs Services at worst its loss, and the API nothing', () => {
+  const [api, service] = impact(
+    { design: STACKED, vrrp: VRRP_INSTANCES, holder: HOLDER },
+    [{ podsRestart: [NODES[1]] }],
+    ['api-write', `service ${NODES[0]}`],
+  );
+  expect(api).toMatchObject({ works: true, transitionMs: 0 });
+  expect(service).toMatchObject({ works: undefined, atWorst: { kind: 'lost host' } });
 });
 
 test('an impaired leader of etcd affects every apiserver, and a follower only its own', () => {

@@ -1,27 +1,64 @@
-// The limit for clients under faults that the model cannot predict: a host that is frozen, deaf, mute or half connected is at worst lost.
+// The limit for clients under faults that the model cannot predict: a host that is slow, frozen, deaf, mute or half connected is at
+// worst lost.
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import type { Prediction } from './prediction.ts';
 import { limitOf, worstOfLosses } from './worst-case.ts';
 
+type Faults = readonly FaultEffect[];
+
+/** Capabilities that clients use: the API, and Services. */
+const OF_CLIENTS = /^(api|service|dns)\b/;
+
+/**
+ * The predictions for some faults, with a limit for those whose outcome is open.
+ * @param predict gives the same capabilities in the same order, whatever the faults
+ */
+export function withLimitsAtWorst(
+  effects: Faults,
+  { design, holder }: { readonly design: Description; readonly holder: string | undefined },
+  predict: (some: Faults) => readonly Prediction[],
+): readonly Prediction[] {
+  const ofImpaired = impairedAsLost(effects).map(predict);
+  let ofDoubtful: readonly (readonly Prediction[])[] | undefined;
+  return predict(effects).map((one, index) => {
+    if (one.works !== undefined) return one;
+    const own = (all: readonly (readonly Prediction[])[]): Prediction[] =>
+      all.flatMap((each) => each[index] ?? []);
+    // The tighter limit comes first: an impaired host is a lost one, and all else stays as it is.
+    const tight = ofImpaired.length === 0 ? one : limitedBy(own(ofImpaired), one);
+    if (tight.atWorst || !OF_CLIENTS.test(one.capability)) return tight;
+    ofDoubtful ??= doubtfulAsLost(effects, design, holder).map(predict);
+    return { ...tight, ...widestLimit(own(ofDoubtful), one.transitionMs) };
+  });
+}
+
+/** With each impaired host switched off, and with its apiserver hung. Empty if no host is impaired. */
+function impairedAsLost(effects: Faults): readonly Faults[] {
+  const hosts = effects.flatMap(({ impaired = [] }) => impaired.map(({ host }) => host));
+  if (hosts.length === 0) return [];
+  const others = effects.map((effect) => ({ ...effect, impaired: [] }));
+  return [{ hostsDown: hosts }, hung(hosts)].map((loss) => [...others, loss]);
+}
+
+function limitedBy(losses: readonly Prediction[], one: Prediction): Prediction {
+  const lost = losses.filter(({ isAvoidable }) => !isAvoidable);
+  const fatal = lost.find((loss) => limitOf(loss) === undefined);
+  const because = fatal ? `the host may be as bad as a lost one, and then ${fatal.because}` : one.because;
+  return { ...one, because, atWorst: worstOfLosses(lost) };
+}
+
 /**
  * Certain faults to compare with. The first is the worst that the effects can mean: every doubtful host is off, and nothing comes back. The
  * others add what a host costs that hangs, and the holder of the VIP, which a doubtful host can take.
  */
-export function lossesAtWorst(
-  effects: readonly FaultEffect[],
-  design: Description,
-  holder: string | undefined,
-): readonly (readonly FaultEffect[])[] {
+function doubtfulAsLost(effects: Faults, design: Description, holder: string | undefined): readonly Faults[] {
   const certain = effects.map(({ hostsDown = [], processesDown = [], etcdRefusesWrites }): FaultEffect => ({
     hostsDown,
     processesDown: processesDown.map(({ host, process, how = 'killed' }) => ({ host, process, how })),
     ...(etcdRefusesWrites && { etcdRefusesWrites }),
   }));
   const hosts = doubtfulHosts(effects, design);
-  const hung = (some: readonly string[]): FaultEffect => ({
-    processesDown: some.map((host) => ({ host, process: 'kube-apiserver', how: 'paused' })),
-  });
   return [{ hostsDown: hosts }, hung(hosts), hung(holder === undefined ? [] : [holder])].map((loss) => [
     ...certain,
     loss,
@@ -29,11 +66,10 @@ export function lossesAtWorst(
 }
 
 /**
- * @param losses of one capability, under the faults from `lossesAtWorst`
  * @param transitionMs of the faults themselves: a deaf holder's check fails only once its apiserver has noticed the loss of etcd
  * (fixtures/runs/cases/deaf-holder.jsonl.gz)
  */
-export function limitAtWorst(
+function widestLimit(
   losses: readonly Prediction[],
   transitionMs: number,
 ): Pick<Prediction, 'atWorst' | 'mayBeLost'> {
@@ -44,10 +80,15 @@ export function limitAtWorst(
   return { atWorst: atWorst && { ...atWorst, ms: Math.max(atWorst.ms, transitionMs) } };
 }
 
-/** Those that are frozen or impaired, and few hosts that every cut has as one of its ends. */
+function hung(hosts: readonly string[]): FaultEffect {
+  return { processesDown: hosts.map((host) => ({ host, process: 'kube-apiserver', how: 'paused' })) };
+}
+
+/** Those that are frozen, impaired or lose their pods, and few hosts that every cut has as one of its ends. */
 function doubtfulHosts(effects: readonly FaultEffect[], design: Description): readonly string[] {
-  const hosts = effects.flatMap(({ hostsFrozen = [], impaired = [] }) => [
+  const hosts = effects.flatMap(({ hostsFrozen = [], impaired = [], podsRestart = [] }) => [
     ...hostsFrozen,
+    ...podsRestart,
     ...impaired.map(({ host }) => host),
   ]);
   const down = effects.flatMap(({ hostsDown = [] }) => hostsDown);

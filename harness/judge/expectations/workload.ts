@@ -48,6 +48,8 @@ export function serviceOn(node: string, client: string, plane: ControlPlane): Ou
   }
   const poor = [node, ...nodes].find((one) => damage.impairment(one) !== undefined);
   if (poor !== undefined) return outcome(undefined, `${poor} is impaired: ${damage.impairment(poor)}`);
+  const restarting = nodes.find((one) => damage.restartsPods(one));
+  if (restarting !== undefined) return outcome(undefined, `the pods on ${restarting} may start again`);
   if (workloadNodes(plane).every((one) => !damage.runsProcess(one, 'kubelet'))) {
     return outcome(undefined, 'no kubelet is running, so all pods eventually become NotReady');
   }

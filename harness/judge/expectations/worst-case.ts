@@ -35,15 +35,6 @@ export function handoverMs(instances: readonly VrrpInstance[]): number {
   return Math.max(1_000, ...instances.map(advertMs)) + TAKEOVER_ALLOWANCE_MS;
 }
 
-/** The same faults with each impaired host switched off, and with its apiserver hung. Empty if no host is impaired. */
-export function asLostHosts(effects: readonly FaultEffect[]): readonly (readonly FaultEffect[])[] {
-  const hosts = effects.flatMap(({ impaired = [] }) => impaired.map(({ host }) => host));
-  if (hosts.length === 0) return [];
-  const others = effects.map((effect) => ({ ...effect, impaired: [] }));
-  const processesDown = hosts.map((host) => ({ host, process: 'kube-apiserver', how: 'paused' }) as const);
-  return [{ hostsDown: hosts }, { processesDown }].map((loss) => [...others, loss]);
-}
-
 /** @returns undefined if one of them has no limit */
 export function worstOfLosses(losses: readonly Bounded[]): WorstCase | undefined {
   const limitsMs = losses.flatMap((loss) => limitOf(loss) ?? []);

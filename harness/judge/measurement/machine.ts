@@ -21,19 +21,20 @@ export interface Starved extends Span {
   readonly cores: number;
 }
 
-export function starvedTimes({ events }: ScenarioRecord): readonly Starved[] {
+/** The times when all cores were busy, with whatever work. */
+export function saturatedTimes({ events }: ScenarioRecord): readonly Starved[] {
   return eventsOfType(events, 'machine')
-    .map((load) => ({ ...load, otherCores: otherCores(load) }))
-    .filter(
-      ({ cores, busyCores, otherCores: other }) =>
-        busyCores >= SATURATED_SHARE * cores && other >= OTHER_SHARE * cores,
-    )
-    .map(({ atMs, windowMs, otherCores: other, cores }) => ({
-      fromMs: atMs - windowMs,
-      toMs: atMs,
-      otherCores: other,
-      cores,
+    .filter(({ cores, busyCores }) => busyCores >= SATURATED_SHARE * cores)
+    .map((load) => ({
+      fromMs: load.atMs - load.windowMs,
+      toMs: load.atMs,
+      otherCores: otherCores(load),
+      cores: load.cores,
     }));
+}
+
+export function starvedTimes(record: ScenarioRecord): readonly Starved[] {
+  return saturatedTimes(record).filter(({ otherCores: other, cores }) => other >= OTHER_SHARE * cores);
 }
 
 /**

@@ -83,7 +83,11 @@ function absencesOf(record: ScenarioRecord, host: string): Span[] {
 /** A sampler on a node runs in a pod, which needs the runtime, CPU time and memory of its host. */
 function mayStopPrograms(effect: FaultEffect | undefined, host: string): boolean {
   const damage = damageBy({ effect });
-  return !damage.runsProcess(host, 'containerd') || damage.impairment(host) !== undefined;
+  return (
+    !damage.runsProcess(host, 'containerd') ||
+    damage.impairment(host) !== undefined ||
+    damage.restartsPods(host)
+  );
 }
 
 /** Others may restart or remove the nodes of a cluster that holdfast only watches. */

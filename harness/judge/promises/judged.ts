@@ -6,13 +6,14 @@ import { ms } from '../../util/text.ts';
 import { outageLimitMs } from '../limits.ts';
 import { starvedTimes } from '../measurement/machine.ts';
 import { faultCourses, seriesOf } from '../scenario-view.ts';
-import { judgePromise, type Kept, type Part, partsOf } from './keeping.ts';
+import { type Kept, type Part, partsOf } from './keeping.ts';
 import { phasesOf } from './phases.ts';
 import { isOfOneHost, type Promised } from './promise.ts';
 import { promisesOf } from './promises.ts';
 import type { PromiseResult } from './schema.ts';
+import { judgeBesideStalls, type WithStalls } from './stalls-of-lab.ts';
 
-export interface JudgedPromise extends Kept {
+export interface JudgedPromise extends WithStalls {
   readonly part: Part;
   readonly promised: Promised;
 }
@@ -31,7 +32,7 @@ export const judgedPromises = memoize(
           const promised = promises[index];
           if (!promised)
             throw new Error(`no promise for ${part.definition.name} at ${ms(part.phase.fromMs)}`);
-          const kept = judgePromise(part, promised, starved);
+          const kept = judgeBesideStalls(record, part, promised, starved);
           const judged = asPredictedLoss({ ...kept, part, promised });
           return { ...judged, ...withoutEarlierCauses(judged, index, parts) };
         });

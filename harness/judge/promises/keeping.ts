@@ -111,7 +111,10 @@ function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): K
   if (phase.kind === 'fault' && !samples.some(({ atMs }) => atMs >= phase.since.toMs)) {
     // A fault can be healed before the next sample is due.
     const isShort = phase.untilMs - phase.since.toMs < definition.intervalMs + definition.timeoutMs;
-    const isDoubtful = !isShort || (THROUGH_VIP.has(definition.capability) && phase.endsWith === 'record');
+    // A sampler in a pod may be lost with its node.
+    const mayBeStopped = definition.from !== undefined && limits.mayBeLost !== undefined;
+    const isDoubtful =
+      !mayBeStopped && (!isShort || (THROUGH_VIP.has(definition.capability) && phase.endsWith === 'record'));
     return {
       verdict: isDoubtful ? 'inconclusive' : undefined,
       text: `${name} has no samples during the fault`,
@@ -221,10 +224,13 @@ function judgeLength(part: Part, outage: Outage, { longestMs }: Limits, starved:
     return { ...seen, ...cutShort(part, 'fault', phase.untilMs - phase.since.toMs, longestMs) };
   }
   const time = { fromMs: startMs, toMs: lastFailedMs };
+  // The timeout is a tolerance, not a limit with intervals added. It counts from the first failure to the last, or else a slower pace
+  // would tolerate less (fixtures/runs/cases/two-writes-time-out.jsonl.gz).
+  const mostMs = longestMs === definition.timeoutMs ? lowerMs : upperMs;
   return {
     ...seen,
     verdict: unlessStarved(
-      judgeAtMost(isEndless(part, outage) ? { lowerMs } : { lowerMs, upperMs }, longestMs),
+      judgeAtMost(isEndless(part, outage) ? { lowerMs } : { lowerMs, upperMs: mostMs }, longestMs),
       starved,
       time,
       lowerMs - longestMs,

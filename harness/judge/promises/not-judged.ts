@@ -35,7 +35,13 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
     )
     .toSorted((one, other) => (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0))
     .flatMap(openPromise);
-  const all = [...ofClients, ...leases(record, promises), ...nodes(record, checks), ...survivor(record)];
+  const all = [
+    ...ofClients,
+    ...leases(record, promises),
+    ...nodes(record, checks),
+    ...survivor(record),
+    ...slowAnswers(promises),
+  ];
   const hasApi = all.some(({ what }) => what === NOT_JUDGED_SUBJECTS.api);
   return all
     .filter(({ what }, index) => all.findIndex((one) => one.what === what) === index)
@@ -107,4 +113,13 @@ function survivor({ events }: ScenarioRecord): NotJudged[] {
       why: 'they could not be tried after the failover: the API was down, or holdfast lacks the rights',
     },
   ];
+}
+
+function slowAnswers(promises: readonly JudgedPromise[]): NotJudged[] {
+  const lengthsMs = promises.flatMap(({ stalls = [], part: { definition } }) =>
+    stalls.map(({ lowerMs }) => lowerMs + definition.timeoutMs),
+  );
+  if (lengthsMs.length === 0) return [];
+  const why = `the API was slow for up to ${ms(Math.max(...lengthsMs))} while the lab kept all cores of its machine busy; use more cores`;
+  return [{ what: 'slow answers', why }];
 }

@@ -19,7 +19,8 @@ export function staleConnections({ record, series, phase }: Subject): readonly A
   const losses = injectedFaults(record).filter(({ effect }) =>
     hostsAway(effect).some((host) => workers.includes(host)),
   );
-  const unanswered = series.samples.filter(
+  if (losses.length === 0) return [];
+  const hasUnanswered = series.samples.some(
     ({ atMs, failure, connectMs }) =>
       failure === 'timeout' &&
       connectMs === undefined &&
@@ -27,7 +28,7 @@ export function staleConnections({ record, series, phase }: Subject): readonly A
       atMs < phase.untilMs &&
       losses.some(({ beganMs, healingMs = Infinity }) => atMs >= beganMs && atMs < healingMs),
   );
-  if (unanswered.length === 0) return [];
+  if (!hasUnanswered) return [];
   return [
     {
       ms: timeoutMs,

@@ -172,7 +172,9 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
     const because = 'the cluster did not recover by itself';
     return { outcome: 'lost', lowerMs: mended.lowerMs, upperMs: undefined, because };
   }
-  if (last && downMs >= SHORT_MS && (last.verdict !== 'pass' || last.promised.kind === 'loss')) {
+  // If a part of the requests failed all along, the last few failures in a row are not what happened.
+  const isBroken = last?.verdict !== 'pass' && !raggedTime(name, downMs, seen);
+  if (last && downMs >= SHORT_MS && (isBroken || last.promised.kind === 'loss')) {
     const isLost = neededRepair(last, downMs, record);
     const moreMs = (whole?.lowerMs ?? 0) - downMs;
     const repair = moreMs < SHORT_MS ? undefined : { client: '', lowerMs: moreMs, upperMs: undefined };

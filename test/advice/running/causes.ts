@@ -147,5 +147,9 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
   },
   'slow-etcd-leader': { says: 'etcdctl move-leader', nothingToSet: 'it is about hardware and alerts' },
   'all-pods-on-one-node': { says: 'topologySpreadConstraints', nothingToSet: 'it is about the application' },
+  'unreachable-pods-stay-ready': {
+    says: 'internalTrafficPolicy',
+    nothingToSet: 'it is about the application',
+  },
   'busy-machine': { says: 'Run the scenario again', nothingToSet: 'it is about the machine' },
 };

@@ -1,0 +1,102 @@
+// Slow answers that a lab causes itself. Its hosts share the cores of one machine, so a program that starts on one of them delays
+// the apiserver on another, which real hosts would not (fixtures/runs/cases/lab-without-free-cores.jsonl.gz).
+import { THROUGH_VIP } from '../../record/capabilities.ts';
+import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
+import { capabilityOf } from '../expectations/prediction.ts';
+import { saturatedTimes, type Starved } from '../measurement/machine.ts';
+import { eventsOfType, seriesOf } from '../scenario-view.ts';
+import { type Outage, outagesOf } from '../timelines/series.ts';
+import { overlap, type Span } from '../timelines/span.ts';
+import { judgePromise, type Kept, type Part } from './keeping.ts';
+import type { Promised } from './promise.ts';
+
+/** Below the 7 s after which etcd gives a request up, so that a wait for a lost member is not taken for one for a CPU. */
+const SLOWEST_MS = 5_000;
+/** With more failures than this in a phase, too little of it is left to judge. */
+const MOST_SHARE = 0.25;
+/** From an election or a move of the VIP to the failures that it may cause. */
+const NEARBY_MS = 3_000;
+
+export interface WithStalls extends Kept {
+  /** The outages that were left out. */
+  readonly stalls?: readonly Outage[];
+}
+
+/** Judges a promise again without such stalls, if it was not kept with them. */
+export function judgeBesideStalls(
+  record: ScenarioRecord,
+  part: Part,
+  promised: Promised,
+  starved: readonly Starved[],
+): WithStalls {
+  const kept = judgePromise(part, promised, starved);
+  if ((kept.verdict ?? 'pass') === 'pass' || !isUnimpaired(part)) return kept;
+  const stalls = part.outages.filter((outage) => isStall(record, part.definition, outage));
+  const samples = withoutFailuresIn(stalls, part.samples);
+  const outages = part.outages.filter((outage) => !stalls.includes(outage));
+  const open = outages.find((outage) => outage === part.open);
+  const without = judgePromise({ ...part, samples, outages, open }, promised, starved);
+  if (without.verdict !== 'pass') return kept;
+  if (areEnough(samples, part.samples)) return { ...without, stalls };
+  return {
+    ...kept,
+    verdict: 'inconclusive',
+    text: `${kept.text}. The lab kept all cores of its machine busy`,
+  };
+}
+
+/** The samples without such stalls, if enough are left. For a time in which no fault is in force. */
+export function besideStalls(
+  record: ScenarioRecord,
+  definition: ProbeDefinition,
+  all: readonly Sample[],
+): readonly Sample[] {
+  const stalls = outagesOf(all).filter((outage) => isStall(record, definition, outage));
+  const samples = withoutFailuresIn(stalls, all);
+  return areEnough(samples, all) ? samples : all;
+}
+
+function withoutFailuresIn(stalls: readonly Outage[], samples: readonly Sample[]): readonly Sample[] {
+  return samples.filter(
+    ({ ok, atMs }) =>
+      ok || !stalls.some(({ startMs, lastFailedMs }) => atMs >= startMs && atMs <= lastFailedMs),
+  );
+}
+
+function areEnough(left: readonly Sample[], all: readonly Sample[]): boolean {
+  return left.length >= (1 - MOST_SHARE) * all.length;
+}
+
+/** If a fault slows down a host that these clients need, slow answers are what the scenario measures. */
+function isUnimpaired({ definition, phase }: Part): boolean {
+  const prediction = phase.predictions.find(({ capability }) => capability === capabilityOf(definition));
+  return THROUGH_VIP.has(definition.capability) && prediction?.works === true;
+}
+
+/** All cores were busy, nothing changed hands, and a client that waits longer got every answer. */
+function isStall(record: ScenarioRecord, { timeoutMs }: ProbeDefinition, outage: Outage): boolean {
+  const time = { fromMs: outage.startMs, toMs: outage.lastFailedMs + timeoutMs };
+  const hasOnlyTimeouts = [...outage.failureKinds.keys()].every((kind) => kind === 'timeout');
+  if (!hasOnlyTimeouts || !saturatedTimes(record).some((busy) => overlap(busy, time))) return false;
+  const patient = seriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
+  if (!patient || changesHands(record, { ...time, fromMs: time.fromMs - NEARBY_MS })) return false;
+  const meanwhile = patient.samples.filter(({ atMs, durationMs }) =>
+    overlap({ fromMs: atMs, toMs: atMs + durationMs }, time),
+  );
+  if (meanwhile.some(({ ok, durationMs }) => !ok || durationMs > SLOWEST_MS)) return false;
+  // A short stall can fall between two of its requests. A longer one must show there, or else requests were lost.
+  const isShort = outage.lowerMs < patient.definition.intervalMs;
+  return isShort || meanwhile.some(({ durationMs }) => durationMs > timeoutMs / 2);
+}
+
+/** Whether the VIP moved, or etcd elected a leader. */
+function changesHands({ events }: ScenarioRecord, { fromMs, toMs }: Span): boolean {
+  const termBy = (untilMs: number): number =>
+    Math.max(
+      0,
+      ...eventsOfType(events, 'etcd.member').flatMap(({ atMs, term }) => (atMs <= untilMs ? term : [])),
+    );
+  const moves = eventsOfType(events, 'vip.address').filter(({ source }) => source === 'event');
+  const termBefore = termBy(fromMs) || (eventsOfType(events, 'etcd.member')[0]?.term ?? 0);
+  return termBy(toMs) > termBefore || moves.some(({ atMs }) => atMs >= fromMs && atMs <= toMs);
+}
