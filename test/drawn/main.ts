@@ -32,7 +32,7 @@ interface Tried {
   readonly isMispredicted: boolean;
 }
 
-/** Prints the prediction and what happened. The file stays if somebody has to look at it. */
+/** Prints the prediction and what happened. Keeps the file of an unusable or mispredicted scenario. */
 function assess(
   { number, drawn, file }: Allowed,
   result: ScenarioResult | string,
