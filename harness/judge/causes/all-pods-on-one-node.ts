@@ -2,9 +2,9 @@
 import type { Capability } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { placementAt } from '../expectations/placement.ts';
-import { eventsOfType, injectedFaults } from '../scenario-view.ts';
+import { injectedFaults } from '../scenario-view.ts';
 import { overlap } from '../timelines/span.ts';
-import { type Cause, forbiddenOutages, injection, spanOf } from './cause.ts';
+import { type Cause, forbiddenOutages, injection, notReadyMs, spanOf, timeOf } from './cause.ts';
 
 const SERVICE: ReadonlySet<Capability> = new Set(['service']);
 
@@ -17,24 +17,23 @@ export const allPodsOnOneNode: Cause = {
   prove(record, result) {
     const [proof] = injectedFaults(record).flatMap((fault) => {
       const [node, second] = placementAt(record, fault.beganMs).logapi ?? [];
-      const during = { fromMs: fault.beganMs, toMs: fault.healed?.atMs ?? Infinity };
-      const lost = eventsOfType(record.events, 'node').find(
-        (one) =>
-          one.node === node && one.ready !== 'True' && overlap(during, { fromMs: one.atMs, toMs: one.atMs }),
-      );
+      if (node === undefined || second !== undefined) return [];
+      const lostMs = notReadyMs(record, fault, node);
       const [outage] = forbiddenOutages(record, result, SERVICE)
         .filter(
           (one) =>
-            overlap(spanOf(one), during) &&
+            overlap(spanOf(one), timeOf(fault)) &&
             result.probes.find(({ name }) => name === one.probe)?.host !== node,
         )
         .toSorted((one, other) => other.lowerMs - one.lowerMs);
-      const isHit = lost !== undefined || fault.effect?.hostsDown?.includes(node ?? '');
-      if (node === undefined || second !== undefined || !isHit || !outage) return [];
+      const isHit = lostMs !== undefined || fault.effect?.hostsDown?.includes(node);
+      if (!isHit || !outage) return [];
       return {
         steps: [
           injection(fault, `all pods of logapi run on ${node}`),
-          ...(lost ? [{ atMs: lost.atMs, text: `Kubernetes marks ${node} and its pods as not ready` }] : []),
+          ...(lostMs === undefined
+            ? []
+            : [{ atMs: lostMs, text: `Kubernetes marks ${node} and its pods as not ready` }]),
           { atMs: outage.startMs, text: `${outage.probe} fails` },
         ].toSorted((one, other) => one.atMs - other.atMs),
         remedy: `Spread the pods with topologySpreadConstraints on kubernetes.io/hostname, and restart the Deployment after a node has returned. The Service was down for ${formatDuration(outage.lowerMs)}.`,

@@ -41,6 +41,19 @@ export function hits({ prepared }: InjectedFault, host: string): boolean {
   return prepared.target.split(',').includes(host);
 }
 
+/** From its injection to its healing. */
+export function timeOf({ beganMs, healed }: InjectedFault): Span {
+  return { fromMs: beganMs, toMs: healed?.atMs ?? Infinity };
+}
+
+/** When Kubernetes first marked that node as not ready during the fault; undefined if it did not. */
+export function notReadyMs(record: ScenarioRecord, fault: InjectedFault, host: string): number | undefined {
+  const { fromMs, toMs } = timeOf(fault);
+  return eventsOfType(record.events, 'node').find(
+    ({ node, ready, atMs }) => node === host && ready !== 'True' && atMs >= fromMs && atMs <= toMs,
+  )?.atMs;
+}
+
 export function hasFailed({ checks }: ScenarioResult, name: CheckName): boolean {
   return checks.some((check) => check.name === name && check.verdict === 'fail');
 }
@@ -146,8 +159,10 @@ export function failedShare(
 }
 
 /** A control-plane node whose apiserver answered most probes in that time. */
-export function workingMaster(record: ScenarioRecord, time: Span): string | undefined {
-  return mastersOf(record).find(
-    (host) => (failedShare(record, { capability: 'apiserver', host }, time) ?? 1) < 0.1,
-  );
+export function workingMaster(
+  record: ScenarioRecord,
+  time: Span,
+  among = mastersOf(record),
+): string | undefined {
+  return among.find((host) => (failedShare(record, { capability: 'apiserver', host }, time) ?? 1) < 0.1);
 }

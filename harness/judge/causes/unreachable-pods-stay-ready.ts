@@ -4,9 +4,9 @@ import { formatDuration } from '../../util/text.ts';
 import { damageBy } from '../expectations/damage.ts';
 import { placementAt } from '../expectations/placement.ts';
 import type { ProbeResult } from '../result.ts';
-import { eventsOfType, type InjectedFault, injectedFaults } from '../scenario-view.ts';
-import { overlap, type Span } from '../timelines/span.ts';
-import { type Cause, forbiddenOutages, injection, spanOf } from './cause.ts';
+import { type InjectedFault, injectedFaults } from '../scenario-view.ts';
+import { overlap } from '../timelines/span.ts';
+import { type Cause, forbiddenOutages, injection, notReadyMs, spanOf, timeOf } from './cause.ts';
 
 const SERVICES: ReadonlySet<Capability | undefined> = new Set(['service', 'dns']);
 
@@ -49,10 +49,6 @@ export const unreachablePodsStayReady: Cause = {
   },
 };
 
-function timeOf({ beganMs, healed }: InjectedFault): Span {
-  return { fromMs: beganMs, toMs: healed?.atMs ?? Infinity };
-}
-
 /** A node with pods that the fault keeps from the node of this probe, and that was Ready all the time. */
 function unreachedBy(
   record: ScenarioRecord,
@@ -61,15 +57,12 @@ function unreachedBy(
 ): string | undefined {
   const damage = damageBy(fault);
   const { logapi = [], dns = [] } = placementAt(record, fault.beganMs);
-  const notReady = eventsOfType(record.events, 'node').flatMap(({ node, ready, atMs }) =>
-    ready !== 'True' && overlap(timeOf(fault), { fromMs: atMs, toMs: atMs }) ? node : [],
-  );
   return (capability === 'dns' ? dns : logapi).find(
     (far) =>
       host !== undefined &&
       far !== host &&
       damage.runs(far) &&
-      !notReady.includes(far) &&
+      notReadyMs(record, fault, far) === undefined &&
       (!damage.linked(host, far) || damage.impairment(far) !== undefined),
   );
 }

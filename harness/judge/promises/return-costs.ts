@@ -10,6 +10,7 @@ import { etcdQuorum } from '../expectations/quorum.ts';
 import { etcdElectionMs } from '../expectations/timers.ts';
 import { GENEROUS_MS, handoverMs, limitOf } from '../expectations/worst-case.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
+import { hasElected } from '../timelines/elections.ts';
 import { clipped, type Span, totalMs } from '../timelines/span.ts';
 import { arpTimelineOf } from '../timelines/vip-view.ts';
 import { healingOf, readyTimes, reconnectMs } from './coming-back.ts';
@@ -152,10 +153,7 @@ function election(subject: Subject): Allowance | undefined {
   const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
   const { state, serving } = etcdQuorum(members, damageBy(...phase.recovering));
   if (state === 'lost' || serving.length === members.length) return undefined;
-  const reports = eventsOfType(record.events, 'etcd.member');
-  const termBy = (untilMs: number): number =>
-    Math.max(...reports.filter(({ atMs }) => atMs <= untilMs).map(({ term }) => term));
-  if (reports.length > 0 && termBy(around(subject).toMs) === termBy(phase.fromMs)) return undefined;
+  if (hasElected(record, { ...around(subject), fromMs: phase.fromMs }) === false) return undefined;
   const ms = Math.min(etcdElectionMs(topology), GENEROUS_MS);
   return { ms, times: 1, because: 'etcd may elect a leader when a member returns' };
 }

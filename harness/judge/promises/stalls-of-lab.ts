@@ -5,6 +5,7 @@ import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/event
 import { capabilityOf } from '../expectations/prediction.ts';
 import { saturatedTimes, type Starved } from '../measurement/machine.ts';
 import { eventsOfType, seriesOf } from '../scenario-view.ts';
+import { hasElected } from '../timelines/elections.ts';
 import { type Outage, outagesOf } from '../timelines/series.ts';
 import { overlap, type Span } from '../timelines/span.ts';
 import { judgePromise, type Kept, type Part } from './keeping.ts';
@@ -31,7 +32,8 @@ export function judgeBesideStalls(
 ): WithStalls {
   const kept = judgePromise(part, promised, starved);
   if ((kept.verdict ?? 'pass') === 'pass' || !isUnimpaired(part)) return kept;
-  const stalls = part.outages.filter((outage) => isStall(record, part.definition, outage));
+  const stalls = stallsAmong(record, part.definition, part.outages);
+  if (stalls.length === 0) return kept;
   const samples = withoutFailuresIn(stalls, part.samples);
   const outages = part.outages.filter((outage) => !stalls.includes(outage));
   const open = outages.find((outage) => outage === part.open);
@@ -51,8 +53,7 @@ export function besideStalls(
   definition: ProbeDefinition,
   all: readonly Sample[],
 ): readonly Sample[] {
-  const stalls = outagesOf(all).filter((outage) => isStall(record, definition, outage));
-  const samples = withoutFailuresIn(stalls, all);
+  const samples = withoutFailuresIn(stallsAmong(record, definition, outagesOf(all)), all);
   return areEnough(samples, all) ? samples : all;
 }
 
@@ -73,11 +74,27 @@ function isUnimpaired({ definition, phase }: Part): boolean {
   return THROUGH_VIP.has(definition.capability) && prediction?.works === true;
 }
 
-/** All cores were busy, nothing changed hands, and a client that waits longer got every answer. */
-function isStall(record: ScenarioRecord, { timeoutMs }: ProbeDefinition, outage: Outage): boolean {
+/** Timeouts while all cores were busy. */
+function stallsAmong(
+  record: ScenarioRecord,
+  { timeoutMs }: ProbeDefinition,
+  outages: readonly Outage[],
+): readonly Outage[] {
+  const saturated = saturatedTimes(record);
+  return outages.filter((outage) => {
+    const time = { fromMs: outage.startMs, toMs: outage.lastFailedMs + timeoutMs };
+    const hasOnlyTimeouts = [...outage.failureKinds.keys()].every((kind) => kind === 'timeout');
+    return (
+      hasOnlyTimeouts &&
+      saturated.some((busy) => overlap(busy, time)) &&
+      wasOnlySlow(record, outage, timeoutMs)
+    );
+  });
+}
+
+/** Nothing changed hands, and a client that waits longer got every answer. */
+function wasOnlySlow(record: ScenarioRecord, outage: Outage, timeoutMs: number): boolean {
   const time = { fromMs: outage.startMs, toMs: outage.lastFailedMs + timeoutMs };
-  const hasOnlyTimeouts = [...outage.failureKinds.keys()].every((kind) => kind === 'timeout');
-  if (!hasOnlyTimeouts || !saturatedTimes(record).some((busy) => overlap(busy, time))) return false;
   const patient = seriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
   if (!patient || changesHands(record, { ...time, fromMs: time.fromMs - NEARBY_MS })) return false;
   const meanwhile = patient.samples.filter(({ atMs, durationMs }) =>
@@ -90,13 +107,9 @@ function isStall(record: ScenarioRecord, { timeoutMs }: ProbeDefinition, outage:
 }
 
 /** Whether the VIP moved, or etcd elected a leader. */
-function changesHands({ events }: ScenarioRecord, { fromMs, toMs }: Span): boolean {
-  const termBy = (untilMs: number): number =>
-    Math.max(
-      0,
-      ...eventsOfType(events, 'etcd.member').flatMap(({ atMs, term }) => (atMs <= untilMs ? term : [])),
-    );
-  const moves = eventsOfType(events, 'vip.address').filter(({ source }) => source === 'event');
-  const termBefore = termBy(fromMs) || (eventsOfType(events, 'etcd.member')[0]?.term ?? 0);
-  return termBy(toMs) > termBefore || moves.some(({ atMs }) => atMs >= fromMs && atMs <= toMs);
+function changesHands(record: ScenarioRecord, time: Span): boolean {
+  const moves = eventsOfType(record.events, 'vip.address').filter(({ source }) => source === 'event');
+  return (
+    hasElected(record, time) === true || moves.some(({ atMs }) => atMs >= time.fromMs && atMs <= time.toMs)
+  );
 }

@@ -1,0 +1,14 @@
+// When etcd elected a leader, by the terms that its members reported.
+import type { ScenarioRecord } from '../../record/events.ts';
+import { eventsOfType } from '../scenario-view.ts';
+import type { Span } from './span.ts';
+
+/** undefined: no member reported its term. */
+export function hasElected({ events }: ScenarioRecord, { fromMs, toMs }: Span): boolean | undefined {
+  const reports = eventsOfType(events, 'etcd.member');
+  const [first] = reports;
+  if (!first) return undefined;
+  const termBy = (untilMs: number): number =>
+    Math.max(first.term, ...reports.flatMap(({ atMs, term }) => (atMs <= untilMs ? term : [])));
+  return termBy(toMs) > termBy(fromMs);
+}
