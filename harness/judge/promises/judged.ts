@@ -5,6 +5,7 @@ import { memoize } from '../../util/remembered.ts';
 import { ms } from '../../util/text.ts';
 import { outageLimitMs } from '../limits.ts';
 import { starvedTimes } from '../measurement/machine.ts';
+import { isExcused, samplersOf } from '../measurement/samplers.ts';
 import { faultCourses, seriesOf } from '../scenario-view.ts';
 import { type Kept, type Part, partsOf } from './keeping.ts';
 import { phasesOf } from './phases.ts';
@@ -33,7 +34,7 @@ export const judgedPromises = memoize(
           if (!promised)
             throw new Error(`no promise for ${part.definition.name} at ${ms(part.phase.fromMs)}`);
           const kept = judgeBesideStalls(record, part, promised, starved);
-          const judged = asPredictedLoss({ ...kept, part, promised });
+          const judged = withoutStoppedSampler(record, asPredictedLoss({ ...kept, part, promised }));
           return { ...judged, ...withoutEarlierCauses(judged, index, parts) };
         });
       });
@@ -53,6 +54,17 @@ function asPredictedLoss(judged: JudgedPromise): JudgedPromise {
     verdict: 'pass',
     text: `${part.definition.name} failed, as it may`,
   };
+}
+
+/** A sampler in a pod that the fault itself stops makes nothing inconclusive. */
+function withoutStoppedSampler(record: ScenarioRecord, judged: JudgedPromise): JudgedPromise {
+  const { definition, phase, samples } = judged.part;
+  if (judged.verdict !== 'inconclusive' || definition.from === undefined) return judged;
+  const sampler = samplersOf(record).find(({ from }) => from === definition.from);
+  const isSilent = !samples.some(({ atMs }) => atMs >= phase.since.toMs);
+  return sampler && isSilent && isExcused(sampler, phase.since.toMs)
+    ? { ...judged, verdict: undefined }
+    : judged;
 }
 
 /** No fault is to blame for what did not work before the first one. */

@@ -111,10 +111,7 @@ function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): K
   if (phase.kind === 'fault' && !samples.some(({ atMs }) => atMs >= phase.since.toMs)) {
     // A fault can be healed before the next sample is due.
     const isShort = phase.untilMs - phase.since.toMs < definition.intervalMs + definition.timeoutMs;
-    // A sampler in a pod may be lost with its node.
-    const mayBeStopped = definition.from !== undefined && limits.mayBeLost !== undefined;
-    const isDoubtful =
-      !mayBeStopped && (!isShort || (THROUGH_VIP.has(definition.capability) && phase.endsWith === 'record'));
+    const isDoubtful = !isShort || (THROUGH_VIP.has(definition.capability) && phase.endsWith === 'record');
     return {
       verdict: isDoubtful ? 'inconclusive' : undefined,
       text: `${name} has no samples during the fault`,
