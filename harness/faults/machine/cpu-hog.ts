@@ -7,6 +7,7 @@ import {
   cannotLimit,
   checkHog,
   CPU_QUOTA,
+  fileOf,
   hogPids,
   IN_CONTAINER,
   liftLimit,
@@ -17,6 +18,7 @@ import {
 } from './resources.ts';
 
 const PERIOD_US = 100_000;
+const CPU_STATISTICS = { v1: 'cpu/cpu.stat', v2: 'cpu.stat' };
 const MEASURED_S = 2;
 /** Minimum share of the available CPU time; the loops get less than all of it because other processes run too. */
 const LEAST_SHARE = 0.2;
@@ -58,20 +60,25 @@ ${startHog(id, loops)}`,
 async function checkLoops({ testbed, id, params, targets }: FaultCall, target: string): Promise<Evidence> {
   // proc(5), stat: fields 14 and 15, in ticks.
   const ticks = `for pid in $({ ${hogPids(id)}; }); do cat /proc/$pid/stat 2> /dev/null || true; done | awk '{ sum += $14 + $15 } END { print sum + 0 }'`;
-  const script = `${ticks}; date +%s.%N; sleep ${MEASURED_S}; ${ticks}; date +%s.%N
-getconf CLK_TCK; nproc; ${IN_CONTAINER} && echo limited || echo whole`;
+  const throttled = `cat ${fileOf(CPU_STATISTICS)} 2> /dev/null | awk '/^nr_throttled/ { periods = $2 } END { print periods + 0 }'`;
+  const reading = `echo $(${ticks}) $(date +%s.%N) $(${throttled})`;
+  const script = `${reading}; sleep ${MEASURED_S}; ${reading}
+echo $(getconf CLK_TCK) $(nproc); ${IN_CONTAINER} && echo limited || echo whole`;
   const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 30_000 });
-  const [before = NaN, fromS = NaN, after = NaN, toS = NaN, perSecond = NaN, cores = NaN] = stdout
+  const [first = [], last = [], [perSecond = NaN, cores = NaN] = []] = stdout
     .split('\n')
-    .map(Number);
-  const used = (after - before) / perSecond / (toS - fromS);
+    .map((line) => line.split(' ').map(Number));
+  const [spent = NaN, seconds = NaN, periods = NaN] = last.map((value, at) => value - (first[at] ?? NaN));
+  const used = spent / perSecond / seconds;
   const loops = Number(params['loops']);
   // Containers share the cores of one machine with each other, and with the rest of the cluster.
   const shared = Math.min(cores / (targets.length + 1), Number(params['cores']));
   const atMost = Math.min(loops, stdout.includes('limited') ? shared : cores);
+  // The programs of the host can take most of a low limit. It is short of CPU time all the same.
+  const isExhausted = used > 0 && periods * PERIOD_US >= (seconds * 1e6) / 2;
   return {
     witness: `kernel of ${target}`,
-    holds: used >= LEAST_SHARE * atMost,
-    detail: `the busy loops use ${used.toFixed(2)} of ${Number(atMost.toFixed(2))} cores`,
+    holds: used >= LEAST_SHARE * atMost || isExhausted,
+    detail: `the busy loops use ${used.toFixed(2)} of ${Number(atMost.toFixed(2))} cores${isExhausted ? ', and the host is at its limit' : ''}`,
   };
 }

@@ -1,8 +1,10 @@
 // Drops only VRRP. Control-plane nodes that receive no adverts from each other all take the VIP.
 import { missingRequirement } from '../../model/facts.ts';
 import type { Evidence } from '../../record/events.ts';
+import { letTimePass } from '../../util/wait.ts';
 import { type FaultCall, type FaultPlan, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
+import { captureWhile } from './capture.ts';
 import { cutsBetween, DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
 import { checkDropCounters, refusalOf } from './network-evidence.ts';
 import { addressOf, machinesOf, ownTargets } from './network-hosts.ts';
@@ -12,7 +14,7 @@ import { clearDrops, findDevice, layDrops, tryClearing } from './network-rules.t
 /** RFC 3768, section 5.2.4. */
 const VRRP_PROTOCOL = 112;
 const TIMEOUT_MS = 10_000;
-/** Added to the advert interval, or to a second if that is longer: keepalived sends a little late, and a capture needs time to start. */
+/** Added to the advert interval, or to a second if that is longer: keepalived sends a little late. */
 const LISTEN_EXTRA_MS = 400;
 const LISTEN_MOST_MS = 2_600;
 
@@ -82,10 +84,13 @@ async function witnessMissing(call: FaultCall): Promise<string | undefined> {
 async function checkAdvertsSent(call: FaultCall, host: string): Promise<Evidence> {
   const { observer } = call.topology;
   const own = addressOf(call.topology, host);
-  const [{ adverts, pings }] = await Promise.all([
-    captured(call, observer.name, `src host ${own} and (icmp or ip proto ${VRRP_PROTOCOL})`),
-    run(call, host, repeated(`ping -n -q -c 1 -W 1 ${observer.address}\n${sendVrrp(observer.address)}`)),
-  ]);
+  const { adverts, pings } = await captured(
+    call,
+    observer.name,
+    `src host ${own} and (icmp or ip proto ${VRRP_PROTOCOL})`,
+    () =>
+      run(call, host, repeated(`ping -n -q -c 1 -W 1 ${observer.address}\n${sendVrrp(observer.address)}`)),
+  );
   return {
     witness: `capture on ${observer.name}`,
     holds: adverts === 0 && pings > 0,
@@ -96,11 +101,18 @@ async function checkAdvertsSent(call: FaultCall, host: string): Promise<Evidence
 /** VRRP packets must reach the host but no process on it. A packet from the host itself proves that the process listens. */
 async function checkAdvertsReceived(call: FaultCall, host: string): Promise<Evidence> {
   const own = addressOf(call.topology, host);
-  const [{ adverts }, ear] = await Promise.all([
-    captured(call, host, `ip proto ${VRRP_PROTOCOL} and not src host ${own}`),
-    run(call, host, listenToVrrp(listeningS(call))),
-    run(call, call.topology.observer.name, repeated(sendVrrp(own))),
-  ]);
+  let ear = '';
+  const { adverts } = await captured(
+    call,
+    host,
+    `ip proto ${VRRP_PROTOCOL} and not src host ${own}`,
+    async () => {
+      [ear] = await Promise.all([
+        run(call, host, listenToVrrp(listeningMs(call))),
+        run(call, call.topology.observer.name, repeated(sendVrrp(own))),
+      ]);
+    },
+  );
   const [ownPackets = 0, otherBytes = 0] = ear.trim().split(' ').map(Number);
   return {
     witness: `listener on ${host}`,
@@ -109,7 +121,7 @@ async function checkAdvertsReceived(call: FaultCall, host: string): Promise<Evid
   };
 }
 
-/** Shell: runs a command several times while a capture runs, which takes a while to start on a busy machine. */
+/** Shell: runs a command several times, because a listener takes a while to start on a busy machine. */
 function repeated(command: string): string {
   return `for time in 1 2 3 4; do\nsleep 0.25\n${command}\ndone`;
 }
@@ -117,9 +129,9 @@ function repeated(command: string): string {
 const MARKER = 'holdfast';
 
 /** Shell: prints how many of its own packets it received, and how many bytes from other hosts. */
-function listenToVrrp(seconds: string): string {
+function listenToVrrp(lengthMs: number): string {
   return `heard=$(mktemp)
-timeout ${seconds} socat -u IP4-RECV:${VRRP_PROTOCOL} "OPEN:$heard" &
+timeout ${(lengthMs / 1000).toFixed(1)} socat -u IP4-RECV:${VRRP_PROTOCOL} "OPEN:$heard" &
 ${repeated(`printf ${MARKER} | socat -u - IP4-SENDTO:127.0.0.1:${VRRP_PROTOCOL}`)}
 wait
 own=$(grep -ao ${MARKER} "$heard" | wc -l)
@@ -132,21 +144,25 @@ function sendVrrp(address: string): string {
   return `echo holdfast | socat -u - IP4-SENDTO:${address}:${VRRP_PROTOCOL} 2> /dev/null || true`;
 }
 
+/** Lasts for an advert interval at least. */
 async function captured(
   call: FaultCall,
   host: string,
   filter: string,
+  send: () => Promise<unknown>,
 ): Promise<{ readonly adverts: number; readonly pings: number }> {
-  const script = `${findDevice(addressOf(call.topology, host))}
-timeout ${listeningS(call)} tcpdump -n -v -l --immediate-mode -i "$device" '${filter}' 2> /dev/null |
-  awk '/proto VRRP/ { adverts++ } /proto ICMP/ { pings++ } END { print adverts + 0, pings + 0 }'`;
-  const [adverts = 0, pings = 0] = (await run(call, host, script)).trim().split(' ').map(Number);
-  return { adverts, pings };
+  const wanted = { address: addressOf(call.topology, host), filter };
+  const lines = await captureWhile(call.testbed.host(host), wanted, () =>
+    Promise.all([send(), letTimePass(listeningMs(call))]),
+  );
+  const packets = (protocol: string): number =>
+    lines.filter((line) => line.includes(`proto ${protocol}`)).length;
+  return { adverts: packets('VRRP'), pings: packets('ICMP') };
 }
 
-function listeningS({ topology }: FaultPlan): string {
+function listeningMs({ topology }: FaultPlan): number {
   const advertMs = Math.max(1, topology.keepalived?.advertIntervalS ?? 1) * 1000;
-  return (Math.min(LISTEN_MOST_MS, advertMs + LISTEN_EXTRA_MS) / 1000).toFixed(1);
+  return Math.min(LISTEN_MOST_MS, advertMs + LISTEN_EXTRA_MS);
 }
 
 async function run({ testbed }: FaultCall, host: string, script: string): Promise<string> {
