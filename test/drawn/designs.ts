@@ -8,8 +8,9 @@ export interface Design {
   readonly causes: readonly string[];
 }
 
-/** The timers and elections of Kubernetes and etcd themselves. */
-const KUBERNETES = [
+/** The timers and elections of Kubernetes and etcd themselves, and health checks that do not verify certificates. */
+const EVERYWHERE = [
+  'rejected-certificate',
   'pods-of-a-dead-node',
   'unreachable-pods-stay-ready',
   'leader-lease-not-expired',
@@ -28,7 +29,7 @@ const stacked = (name: string): Design => ({
   name,
   topology: `${import.meta.dirname}/${name}.yaml`,
   // Each apiserver uses all members.
-  causes: [...KUBERNETES, ...KEEPALIVED, 'member-returns-without-leader'],
+  causes: [...EVERYWHERE, ...KEEPALIVED, 'member-returns-without-leader'],
 });
 
 /** A cluster takes as long to build as a few scenarios take to run. */
@@ -36,13 +37,13 @@ export const SCENARIOS_PER_CLUSTER = 5;
 
 export const DESIGNS: readonly Design[] = [
   // Its etcd has two members.
-  { name: 'reference', topology: 'reference', causes: [...KUBERNETES, ...KEEPALIVED, 'etcd-without-quorum'] },
+  { name: 'reference', topology: 'reference', causes: [...EVERYWHERE, ...KEEPALIVED, 'etcd-without-quorum'] },
   stacked('stacked-five'),
   stacked('stacked-three'),
   {
     name: 'behind-haproxy',
     // HAProxy requests /readyz, and each apiserver uses only the member on its own host.
-    causes: [...KUBERNETES, 'ready-without-etcd', 'own-apiserver-without-etcd', 'impaired-holder-keeps-vip'],
+    causes: [...EVERYWHERE, 'ready-without-etcd', 'own-apiserver-without-etcd', 'impaired-holder-keeps-vip'],
   },
 ];
 

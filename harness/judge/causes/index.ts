@@ -97,10 +97,10 @@ function provenBy(
   const [first] = failureTimes(result).toSorted((one, other) => one.fromMs - other.fromMs);
   // If it is unknown why that went wrong, everything later may be its consequence.
   if (first && !proven.some(({ proof }) => overlap(timeOf(proof), first))) return [];
+  // Of two that each explain everything, the first in the list remains.
+  const root = proven.find(({ cause }) => cause.consequences === 'all')?.cause.name;
   const isConsequence = (name: string): boolean =>
-    proven.some(({ cause: { consequences = [], name: other } }) =>
-      consequences === 'all' ? other !== name : consequences.includes(name),
-    );
+    root === undefined ? proven.some(({ cause }) => cause.consequences?.includes(name)) : name !== root;
   return proven
     .filter(({ cause }) => cause.wasThereBefore ?? !isConsequence(cause.name))
     .map(({ cause: { name, title, explanation }, proof }) => ({ name, title, explanation, ...proof }));

@@ -1,17 +1,30 @@
-// Clients reject the certificate of the apiserver that has the VIP.
+// Clients reject the certificate of the apiserver that they are sent to.
 //
 // A certificate must be valid at this time and for the address that clients use (RFC 5280, section 6.1.3; RFC 9110, section 4.3.4). Each host
-// has its own, so the fault shows only when the VIP moves there (kubernetes-sigs/kubespray#9098).
+// has its own, so the fault shows only when clients get there (kubernetes-sigs/kubespray#9098).
+import { hasVipHolder } from '../../model/facts.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { injectedFaults } from '../scenario-view.ts';
+import { damageBy } from '../expectations/damage.ts';
+import { injectedFaults, mastersOf } from '../scenario-view.ts';
+import { overlap } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
-import { type Cause, clientOutages, clientSamples, hasFailedDuring, injection, spanOf } from './cause.ts';
+import {
+  type Cause,
+  clientOutages,
+  clientSamples,
+  hasFailedDuring,
+  injection,
+  spanOf,
+  timeOf,
+} from './cause.ts';
 
 export const rejectedCertificate: Cause = {
   name: 'rejected-certificate',
-  title: 'Clients reject the certificate of the host that took the VIP',
+  title: 'Clients reject the certificate of an apiserver',
   explanation:
-    'Each apiserver has a certificate of its own. One that has expired, or is not valid for the VIP, shuts out all clients as soon as its host takes the VIP.',
+    'Each apiserver has a certificate of its own. One that has expired, or is not valid for the VIP, shuts out the clients that are sent there. Health checks that do not verify it keep sending them.',
+  consequences: ['impaired-holder-keeps-vip'],
   prove(record, result) {
     const outages = clientOutages(result).filter((outage) => hasFailedDuring(result, spanOf(outage)));
     const rejected = clientSamples(record).filter(
@@ -21,7 +34,7 @@ export const rejectedCertificate: Cause = {
         outages.some(({ startMs, endMs = Infinity }) => startMs <= atMs && atMs < endMs),
     );
     const [first, last] = [rejected[0], rejected.at(-1)];
-    const [host, ...others] = first ? holdersAt(record, first.atMs) : [];
+    const [host, ...others] = first ? suspectsAt(record, first.atMs) : [];
     if (!first || !last || host === undefined || others.length > 0) return undefined;
     const effectMs = last.atMs - first.atMs;
     return {
@@ -31,7 +44,7 @@ export const rejectedCertificate: Cause = {
           .map((fault) => injection(fault)),
         {
           atMs: first.atMs,
-          text: `${host} has the VIP, and clients reject its certificate: ${first.detail}`,
+          text: `clients reach ${host}, and reject its certificate: ${first.detail}`,
         },
         { atMs: last.atMs, text: 'a client rejects the certificate for the last time' },
       ],
@@ -40,3 +53,13 @@ export const rejectedCertificate: Cause = {
     };
   },
 };
+
+/** A failed handshake does not tell which server a balancer chose, so only a fault can name it. */
+function suspectsAt(record: ScenarioRecord, atMs: number): readonly string[] {
+  const { topology } = record.run;
+  if (hasVipHolder(topology) && !topology.cluster.balancer) return holdersAt(record, atMs);
+  const faults = injectedFaults(record).filter((fault) =>
+    overlap(timeOf(fault), { fromMs: atMs, toMs: atMs }),
+  );
+  return mastersOf(record).filter((host) => damageBy(...faults).impairment(host) !== undefined);
+}

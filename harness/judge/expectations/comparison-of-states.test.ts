@@ -4,6 +4,7 @@ import { FOUND } from '../../../fixtures/runs/found-topology.ts';
 import { goodRun } from '../../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
 import type { ClusterTimers } from '../../model/description.ts';
+import { eventsOfType } from '../scenario-view.ts';
 import { compareScheduling, compareVip, type Comparison } from './comparison-of-states.ts';
 import type { FaultSpan } from './fault-spans.ts';
 import type { Prediction } from './prediction.ts';
@@ -58,6 +59,17 @@ describe('leases', () => {
     expect(verdictWith()).toBe('fail');
     expect(verdictWith({ leaseRenewDeadline: { value: 26_000, from: 'cp-1' } })).toBe('pass');
     expect(verdictWith({})).toBeUndefined();
+  });
+
+  test('pass if one is still renewed while scheduling must fail, unless writes must fail too', () => {
+    const [first] = eventsOfType(record.events, 'lease');
+    const events = record.events.filter(
+      (one) => one.type !== 'lease' || one.lease !== first?.lease || one.atMs < SPAN.fromMs,
+    );
+    const lost = predictionOf({ works: false, transitionMs: 1_000 });
+    expect(compareScheduling({ ...record, events }, lost, SPAN).verdict).toBe('pass');
+    const withoutWrites = { ...SPAN, predictions: [{ ...lost, capability: 'api-write' as const }] };
+    expect(compareScheduling({ ...record, events }, lost, withoutWrites).verdict).toBe('fail');
   });
 
   test('fail if they are renewed although writes must fail', () => {

@@ -86,12 +86,16 @@ export function compareScheduling(
   if (!works) {
     if (span.untilMs <= fromMs) return untested('the fault was healed before scheduling had to fail');
     // A single renewal may have been written earlier and reported late.
-    const renewed = names.find((name) => seen.filter(({ lease }) => lease === name).length > 1);
-    return renewed === undefined
-      ? { verdict: 'pass', text: 'No lease was renewed' }
+    const renewed = names.filter((name) => seen.filter(({ lease }) => lease === name).length > 1);
+    const silent = names.filter((name) => !renewed.includes(name));
+    // While the API takes writes, the loss of one of the two is enough (fixtures/runs/cases/no-scheduler-left.jsonl.gz).
+    const needsAll = span.predictions.some((one) => one.capability === 'api-write' && one.works === false);
+    if (renewed.length === 0) return { verdict: 'pass', text: 'No lease was renewed' };
+    return silent.length > 0 && !needsAll
+      ? { verdict: 'pass', text: `The lease ${silent.join(' and ')} was not renewed` }
       : {
           verdict: 'fail',
-          text: `The lease ${renewed} was renewed but should not have been: ${because}`,
+          text: `The lease ${renewed.join(' and ')} was renewed but should not have been: ${because}`,
         };
   }
   const { renewDeadlineMs } = leaseTimes(record.run.topology);

@@ -1,5 +1,7 @@
 // Enough members of etcd are left for a quorum, but they elect no leader. Whatever fails afterwards follows from that.
 import { formatDuration } from '../../../util/text.ts';
+import { damageBy } from '../../expectations/damage.ts';
+import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { etcdElectionMs } from '../../expectations/timers.ts';
 import { judgedPromises } from '../../promises/judged.ts';
 import { eventsOfType } from '../../scenario-view.ts';
@@ -27,6 +29,9 @@ export const etcdElectsNoLeader: Cause = {
       reports.filter(({ atMs }) => atMs > phase.fromMs).map(({ leaderId }) => leaderId),
     );
     if (reports.some(({ host, memberId }) => hosts.includes(host) && leaders.has(memberId))) return undefined;
+    // Members that keep a slow leader report no change (fixtures/runs/cases/leader-without-bandwidth.jsonl.gz).
+    const leader = etcdLeaderAt(record, phase.fromMs) ?? '';
+    if (leaders.size === 0 && damageBy(...phase.inForce).impairment(leader) !== undefined) return undefined;
     const members = hosts.join(' and ');
     const effectMs = phase.untilMs - open.startMs;
     const electionMs = etcdElectionMs(record.run.topology);

@@ -1,6 +1,7 @@
 // A host that is slow or loses packets keeps the VIP, because its health check asks only the apiserver on the host itself.
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
+import { mastersOf } from '../../scenario-view.ts';
 import { lengthMs } from '../../timelines/span.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { brokenPhases, type Cause, injection, workingMaster } from '../cause.ts';
@@ -16,7 +17,8 @@ export const impairedHolderKeepsVip: Cause = {
       const impairedAt = (atMs: number): string | undefined =>
         holdersAt(record, atMs).find((host) => damage.impairment(host) !== undefined);
       const there = failuresMs.filter((atMs) => impairedAt(atMs) !== undefined);
-      const [lastMs, working] = [there.at(-1), workingMaster(record, time)];
+      const unimpaired = mastersOf(record).filter((host) => damage.impairment(host) === undefined);
+      const [lastMs, working] = [there.at(-1), workingMaster(record, time, unimpaired)];
       const holder = lastMs === undefined ? undefined : impairedAt(lastMs);
       if (lastMs === undefined || holder === undefined || working === undefined) return [];
       if (there.length < failuresMs.length / 2) return [];

@@ -19,6 +19,11 @@ import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
 import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
 import { type Cause, hasFailedDuring } from '../cause.ts';
 
+/** Two series notice the same event within this. */
+const TOGETHER_MS = 3_000;
+/** By how much a busy host may overrun its timers. */
+const LATE_MS = 1_000;
+
 export const slowHealthCheck: Cause = {
   name: 'slow-health-check',
   title: 'The VIP stays too long on a host whose apiserver has stopped',
@@ -68,9 +73,14 @@ function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove):
     outages.find(
       ({ probe, startMs, endMs = Infinity }) => probe === name && startMs < movedMs && endMs >= movedMs,
     );
-  const outage = during(client?.name);
-  if (from === undefined || to === undefined || !outage || !during(apiserver?.name)) return [];
-  const instance = vrrpInstancesAt(record, movedMs)?.find(({ host }) => host === from);
+  const [outage, ended] = [during(client?.name), during(apiserver?.name)];
+  if (from === undefined || to === undefined || !outage || !ended) return [];
+  // Clients that failed while the apiserver still answered had another reason (fixtures/runs/cases/holder-with-expired-certificate.jsonl.gz).
+  if (ended.startMs > outage.startMs + TOGETHER_MS) return [];
+  const design = { topology: record.run.topology, instances: vrrpInstancesAt(record, movedMs) ?? [] };
+  // Shorter timers do not help a check that took longer than its own (fixtures/runs/cases/holder-without-bandwidth.jsonl.gz).
+  if (movedMs - outage.startMs > longestWaitMs(design, from, 'paused') + LATE_MS) return [];
+  const instance = design.instances.find(({ host }) => host === from);
   const lowered = eventsOfType(record.events, 'vrrp.advert').find(
     ({ atMs, host, priority }) =>
       host === from &&
