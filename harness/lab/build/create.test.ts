@@ -22,3 +22,15 @@ test('kube-vip has the VIP before anything but kubeadm init uses it', () => {
   const afterInit = steps.filter(({ needs }) => needs.includes('first master initialized'));
   expect(afterInit.map(({ name }) => name)).toEqual(['kube-vip on the first master']);
 });
+
+test('keepalived whose check has no weight starts when the first apiserver answers, and before anything else uses the VIP', () => {
+  const { topology } = loadTopology('reference', 'lab');
+  const keepalived = { ...topology.keepalived, check: { ...topology.keepalived.check, weight: 0 } };
+  const steps = stepsFor({ ...topology, keepalived });
+  const names = steps.map(({ name }) => name);
+  for (const [index, { needs }] of steps.entries()) {
+    expect(names.slice(0, index)).toEqual(expect.arrayContaining([...needs]));
+  }
+  const afterInit = steps.filter(({ needs }) => needs.includes('first master initialized'));
+  expect(afterInit.map(({ name }) => name)).toEqual(['keepalived on the first master']);
+});

@@ -89,8 +89,26 @@ const KUBE_VIP_STEPS: readonly ClusterStep[] = [
   step('kube-vip on the other masters', ['other masters joined'], 30, kubeVip.startOtherKubeVips),
 ];
 
-function keeperSteps({ kubeVip: plan }: Plan): readonly ClusterStep[] {
-  if (!plan) return CLUSTER_STEPS;
+/** kubeadm init has the VIP that was bound for it. Whatever else needs the VIP waits for keepalived. */
+function withLateKeepalived(): readonly ClusterStep[] {
+  const [first, initialized] = ['keepalived on the first master', 'first master initialized'];
+  const instead: Readonly<Record<string, string>> = {
+    [first]: 'VIP bound to the first master',
+    [initialized]: first,
+  };
+  const late = step(first, [initialized], 120, async (context) => {
+    await controlPlane.unbindVip(context);
+    await services.startFirstKeepalived(context);
+  });
+  return CLUSTER_STEPS.filter(({ name }) => name !== first).flatMap((one) => [
+    { ...one, needs: one.needs.map((name) => instead[name] ?? name) },
+    ...(one.name === initialized ? [late] : []),
+  ]);
+}
+
+function keeperSteps(topology: Plan): readonly ClusterStep[] {
+  if (controlPlane.startsKeepalivedLate(topology)) return withLateKeepalived();
+  if (!topology.kubeVip) return CLUSTER_STEPS;
   const common = CLUSTER_STEPS.filter(({ name }) => !name.startsWith('keepalived '));
   return common.flatMap((one) => [
     { ...one, needs: one.needs.map((name) => WITH_KUBE_VIP[name] ?? name) },

@@ -4,6 +4,7 @@ import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { clusterMembers, type HostPlan, hostsWithRole } from '../../../model/description.ts';
 import { preferredHolder } from '../../../model/facts.ts';
+import type { Plan } from '../../../model/topology/topology.ts';
 import { stretched } from '../../../util/patience.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type ClusterContext, initMaster, kubectl, onEach, otherMasters, type Place } from '../context.ts';
@@ -15,11 +16,28 @@ const PREPARED_PHASES = ['certs all', 'kubeconfig all', 'control-plane all', 'ku
 
 /** The VIP is needed before keepalived runs (design document, chapter 3.3.2); keepalived takes it over later. */
 export async function bindVip(context: ClusterContext): Promise<void> {
+  await changeBoundVip(context, 'replace');
+}
+
+/** For a keepalived that starts late. It would not remove an address with another prefix than its own. */
+export async function unbindVip(context: ClusterContext): Promise<void> {
+  await changeBoundVip(context, 'delete');
+}
+
+/** With a check that has no weight, keepalived takes the VIP only once an apiserver answers. */
+export function startsKeepalivedLate({ kubeVip, keepalived }: Plan): boolean {
+  return !kubeVip && keepalived.check.weight === 0;
+}
+
+async function changeBoundVip(context: ClusterContext, change: 'replace' | 'delete'): Promise<void> {
   const { topology, signal } = context;
   const host = initMaster(context);
-  const vip = `${topology.vip.address}/${topology.vip.prefixLength}`;
+  // Without a network, it is not the source of etcd's connections, which would break when keepalived starts.
+  const prefixLength = startsKeepalivedLate(topology) ? 32 : topology.vip.prefixLength;
   const device = await addressedInterface(host, signal);
-  await host.run(['ip', 'address', 'replace', vip, 'dev', device], { signal });
+  await host.run(['ip', 'address', change, `${topology.vip.address}/${prefixLength}`, 'dev', device], {
+    signal,
+  });
 }
 
 /**
