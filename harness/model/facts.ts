@@ -126,6 +126,11 @@ export function hasVipHolder(description: Description): boolean {
   return description.cluster.vip.by !== 'other';
 }
 
+/** Clients use the apiserver of the host with the VIP, with no balancer between. */
+export function isServedByHolder(topology: Description): boolean {
+  return hasVipHolder(topology) && !topology.cluster.balancer;
+}
+
 /**
  * The same, or the lease that Talos has in etcd, with the default of etcd's client (Talos, network/operator/vip.go). It was never measured, so
  * it counts as a guess.

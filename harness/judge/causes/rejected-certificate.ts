@@ -2,7 +2,7 @@
 //
 // A certificate must be valid at this time and for the address that clients use (RFC 5280, section 6.1.3; RFC 9110, section 4.3.4). Each host
 // has its own, so the fault shows only when clients get there (kubernetes-sigs/kubespray#9098).
-import { hasVipHolder } from '../../model/facts.ts';
+import { isServedByHolder } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { damageBy } from '../expectations/damage.ts';
@@ -57,7 +57,7 @@ export const rejectedCertificate: Cause = {
 /** A failed handshake does not tell which server a balancer chose, so only a fault can name it. */
 function suspectsAt(record: ScenarioRecord, atMs: number): readonly string[] {
   const { topology } = record.run;
-  if (hasVipHolder(topology) && !topology.cluster.balancer) return holdersAt(record, atMs);
+  if (isServedByHolder(topology)) return holdersAt(record, atMs);
   const faults = injectedFaults(record).filter((fault) =>
     overlap(timeOf(fault), { fromMs: atMs, toMs: atMs }),
   );

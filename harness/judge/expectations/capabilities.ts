@@ -1,7 +1,13 @@
 // What becomes of each capability that a run measures, in one state of the control plane. The behaviour of the programs is modelled in
 // quorum.ts, election.ts and timers.ts.
 import { type Description, type HostRole, hostsWithRole } from '../../model/description.ts';
-import { asksOwnMemberOnly, etcdMembersOf, hasVipHolder, holderLease } from '../../model/facts.ts';
+import {
+  asksOwnMemberOnly,
+  etcdMembersOf,
+  hasVipHolder,
+  holderLease,
+  isServedByHolder,
+} from '../../model/facts.ts';
 import {
   agreed,
   type Answer,
@@ -254,7 +260,7 @@ function etcdChangeMs(plane: ControlPlane): number {
 }
 
 function usedByClients({ topology, vip }: ControlPlane): readonly string[] {
-  const isDirect = hasVipHolder(topology) && !topology.cluster.balancer;
+  const isDirect = isServedByHolder(topology);
   return isDirect
     ? vip.flatMap(({ holders }) => holders)
     : hostsWithRole(topology, 'master').map(({ name }) => name);

@@ -1,6 +1,6 @@
 // What it may cost clients when a host comes back, and takes the VIP or joins etcd. Each is allowed only if the record shows that it happened.
 import { hostsWithRole } from '../../model/description.ts';
-import { hasVipHolder, hasVrrp } from '../../model/facts.ts';
+import { hasVrrp, isServedByHolder } from '../../model/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
@@ -134,7 +134,7 @@ function endOfSplit(subject: Subject): Allowance | undefined {
 /** Clients are back on a host that was cut off. */
 function reconnection(subject: Subject): Allowance | undefined {
   const { record, phase, series } = subject;
-  const isDirect = hasVipHolder(record.run.topology) && !record.run.topology.cluster.balancer;
+  const isDirect = isServedByHolder(record.run.topology);
   if (series.definition.capability === 'api') return undefined;
   const backMs = isDirect ? changesOfHolder(subject)[0] : phase.fromMs;
   const cutOff = phase.recovering.filter(({ effect }) => effect?.cuts !== undefined);
@@ -161,7 +161,7 @@ function election(subject: Subject): Allowance | undefined {
 /** A balancer may use an apiserver as soon as it listens. That may cost as much as its loss, until it is ready. */
 function rejoiningApiserver({ record, phase, predictionUnder }: Subject): Allowance | undefined {
   const { topology } = record.run;
-  if (hasVipHolder(topology) && !topology.cluster.balancer) return undefined;
+  if (isServedByHolder(topology)) return undefined;
   const costsMs = phase.recovering.map((fault) => {
     const readyMs = [...readyTimes(record, 'apiserver', healingOf(fault)).values()];
     const startingMs = readyMs.length === 0 ? Infinity : Math.max(...readyMs) - phase.fromMs;

@@ -87,14 +87,13 @@ function stallsAmong(
     return (
       hasOnlyTimeouts &&
       saturated.some((busy) => overlap(busy, time)) &&
-      wasOnlySlow(record, outage, timeoutMs)
+      wasOnlySlow(record, outage, time, timeoutMs)
     );
   });
 }
 
 /** Nothing changed hands, and a client that waits longer got every answer. */
-function wasOnlySlow(record: ScenarioRecord, outage: Outage, timeoutMs: number): boolean {
-  const time = { fromMs: outage.startMs, toMs: outage.lastFailedMs + timeoutMs };
+function wasOnlySlow(record: ScenarioRecord, outage: Outage, time: Span, timeoutMs: number): boolean {
   const patient = seriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
   if (!patient || changesHands(record, { ...time, fromMs: time.fromMs - NEARBY_MS })) return false;
   const meanwhile = patient.samples.filter(({ atMs, durationMs }) =>
