@@ -7,7 +7,7 @@ import { outageLimitMs } from '../limits.ts';
 import { starvedTimes } from '../measurement/machine.ts';
 import { isExcused, samplersOf } from '../measurement/samplers.ts';
 import { faultCourses, seriesOf } from '../scenario-view.ts';
-import { type Kept, type Part, partsOf } from './keeping.ts';
+import { isSilent, type Kept, type Part, partsOf } from './keeping.ts';
 import { phasesOf } from './phases.ts';
 import { isOfOneHost, type Promised } from './promise.ts';
 import { promisesOf } from './promises.ts';
@@ -58,11 +58,10 @@ function asPredictedLoss(judged: JudgedPromise): JudgedPromise {
 
 /** A sampler in a pod that the fault itself stops makes nothing inconclusive. */
 function withoutStoppedSampler(record: ScenarioRecord, judged: JudgedPromise): JudgedPromise {
-  const { definition, phase, samples } = judged.part;
+  const { definition, phase } = judged.part;
   if (judged.verdict !== 'inconclusive' || definition.from === undefined) return judged;
   const sampler = samplersOf(record).find(({ from }) => from === definition.from);
-  const isSilent = !samples.some(({ atMs }) => atMs >= phase.since.toMs);
-  return sampler && isSilent && isExcused(sampler, phase.since.toMs)
+  return sampler && isSilent(judged.part) && isExcused(sampler, phase.since.toMs)
     ? { ...judged, verdict: undefined }
     : judged;
 }

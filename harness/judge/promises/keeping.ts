@@ -108,7 +108,7 @@ function judgeLoss({ definition, samples, phase }: Part, { fromMs, untilMs, beca
 function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): Kept {
   const { definition, phase, samples, outages } = part;
   const { name } = definition;
-  if (phase.kind === 'fault' && !samples.some(({ atMs }) => atMs >= phase.since.toMs)) {
+  if (phase.kind === 'fault' && isSilent(part)) {
     // A fault can be healed before the next sample is due.
     const isShort = phase.untilMs - phase.since.toMs < definition.intervalMs + definition.timeoutMs;
     const isDoubtful = !isShort || (THROUGH_VIP.has(definition.capability) && phase.endsWith === 'record');
@@ -284,4 +284,9 @@ function whenInWords({ kind, fault, since, untilMs }: Phase, atMs: number): stri
 
 function kindsInWords(kinds: ReadonlyMap<FailureKind, number>): string {
   return [...kinds].map(([kind, failures]) => `${failures} × ${kind}`).join(', ');
+}
+
+/** Whether a series has no sample since its phase was in force. */
+export function isSilent({ samples, phase }: Part): boolean {
+  return !samples.some(({ atMs }) => atMs >= phase.since.toMs);
 }

@@ -120,6 +120,6 @@ function slowAnswers(promises: readonly JudgedPromise[]): NotJudged[] {
     stalls.map(({ lowerMs }) => lowerMs + definition.timeoutMs),
   );
   if (lengthsMs.length === 0) return [];
-  const why = `the API was slow for up to ${ms(Math.max(...lengthsMs))} while the lab kept all cores of its machine busy; use more cores`;
+  const why = `answers were slow for up to ${ms(Math.max(...lengthsMs))} while the lab kept all cores of its machine busy; use more cores`;
   return [{ what: 'slow answers', why }];
 }

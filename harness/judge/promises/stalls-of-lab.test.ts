@@ -1,4 +1,4 @@
-// Edits of a real run in which API clients waited twice, 28 s and 76 s after the fault, while the lab had no free core.
+// Edits of real runs in which clients waited while the lab had no free core.
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
@@ -6,15 +6,21 @@ import { parseRun } from '../../../fixtures/runs/record-of.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../record/events.ts';
 import { outcomeAsExpected } from '../checks/outcome-as-expected.ts';
 
-const JOURNAL = new URL('../../../fixtures/runs/cases/lab-without-free-cores.jsonl.gz', import.meta.url);
-const RECORD = parseRun(gunzipSync(readFileSync(JOURNAL)).toString()).scenarios[0] as ScenarioRecord;
-const FAULT_MS = RECORD.events.find(({ type }) => type === 'fault.injected')?.atMs ?? NaN;
+type Edit = (event: JournalEvent, sinceFaultS: number) => JournalEvent | readonly JournalEvent[];
 
-type Edit = (event: JournalEvent) => JournalEvent | readonly JournalEvent[];
+function verdictOf(name: string, edit: Edit): string {
+  const journal = new URL(`../../../fixtures/runs/cases/${name}.jsonl.gz`, import.meta.url);
+  const record = parseRun(gunzipSync(readFileSync(journal)).toString()).scenarios[0] as ScenarioRecord;
+  const faultMs = record.events.find(({ type }) => type === 'fault.injected')?.atMs ?? NaN;
+  const events = record.events.flatMap((event) => edit(event, (event.atMs - faultMs) / 1000));
+  return outcomeAsExpected.judge({ ...record, events }).verdict;
+}
+
+const withFreeCore: Edit = (event) =>
+  event.type === 'machine' ? { ...event, busyCores: 1, labCores: 1 } : event;
 
 function samples(probe: string, [fromS, toS]: readonly [number, number], change: Partial<Sample>): Edit {
-  return (event) => {
-    const sinceS = (event.atMs - FAULT_MS) / 1000;
+  return (event, sinceS) => {
     const isMeant = event.type === 'sample' && event.probe === probe && sinceS >= fromS && sinceS <= toS;
     return isMeant ? { ...event, ...change } : event;
   };
@@ -25,13 +31,10 @@ function besideStall(added: object): Edit {
     event.type === 'survivor.asked' ? [event, { ...added, atMs: event.atMs } as JournalEvent] : event;
 }
 
+// API clients waited twice, 28 s and 76 s after the fault.
 test.each<[string, string, Edit]>([
   ['as it was', 'pass', (event) => event],
-  [
-    'with a free core',
-    'fail',
-    (event) => (event.type === 'machine' ? { ...event, busyCores: 1, labCores: 1 } : event),
-  ],
+  ['with a free core', 'fail', withFreeCore],
   ['on another machine', 'fail', (event) => (event.type === 'machine' ? [] : event)],
   [
     'if the patient client failed too',
@@ -43,5 +46,20 @@ test.each<[string, string, Edit]>([
   ['with a refusal', 'fail', samples('api-vip-reused', [77, 77.5], { ok: false, failure: 'refused' })],
   ['with an election', 'fail', besideStall({ type: 'etcd.member', host: 'cp-2', memberId: '1', term: 9 })],
 ])('%s, the verdict is %s', (_, verdict, edit) => {
-  expect(outcomeAsExpected.judge({ ...RECORD, events: RECORD.events.flatMap(edit) }).verdict).toBe(verdict);
+  expect(verdictOf('lab-without-free-cores', edit)).toBe(verdict);
+});
+
+// Four queries in a row timed out, 26 s after the fault.
+test.each<[string, string, Edit]>([
+  ['as it was', 'pass', (event) => event],
+  ['with a free core', 'fail', withFreeCore],
+  [
+    'if no answer was late',
+    'fail',
+    (event) => (event.type === 'sample' && event.ok ? { ...event, durationMs: 5 } : event),
+  ],
+  ['if it lasted', 'fail', samples('dns-from-worker-1-reused', [19, 26], { ok: false, failure: 'timeout' })],
+  ['with a refusal', 'fail', samples('dns-from-worker-1-reused', [25.5, 26.2], { failure: 'refused' })],
+])('a stall of DNS: %s, the verdict is %s', (_, verdict, edit) => {
+  expect(verdictOf('dns-without-free-cores', edit)).toBe(verdict);
 });

@@ -71,13 +71,14 @@ function areEnough(left: readonly Sample[], all: readonly Sample[]): boolean {
 /** If a fault slows down a host that these clients need, slow answers are what the scenario measures. */
 function isUnimpaired({ definition, phase }: Part): boolean {
   const prediction = phase.predictions.find(({ capability }) => capability === capabilityOf(definition));
-  return THROUGH_VIP.has(definition.capability) && prediction?.works === true;
+  const canTellStalls = THROUGH_VIP.has(definition.capability) || definition.capability === 'dns';
+  return canTellStalls && prediction?.works === true;
 }
 
 /** Timeouts while all cores were busy. */
 function stallsAmong(
   record: ScenarioRecord,
-  { timeoutMs }: ProbeDefinition,
+  { timeoutMs, capability }: ProbeDefinition,
   outages: readonly Outage[],
 ): readonly Outage[] {
   const saturated = saturatedTimes(record);
@@ -87,7 +88,8 @@ function stallsAmong(
     return (
       hasOnlyTimeouts &&
       saturated.some((busy) => overlap(busy, time)) &&
-      wasOnlySlow(record, outage, time, timeoutMs)
+      (wasOnlySlow(record, outage, time, timeoutMs) ||
+        (capability === 'dns' && wasDnsLate(record, time, timeoutMs)))
     );
   });
 }
@@ -103,6 +105,21 @@ function wasOnlySlow(record: ScenarioRecord, outage: Outage, time: Span, timeout
   // A short stall can fall between two of its requests. A longer one must show there, or else requests were lost.
   const isShort = outage.lowerMs < patient.definition.intervalMs;
   return isShort || meanwhile.some(({ durationMs }) => durationMs > timeoutMs / 2);
+}
+
+/**
+ * A query is not sent again, so a late answer shows a server that waited for a CPU, and not a lost packet
+ * (fixtures/runs/cases/dns-without-free-cores.jsonl.gz).
+ */
+function wasDnsLate(record: ScenarioRecord, time: Span, timeoutMs: number): boolean {
+  if (time.toMs - time.fromMs > SLOWEST_MS) return false;
+  return seriesOf(record)
+    .filter(({ definition }) => definition.capability === 'dns')
+    .flatMap(({ samples }) => samples)
+    .some(
+      ({ ok, atMs, durationMs }) =>
+        ok && durationMs > timeoutMs / 2 && overlap({ fromMs: atMs, toMs: atMs + durationMs }, time),
+    );
 }
 
 /** Whether the VIP moved, or etcd elected a leader. */
