@@ -1,4 +1,5 @@
 // Records the state of the cluster before, during and after a scenario.
+import pRetry from 'p-retry';
 import type { Cluster } from '../cluster/cluster.ts';
 import { takeFingerprint } from '../cluster/state/fingerprint.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
@@ -91,7 +92,8 @@ export async function recordHosts(
 ): Promise<void> {
   const [first, instances] = await Promise.all([
     takeFingerprint(cluster, hosts),
-    cluster.vrrpInstances(hosts),
+    // Like the fingerprint: a busy host may answer too late once.
+    pRetry(() => cluster.vrrpInstances(hosts), { retries: 2, minTimeout: 500 }),
   ]);
   let { parts, lives } = first;
   // Without `hosts`, the cluster has had its time to become steady already.

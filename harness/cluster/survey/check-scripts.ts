@@ -1,6 +1,6 @@
 // Reads the check scripts that keepalived.conf refers to (kubeadm's high-availability guide uses such
 // a file). Expectations depend on what the script checks.
-import { MOST_SCRIPT_BYTES, programOf } from '../../config/keepalived/keepalived-scripts.ts';
+import { isPlainCommand, MOST_SCRIPT_BYTES, programOf } from '../../config/keepalived/keepalived-scripts.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
 
@@ -19,8 +19,10 @@ export async function withScriptContents(
 
 async function withContent(host: Host, script: TrackScript): Promise<TrackScript> {
   const path = programOf(script.command);
-  if (!path.startsWith('/')) return script;
-  const argv = ['sh', '-c', `[ ! -f "$1" ] || head -c ${MOST_SCRIPT_BYTES} "$1"`, 'sh', path];
+  // Every look at the steady state gets here, and each command on a host takes CPU time from the cluster.
+  if (!path.startsWith('/') || (/^(\/usr)?\/s?bin\//.test(path) && isPlainCommand(path))) return script;
+  const print = `[ ! -f "$1" ] || [ "$(head -c 2 "$1")" != '#!' ] || head -c ${MOST_SCRIPT_BYTES} "$1"`;
+  const argv = ['sh', '-c', print, 'sh', path];
   const { stdout } = await host.run(argv, { timeoutMs: 10_000 });
   return stdout.startsWith('#!') && stdout.length < MOST_SCRIPT_BYTES
     ? { ...script, content: stdout }
