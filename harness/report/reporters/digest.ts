@@ -43,11 +43,13 @@ export function verdictText({ verdict, superseded, unavailable }: ScenarioResult
 }
 
 /** "power-off on 10-10-102-91.master, which held the VIP" */
-export function faultSummary({ faults, budget }: ScenarioResult): string {
+export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
   if (faults.length === 0) return 'none';
-  const held = budget ? ', which held the VIP' : '';
+  // A slow standby has a budget too, because it may take the VIP.
+  const holder = budget && vip.moves[0]?.from;
   return faults
     .map(({ kind, target, injectedAtMs }) => {
+      const held = holder !== undefined && target.split(',').includes(holder) ? ', which held the VIP' : '';
       return `${kind} on ${target}${injectedAtMs === undefined ? ' (never injected)' : held}`;
     })
     .join('; ');
