@@ -20,6 +20,7 @@ const EVERYWHERE = [
 /** The VIP leads to one apiserver, which keepalived checks on its own host, with a timeout and a weight. */
 const KEEPALIVED = [
   'hanging-health-check',
+  'brief-takeover',
   'missed-changes',
   'second-holder-cannot-serve',
   'impaired-holder-keeps-vip',

@@ -43,10 +43,11 @@ function rounded(event: JournalEvent): JournalEvent {
 }
 
 function verdictsOf(record: ScenarioRecord): readonly string[] {
-  const { cleanliness, checks, causes = [] } = scenarioResult(record);
+  const { cleanliness, checks, causes = [], notJudged = [] } = scenarioResult(record);
   return [
     cleanliness,
     ...checks.map(({ name, verdict }) => `${name} ${verdict}`),
     ...causes.map(({ name }) => name),
+    ...notJudged.map(({ what }) => what),
   ];
 }

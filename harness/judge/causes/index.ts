@@ -26,6 +26,7 @@ import { unreachablePodsStayReady } from './unreachable-pods-stay-ready.ts';
 import { unreachableWebhook } from './unreachable-webhook.ts';
 import { balancerKeepsLostServer } from './vip/balancer-keeps-lost-server.ts';
 import { blindHealthCheck } from './vip/blind-health-check.ts';
+import { briefTakeover } from './vip/brief-takeover.ts';
 import { connectionOutlastsCheck } from './vip/connection-outlasts-check.ts';
 import { connectionsFromTheVip } from './vip/connections-from-the-vip.ts';
 import { hangingHealthCheck } from './vip/hanging-health-check.ts';
@@ -59,6 +60,7 @@ export const CAUSES: readonly Cause[] = [
   hangingHealthCheck,
   slowHealthCheck,
   missedGratuitousArp,
+  briefTakeover,
   secondHolderCannotServe,
   impairedHolderKeepsVip,
   connectionsFromTheVip,

@@ -12,6 +12,7 @@ import { phasesOf } from './phases.ts';
 import { isOfOneHost, type Promised } from './promise.ts';
 import { promisesOf } from './promises.ts';
 import type { PromiseResult } from './schema.ts';
+import { withServedUnready } from './served-unready.ts';
 import { judgeBesideStalls, type WithStalls } from './stalls-of-lab.ts';
 
 export interface JudgedPromise extends WithStalls {
@@ -29,11 +30,14 @@ export const judgedPromises = memoize(
       .flatMap((series) => {
         const promises = promisesOf(record, series, phases);
         const parts = partsOf(series.definition, series.samples, phases);
+        const served = withServedUnready(record, series);
+        const servedParts = served && partsOf(series.definition, served, phases);
         return parts.map((part, index) => {
           const promised = promises[index];
           if (!promised)
             throw new Error(`no promise for ${part.definition.name} at ${ms(part.phase.fromMs)}`);
-          const kept = judgeBesideStalls(record, part, promised, starved);
+          const judge = (one: Part): WithStalls => judgeBesideStalls(record, one, promised, starved);
+          const kept = unlessServed(judge(part), servedParts?.[index], judge);
           const judged = withoutStoppedSampler(record, asPredictedLoss({ ...kept, part, promised }));
           return { ...judged, ...withoutEarlierCauses(judged, index, parts) };
         });
@@ -41,6 +45,15 @@ export const judgedPromises = memoize(
   },
   ({ events }) => events.length,
 );
+
+function unlessServed(
+  kept: WithStalls,
+  served: Part | undefined,
+  judge: (part: Part) => WithStalls,
+): WithStalls {
+  const again = served && (kept.verdict ?? 'pass') !== 'pass' ? judge(served) : undefined;
+  return again?.verdict === 'pass' ? again : kept;
+}
 
 /** If the faults may take something away, the record shows whether they did: the outage then lasts until the next phase. */
 function asPredictedLoss(judged: JudgedPromise): JudgedPromise {

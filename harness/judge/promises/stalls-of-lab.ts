@@ -3,6 +3,7 @@
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
 import { capabilityOf } from '../expectations/prediction.ts';
+import { limitOf } from '../expectations/worst-case.ts';
 import { saturatedTimes, type Starved } from '../measurement/machine.ts';
 import { eventsOfType, seriesOf } from '../scenario-view.ts';
 import { hasElected } from '../timelines/elections.ts';
@@ -68,11 +69,16 @@ function areEnough(left: readonly Sample[], all: readonly Sample[]): boolean {
   return left.length >= (1 - MOST_SHARE) * all.length;
 }
 
-/** If a fault slows down a host that these clients need, slow answers are what the scenario measures. */
+/**
+ * If a fault slows down a host that these clients need, slow answers are what the scenario measures. They do not need a host whose loss
+ * would cost them nothing (fixtures/runs/cases/stall-beside-impaired-standby.jsonl.gz).
+ */
 function isUnimpaired({ definition, phase }: Part): boolean {
   const prediction = phase.predictions.find(({ capability }) => capability === capabilityOf(definition));
   const canTellStalls = THROUGH_VIP.has(definition.capability) || definition.capability === 'dns';
-  return canTellStalls && prediction?.works === true;
+  return (
+    canTellStalls && prediction !== undefined && (prediction.works === true || limitOf(prediction) === 0)
+  );
 }
 
 /** Timeouts while all cores were busy. */

@@ -1,0 +1,64 @@
+// keepalived: a standby has the VIP for a moment, and its gratuitous ARP is the last one that clients get.
+//
+// The holder answers the standby's advert at once, and announces the VIP again only after garp_lower_prio_delay (keepalived.conf(5)).
+import { hasVrrp } from '../../../model/facts.ts';
+import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
+import { formatDuration } from '../../../util/text.ts';
+import { eventsOfType } from '../../scenario-view.ts';
+import { holdersAt } from '../../timelines/vip-view.ts';
+import { type Cause, clientSamples, hasFailedDuring, type Proof, vipReleases } from '../cause.ts';
+
+/** A standby that the holder can reach gives way with the next advert. */
+const BRIEF_MS = 2_000;
+/** The remedy cannot shorten less than this. */
+const DELAY_MS = 1_000;
+
+export const briefTakeover: Cause = {
+  name: 'brief-takeover',
+  title: 'A standby takes the VIP for a moment, and clients keep sending to it',
+  explanation:
+    'The holder was late with its adverts or its health check, so a standby took the VIP and gave it up at once. Its gratuitous ARP came last, and the holder repeats its own only some seconds later.',
+  prove(record, result) {
+    if (!hasVrrp(record.run.topology)) return undefined;
+    return vipReleases(record)
+      .flatMap((release) => misledAfter(record, release) ?? [])
+      .find(({ steps, effectMs }) => {
+        const toMs = steps.at(-1)?.atMs ?? 0;
+        return hasFailedDuring(result, { fromMs: toMs - effectMs, toMs });
+      });
+  },
+};
+
+function misledAfter(record: ScenarioRecord, { host, atMs: releasedMs }: VipAddress): Proof | undefined {
+  const taken = eventsOfType(record.events, 'vip.address').findLast(
+    (one) => one.host === host && one.present && one.atMs <= releasedMs,
+  );
+  if (!taken || releasedMs - taken.atMs > BRIEF_MS) return undefined;
+  const holder = holdersAt(record, releasedMs + DELAY_MS).find((one) => one !== host);
+  const entries = eventsOfType(record.events, 'arp.entry').filter((entry) => entry.host !== undefined);
+  const isMisled = entries.findLast(({ atMs }) => atMs <= releasedMs + DELAY_MS)?.host === host;
+  const back = entries.find((entry) => entry.atMs > releasedMs + DELAY_MS && entry.host !== host);
+  if (holder === undefined || !isMisled || back?.host !== holder) return undefined;
+  const meanwhile = clientSamples(record).filter(({ atMs }) => atMs > releasedMs && atMs < back.atMs);
+  if (meanwhile.filter(({ ok }) => !ok).length <= meanwhile.length / 2) return undefined;
+  const lowered = eventsOfType(record.events, 'vrrp.advert').some(
+    (advert, index, all) =>
+      advert.host === holder &&
+      advert.atMs < taken.atMs &&
+      advert.atMs > taken.atMs - BRIEF_MS &&
+      all.slice(index).some((later) => later.host === holder && later.priority > advert.priority),
+  );
+  const effectMs = back.atMs - releasedMs;
+  return {
+    steps: [
+      {
+        atMs: taken.atMs,
+        text: `${host} takes the VIP${lowered ? `, because the health check on ${holder} has failed` : ''}`,
+      },
+      { atMs: releasedMs, text: `${host} gives it up again, but clients still send to ${host}` },
+      { atMs: back.atMs, text: `clients send to ${holder} again` },
+    ],
+    remedy: `Set garp_lower_prio_delay 1 in keepalived.conf (default 5): the holder then announces the VIP again after 1 s. Clients were misled for ${formatDuration(effectMs)}.`,
+    effectMs,
+  };
+}
