@@ -3,12 +3,13 @@ import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, LogLine, Sample, ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
+import { damageBy } from '../expectations/damage.ts';
 import { parseLimit } from '../limits.ts';
 import { judgedPromises } from '../promises/judged.ts';
 import type { Phase } from '../promises/phases.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import { episodesOf } from '../results/outage-results.ts';
-import { eventsOfType, type InjectedFault, mastersOf, seriesOf } from '../scenario-view.ts';
+import { eventsOfType, type InjectedFault, injectedFaults, mastersOf, seriesOf } from '../scenario-view.ts';
 import { failedMs } from '../timelines/series.ts';
 import { lengthMs, overlap, type Span } from '../timelines/span.ts';
 import type { ScenarioCause } from './schema.ts';
@@ -44,6 +45,11 @@ export function hits({ prepared }: InjectedFault, host: string): boolean {
 /** From its injection to its healing. */
 export function timeOf({ beganMs, healed }: InjectedFault): Span {
   return { fromMs: beganMs, toMs: healed?.atMs ?? Infinity };
+}
+
+/** What the faults do that are in force at any moment of that time. */
+export function damageDuring(record: ScenarioRecord, time: Span): ReturnType<typeof damageBy> {
+  return damageBy(...injectedFaults(record).filter((fault) => overlap(timeOf(fault), time)));
 }
 
 /** When Kubernetes first marked that node as not ready during the fault; undefined if it did not. */

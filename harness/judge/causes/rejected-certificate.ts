@@ -5,18 +5,16 @@
 import { isServedByHolder } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { damageBy } from '../expectations/damage.ts';
 import { injectedFaults, mastersOf } from '../scenario-view.ts';
-import { overlap } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
 import {
   type Cause,
   clientOutages,
   clientSamples,
+  damageDuring,
   hasFailedDuring,
   injection,
   spanOf,
-  timeOf,
 } from './cause.ts';
 
 export const rejectedCertificate: Cause = {
@@ -58,8 +56,6 @@ export const rejectedCertificate: Cause = {
 function suspectsAt(record: ScenarioRecord, atMs: number): readonly string[] {
   const { topology } = record.run;
   if (isServedByHolder(topology)) return holdersAt(record, atMs);
-  const faults = injectedFaults(record).filter((fault) =>
-    overlap(timeOf(fault), { fromMs: atMs, toMs: atMs }),
-  );
-  return mastersOf(record).filter((host) => damageBy(...faults).impairment(host) !== undefined);
+  const damage = damageDuring(record, { fromMs: atMs, toMs: atMs });
+  return mastersOf(record).filter((host) => damage.impairment(host) !== undefined);
 }

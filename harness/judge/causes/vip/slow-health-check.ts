@@ -14,12 +14,10 @@ import { effectivePriority } from '../../../model/vrrp.ts';
 import type { ScenarioRecord, VrrpAdvert } from '../../../record/events.ts';
 import { isApiClient } from '../../../record/live-state.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
 import { impact } from '../../expectations/impact.ts';
 import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
-import { eventsOfType, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
-import { overlap } from '../../timelines/span.ts';
-import { type Cause, hasFailedDuring, spanOf, timeOf } from '../cause.ts';
+import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
+import { type Cause, damageDuring, hasFailedDuring, spanOf } from '../cause.ts';
 
 /** Two series notice the same event within this. */
 const TOGETHER_MS = 3_000;
@@ -78,8 +76,7 @@ function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove):
   const [outage, ended] = [during(client?.name), during(apiserver?.name)];
   if (from === undefined || to === undefined || !outage || !ended) return [];
   // The apiserver of a slow host has not stopped, and passes some checks (fixtures/runs/cases/holder-with-slow-disk.jsonl.gz).
-  const inForce = injectedFaults(record).filter((fault) => overlap(timeOf(fault), spanOf(outage)));
-  if (damageBy(...inForce).impairment(from) !== undefined) return [];
+  if (damageDuring(record, spanOf(outage)).impairment(from) !== undefined) return [];
   // Clients that failed while the apiserver still answered had another reason (fixtures/runs/cases/holder-with-expired-certificate.jsonl.gz).
   if (ended.startMs > outage.startMs + TOGETHER_MS) return [];
   const design = { topology: record.run.topology, instances: vrrpInstancesAt(record, movedMs) ?? [] };
