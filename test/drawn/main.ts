@@ -1,5 +1,5 @@
 // The part drawn of the night; by itself: npx tsx test/drawn/main.ts --seed n --count n. Runs random scenarios on healthy clusters,
-// and counts the usable verdicts. Every other scenario stays in reports/tests/drawn, with the journal of its run. Exit code 1 if there is one.
+// and counts the usable verdicts. Every other scenario stays in reports/tests/drawn, with the journal of its run. Exit code 1 if there are too many.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,16 @@ import { type Allowed, drawAllowed } from './allowed.ts';
 import { RunningCluster } from './cluster.ts';
 import { type Design, DESIGNS, scenariosOn } from './designs.ts';
 import { describeDrawn } from './scenario-file.ts';
-import { isHeldUp, outcomeOf, predictionOf, resultOf, whyUnusable } from './usable.ts';
+import {
+  isGoodEnough,
+  isHeldUp,
+  outcomeOf,
+  predictionOf,
+  type Rated,
+  resultOf,
+  whyUnusable,
+  wrongCauses,
+} from './usable.ts';
 
 interface Request {
   readonly seed: number;
@@ -26,8 +35,7 @@ interface Request {
   readonly signal: AbortSignal;
 }
 
-interface Tried {
-  readonly isUsable: boolean;
+interface Tried extends Rated {
   /** A single apiserver or etcd member behaved otherwise than predicted: a defect of the model, not of the cluster. */
   readonly isMispredicted: boolean;
 }
@@ -43,7 +51,7 @@ function assess(
   console.log(`${number}-${design.name}: ${describeDrawn(drawn)}`);
   if (typeof result === 'string') {
     console.log(`  NOT USABLE: ${result}\n${again}`);
-    return { isUsable: false, isMispredicted: false };
+    return { isUsable: false, hasWrongCause: false, isMispredicted: false };
   }
   const [problems, mispredicted] = [whyUnusable(result, design.causes), result.mispredicted ?? []];
   console.log(
@@ -53,7 +61,8 @@ function assess(
   console.log(problems.length === 0 ? '  usable' : `  NOT USABLE: ${problems.join('; ')}`);
   if (problems.length + mispredicted.length === 0) rmSync(file);
   else console.log(again);
-  return { isUsable: problems.length === 0, isMispredicted: mispredicted.length > 0 };
+  const hasWrongCause = wrongCauses(result, design.causes).length > 0;
+  return { isUsable: problems.length === 0, hasWrongCause, isMispredicted: mispredicted.length > 0 };
 }
 
 /** One run performs all scenarios of a design. Those that it could not start on a healthy cluster get a new one. */
@@ -104,5 +113,5 @@ await runProgram(async ({ signal }) => {
   const usable = tried.filter(({ isUsable }) => isUsable).length;
   console.log(`defects of the model: ${tried.filter(({ isMispredicted }) => isMispredicted).length}`);
   console.log(`${usable} of ${wanted} verdicts are usable (--seed ${seed} --count ${wanted})`);
-  return usable === wanted ? EXIT_CODES.pass : EXIT_CODES.fail;
+  return isGoodEnough(tried, wanted) ? EXIT_CODES.pass : EXIT_CODES.fail;
 });

@@ -3,7 +3,7 @@ import { recorded } from '../../fixtures/runs/recorded/read.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { storedRecord } from '../journals/stored.ts';
-import { isHeldUp, outcomeOf, predictionOf, resultsIn, whyUnusable } from './usable.ts';
+import { isGoodEnough, isHeldUp, outcomeOf, predictionOf, resultsIn, whyUnusable } from './usable.ts';
 
 const PASSED = scenarioResult(storedRecord('power-off-vip-holder'));
 
@@ -56,3 +56,16 @@ test('only a scenario that an earlier one has held up is run again', () => {
   expect(isHeldUp([dirty, { ...PASSED, name: 'next' }], 'next')).toBe(false);
   expect(isHeldUp([PASSED, unsteady], 'next')).toBe(false);
 });
+
+test.each([
+  [57, 60, false, true],
+  [56, 60, false, false],
+  [59, 60, true, false],
+  [18, 19, false, false],
+])(
+  '%i usable verdicts of %i, with a wrong cause: %s, are enough: %s',
+  (usable, wanted, hasWrongCause, expected) => {
+    const good = Array.from({ length: usable }, () => ({ isUsable: true, hasWrongCause: false }));
+    expect(isGoodEnough([...good, { isUsable: false, hasWrongCause }], wanted)).toBe(expected);
+  },
+);

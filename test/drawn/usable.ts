@@ -49,9 +49,25 @@ function problemsOfVerdict(result: ScenarioResult, trueCauses: readonly string[]
   }
   if (verdict !== 'fail') return [verdict];
   if (causes.length === 0) return ['a failure without a cause'];
-  return causes.flatMap(({ name }) =>
-    trueCauses.includes(name) ? [] : `the cause ${name} is not listed for this design`,
-  );
+  return wrongCauses(result, trueCauses).map((name) => `the cause ${name} is not listed for this design`);
+}
+
+export function wrongCauses(
+  { causes = [] }: ScenarioResult,
+  trueCauses: readonly string[],
+): readonly string[] {
+  return causes.flatMap(({ name }) => (trueCauses.includes(name) ? [] : name));
+}
+
+export interface Rated {
+  readonly isUsable: boolean;
+  readonly hasWrongCause: boolean;
+}
+
+/** One verdict in twenty may be unusable, but none may mislead. */
+export function isGoodEnough(verdicts: readonly Rated[], wanted: number): boolean {
+  const unusable = wanted - verdicts.filter(({ isUsable }) => isUsable).length;
+  return unusable <= wanted / 20 && !verdicts.some(({ hasWrongCause }) => hasWrongCause);
 }
 
 function hasJudgedApi(result: ScenarioResult): boolean {

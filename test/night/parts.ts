@@ -66,7 +66,6 @@ function drawnScenarios(seed: number, count: number): NightPart {
     minutes: 2 * count,
     argv: program('test/drawn/main.ts', '--seed', String(seed), '--count', String(count)),
     when: 'every night',
-    onlyReports: /^\d+ of \d+ verdicts are usable/,
   };
 }
 

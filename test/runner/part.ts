@@ -5,7 +5,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
-import { EnvironmentError, EXIT_CODES, explainError } from '../../harness/util/errors.ts';
+import { EnvironmentError, explainError } from '../../harness/util/errors.ts';
 import { ensurePackages } from '../support/debian-packages.ts';
 import { TEST_REPORTS } from '../support/kept-folder.ts';
 import { ROOT } from '../support/manual.ts';
@@ -19,13 +19,11 @@ export interface Part {
   readonly packages?: readonly string[];
   /** Why the part cannot run on this machine, if it cannot. */
   readonly whyNot?: () => string | undefined;
-  /** If its last line has this form, its exit code 1 is shown as "reported" and does not fail the run. A crash still does. */
-  readonly onlyReports?: RegExp;
 }
 
 export interface Outcome {
   readonly name: string;
-  readonly state: 'passed' | 'reported' | 'failed' | 'cannot run';
+  readonly state: 'passed' | 'failed' | 'cannot run';
   readonly durationMs: number;
   /** The totals of a part, or the reason why it cannot run. */
   readonly detail: string;
@@ -70,7 +68,7 @@ async function missingPackages({ packages = [] }: Part): Promise<string | undefi
 }
 
 async function runCommand(
-  { name, argv: [command = '', ...words], env, onlyReports }: Part,
+  { name, argv: [command = '', ...words], env }: Part,
   { signal, print, folder }: PartOptions,
 ): Promise<Pick<Outcome, 'state' | 'detail'>> {
   const log = logOf(name, folder);
@@ -95,6 +93,5 @@ async function runCommand(
   }
   const [exitCode] = (await once(child, 'close')) as [number | null];
   signal.removeEventListener('abort', stop);
-  const red = onlyReports?.test(said.last) && exitCode === EXIT_CODES.fail ? 'reported' : 'failed';
-  return { state: exitCode === 0 ? 'passed' : red, detail: said.totals || said.last };
+  return { state: exitCode === 0 ? 'passed' : 'failed', detail: said.totals || said.last };
 }

@@ -56,16 +56,6 @@ test('in a workflow, even an allowed skip is a warning, and is named in the summ
   expect(readFileSync(summaryFile, 'utf8')).toContain('1 passed, 0 failed, 1 skipped (impossible)');
 });
 
-test('a part that only reports does not fail the run by its figure, but does by an error', async () => {
-  const drawn = (script: string): Part => ({ ...shell('drawn', script), onlyReports: /usable$/ });
-  expect(await outcomeOf([drawn('echo 1 of 2 usable; exit 1')])).toEqual([
-    0,
-    'drawn reported: 1 of 2 usable',
-  ]);
-  expect(await outcomeOf([drawn('echo 1 of 2 usable; exit 2')])).toEqual([1, 'drawn failed: 1 of 2 usable']);
-  expect(await outcomeOf([drawn('echo started; exit 1')])).toEqual([1, 'drawn failed: started']);
-});
-
 test('a part that leaves a lab behind fails', async () => {
   const cleanUp = (): Promise<string[]> => Promise.resolve(['lab']);
   expect(await outcomeOf([GOOD], { cleanUp })).toEqual([1, 'good failed: left behind: lab']);

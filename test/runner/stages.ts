@@ -91,19 +91,18 @@ function tableOf(
   });
   const namesThat = (state: Outcome['state']): readonly string[] =>
     outcomes.flatMap((one) => (one.state === state ? one.name : []));
-  const [passed, reported, failed] = [namesThat('passed'), namesThat('reported'), namesThat('failed')];
-  const ran = [...passed, ...reported, ...failed];
+  const [passed, failed] = [namesThat('passed'), namesThat('failed')];
+  const ran = [...passed, ...failed];
   const skipped = parts.flatMap(({ name }) => (ran.includes(name) ? [] : name));
   const totals = [
     `${passed.length} passed`,
-    ...(reported.length > 0 ? [`${reported.length} reported`] : []),
     `${failed.length} failed`,
     `${skipped.length} skipped${skipped.length > 0 ? ` (${skipped.join(', ')})` : ''}`,
   ];
   return [
     markdownTable(['part', 'result', 'time', 'details'], rows),
     '',
-    ...[...reported, ...failed].map((name) => `output of ${name}: ${logOf(name, folder)}`),
+    ...failed.map((name) => `output of ${name}: ${logOf(name, folder)}`),
     `parts: ${totals.join(', ')}; ${formatDuration(totalMs)} in all`,
   ].join('\n');
 }
