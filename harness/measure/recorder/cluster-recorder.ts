@@ -79,7 +79,7 @@ export class ClusterRecorder implements Measuring {
   /** Between two windows. */
   #cleaning: Promise<void> | undefined;
   /** Ends the measurements that last as long as the window. */
-  #closeWindow: (() => void) | undefined;
+  #closeWindow: (() => Promise<void>) | undefined;
 
   constructor(options: ClusterRecorderOptions) {
     this.#options = options;
@@ -113,7 +113,7 @@ export class ClusterRecorder implements Measuring {
     if (!starting || !closeWindow) return;
     this.#closeWindow = undefined;
     const running = await starting;
-    closeWindow();
+    const closed = closeWindow();
     const selection = JSON.stringify(next);
     const switchedMs = await running.measurement.mark({
       journal: this.#journal,
@@ -125,6 +125,7 @@ export class ClusterRecorder implements Measuring {
       this.#running = Promise.resolve({ ...running, selection, startedMs: switchedMs });
     this.#cleaning = this.#clean();
     this.#cleaning.catch(() => undefined);
+    await closed;
   }
 
   /** Dead connections from earlier faults would cause failures in the next scenario. On attached clusters, only those of the probes go. */

@@ -1,9 +1,26 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { measureCpu } from './cpu.ts';
+import type { Testbed } from '../../hosts/provider.ts';
+import type { JournalEvent } from '../../record/events.ts';
+import type { RunClock } from '../../util/clock.ts';
+import { letTimePass } from '../../util/wait.ts';
+import { measureCpu, startCpuMonitor } from './cpu.ts';
 
 describe('CPU use', () => {
+  it('of the machine is recorded until the end of a scenario', async () => {
+    const events: JournalEvent[] = [];
+    const end = startCpuMonitor({
+      testbed: { cpuSeconds: () => Promise.resolve(new Map()) } as unknown as Testbed,
+      journal: { append: (event) => void events.push(event) },
+      clock: { now: () => 0 } as RunClock,
+      processes: {},
+    });
+    await letTimePass(600);
+    await end();
+    expect(events.map(({ type }) => type)).toContain('machine');
+  });
+
   it('is measured as a share of one core', () => {
     const [startedMs, before] = [performance.now(), process.cpuUsage()];
     const sharesUsed = measureCpu({ test: process.pid });

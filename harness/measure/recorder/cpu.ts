@@ -5,8 +5,11 @@ import type { Testbed } from '../../hosts/provider.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { idleSeconds, TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
+import { withTimeout } from '../../util/wait.ts';
 
 const WINDOW_MS = 5_000;
+/** The kernel counts in ticks of 10 ms. */
+const SHORTEST_WINDOW_MS = 500;
 
 /** Process ids by name. */
 export type Processes = Readonly<Record<string, number>>;
@@ -22,31 +25,28 @@ export interface CpuMonitorOptions {
 /**
  * Records a window every few seconds, unless the lab runs on another machine, and in the end the CPU use of each process of
  * holdfast.
- * @returns a function that ends the watch. The last, incomplete window is not recorded.
+ * @returns a function that ends the watch with a last window, without which a stall of the last seconds would count against the cluster
  */
-export function startCpuMonitor(options: CpuMonitorOptions): () => void {
+export function startCpuMonitor(options: CpuMonitorOptions): () => Promise<void> {
   const { testbed, journal, clock, processes } = options;
   const sharesOfAll = measureCpu(processes);
-  // Sequential, so a slow container engine only makes a window longer.
+  let counters = testbed.cpuSeconds && idleSeconds() !== undefined ? readCounters(options) : undefined;
+  const next = async (): Promise<void> => {
+    const from = await counters;
+    if (!from || performance.now() - from.atMs < SHORTEST_WINDOW_MS) return;
+    counters &&= readCounters(options);
+    const to = await counters;
+    if (counters && to) record(options, from, to);
+  };
+  // Sequential, so a slow container engine only makes a window longer. A failed measurement must not end the scenario.
   let work: Promise<void> = Promise.resolve();
-  let timer: NodeJS.Timeout | undefined;
-  if (testbed.cpuSeconds && idleSeconds() !== undefined) {
-    let counters = readCounters(options);
-    const next = async (): Promise<void> => {
-      const from = await counters;
-      counters = readCounters(options);
-      const to = await counters;
-      if (timer) record(options, from, to);
-    };
-    timer = setInterval(() => {
-      // A failed measurement must not end the scenario.
-      work = work.then(next).catch(() => undefined);
-    }, WINDOW_MS);
-  }
-  return () => {
+  const endWindow = (): Promise<void> => (work = work.then(next).catch(() => undefined));
+  const timer = setInterval(() => void endWindow(), WINDOW_MS);
+  return async () => {
     journal.append({ type: 'cpu', atMs: clock.now(), shares: sharesOfAll() });
     clearInterval(timer);
-    timer = undefined;
+    await withTimeout('the last window', WINDOW_MS, endWindow()).catch(() => undefined);
+    counters = undefined;
   };
 }
 
