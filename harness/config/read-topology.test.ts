@@ -245,3 +245,12 @@ describe('schema errors', () => {
     expect(rejected(text)).toMatch(expected);
   });
 });
+
+it.each([
+  ['', 32],
+  ['vip: 10.10.102.21/24', 24],
+])('with etcd on the masters and "%s", the VIP is a /%i', (vip, prefixLength) => {
+  const hosts = [1, 2, 3].map((at) => `{ name: cp-${at}, address: 10.10.102.9${at}, roles: [master, etcd] }`);
+  const { topology } = parseTopology(`hosts: [${hosts.join(', ')}]\n${vip}`, 'stacked.yaml', 'lab');
+  expect(topology.vip).toEqual({ address: '10.10.102.21', prefixLength });
+});

@@ -18,7 +18,7 @@ import { isStaticProgram } from '../util/processes/static-program.ts';
 import { nearestName } from '../util/suggest.ts';
 import { apiBalancerIn } from './haproxy/balancer.ts';
 import { parseHaproxyCfg } from './haproxy/haproxy-cfg.ts';
-import { LocatedYaml } from './located-yaml.ts';
+import { LocatedYaml, valueAt } from './located-yaml.ts';
 import { designIn } from './one-file.ts';
 import { readUserFile } from './user-file.ts';
 import { isMapping } from './yaml-documents.ts';
@@ -72,7 +72,8 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
   const data = hasKubeVip
     ? file.parse(kubeVipTopologySchema, overlay({ ...defaults, vip: defaultKubeVip(defaults.vip) }, design))
     : file.parse(topologySchema, overlay(defaults, design));
-  const topology = describePlan(completed(data, dirname(resolve(fileName))));
+  const planned = completed(data, dirname(resolve(fileName)));
+  const topology = describePlan(valueAt(design, ['vip']) === undefined ? withHarmlessVip(planned) : planned);
   const problems = [
     ...problemsOf(topology, purpose),
     ...(purpose === 'lab' ? programProblems(topology) : []),
@@ -80,6 +81,15 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
   if (problems.length > 0) throw file.unusable(problems);
   const weakness = weaknessOfSize(hostsWithRole(topology, 'etcd').length);
   return { topology, warnings: weakness === undefined ? [] : [weakness] };
+}
+
+/**
+ * The mask of the reference's VIP makes it the source of connections between masters (the rule vip-mask). Members of etcd on these would
+ * lose each other whenever it moves, for a mistake that the file has not made.
+ */
+function withHarmlessVip(topology: Topology): Topology {
+  const members = vipHosts(topology).filter(({ roles }) => roles.includes('etcd'));
+  return members.length > 1 ? { ...topology, vip: { ...topology.vip, prefixLength: 32 } } : topology;
 }
 
 /** The default name of a topology: its file name without the extension, in the characters that names may have. */
