@@ -102,6 +102,7 @@ test('the state of a host contains what lasts, and when processes started', () =
     containers: ['9fe3', 'e0a3'],
     vip: { holds: true, linkAddress: '02:42:0a:0a:66:5b', sendsTo: '02:42:0a:0a:66:5c' },
     kubelet: { ageS: 40.5, nowS: 1_797_802_600.5 },
+    etcdLinks: 'unknown',
     keepalivedConf: 'vrrp_instance VI_1 {\n}\n',
   });
 });

@@ -9,6 +9,7 @@ import { BOOT, OOM_KILLS, SINCE } from '../../record/lives.ts';
 import { TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
 import { sectionsOf } from '../sections.ts';
 import { KEEPALIVED_CONF } from '../survey/keepalived-reader.ts';
+import { ETCD_LINKS, type EtcdLinks, etcdLinksScript, readEtcdLinks } from './etcd-links.ts';
 import { HOST_NETWORK_SCRIPT, networkParts, sorted } from './host-network.ts';
 import { readVipView, type VipView, vipViewScript } from './vip-neighbours.ts';
 
@@ -47,6 +48,7 @@ ${YIELD}
 ${vipViewScript(topology.vip.address)}
 ${hasVrrp(topology) ? `${KEEPALIVED_CONF}\necho '@@ keepalived.conf'; keepalived_conf ${keepalivedConf(topology)}; echo` : ''}
 ${HOST_NETWORK_SCRIPT}
+${etcdLinksScript(topology)}
 echo '@@ limits'; grep -H . /sys/fs/cgroup/cpu/cpu.cfs_*_us /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/cpu.max /sys/fs/cgroup/memory.max
 echo '@@ services'; systemctl show ${servicesOf(topology).join(' ')} -p ${UNIT_PROPERTIES.join(' -p ')}
 echo '@@ failed units'; systemctl list-units --failed --no-legend --plain
@@ -79,6 +81,7 @@ export interface HostState {
   /** IDs of the containers with running processes. */
   readonly containers: readonly string[];
   readonly vip: VipView;
+  readonly etcdLinks: EtcdLinks;
   readonly kubelet: KubeletAge;
   /** Empty without keepalived. */
   readonly keepalivedConf: string;
@@ -127,6 +130,7 @@ export function readHostState(output: string, address: string, topology: Descrip
     lives: livesOf(linesOf, services, topology),
     containers: linesOf('containers'),
     vip: readVipView(sections, address, topology.vip.address),
+    etcdLinks: readEtcdLinks(linesOf(ETCD_LINKS), topology.vip.address),
     kubelet: kubeletAge(linesOf, services),
     keepalivedConf: sections.get('keepalived.conf') ?? '',
   };

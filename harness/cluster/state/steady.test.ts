@@ -9,14 +9,19 @@ import { etcdEndpoints } from '../../model/etcd-shell.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import type { VrrpInstance } from '../../model/vrrp.ts';
 import type { Cluster, PodContainers, Replicas } from '../cluster.ts';
-import { steadyStateAttempts } from './steady.ts';
+import { inspectSteadyState, steadyStateAttempts } from './steady.ts';
 
 describe('steady state', () => {
   const RUNNING_CONTAINER = 'a'.repeat(64);
   const RUNNING = ['kube-apiserver', 'kube-controller', 'kube-scheduler', 'keepalived'];
 
   /** The output of the script that inspects a host, whose kubelet has been running for 99 s. */
-  const outputOf = ({ address }: HostPlan, vip: string | undefined, processes: readonly string[]): string =>
+  const outputOf = (
+    { address }: HostPlan,
+    vip: string | undefined,
+    processes: readonly string[],
+    links = '',
+  ): string =>
     `@@ neighbour
 @@ links
 2: eth0: <UP> mtu 1500 link/ether 02:42:0a:0a:66:5b brd ff:ff:ff:ff:ff:ff
@@ -39,6 +44,8 @@ btime 1000
 ${processes.map((name, index) => `${index + 7} (${name}) S 1`).join('\n')}
 @@ containers
 ${RUNNING_CONTAINER}
+@@ etcd links
+${links}
 `;
 
   interface Seen {
@@ -52,6 +59,8 @@ ${RUNNING_CONTAINER}
     readonly containers?: readonly PodContainers[];
     /** Host → when its kubelet last reported; default: a second ago. */
     readonly leaseRenewedS?: Readonly<Record<string, number>>;
+    /** Host → its lines of /proc/net/tcp. */
+    readonly links?: Readonly<Record<string, string>>;
     readonly dns?: Replicas;
     /** Masters whose apiserver says so. */
     readonly notReady?: readonly string[];
@@ -65,7 +74,9 @@ ${RUNNING_CONTAINER}
     const lab = fakeLab(topology);
     for (const plan of topology.hosts) {
       const vip = plan.name === holder ? topology.vip.address : undefined;
-      lab.host(plan.name).when('sh -s', { stdout: outputOf(plan, vip, running[plan.name] ?? RUNNING) });
+      lab.host(plan.name).when('sh -s', {
+        stdout: outputOf(plan, vip, running[plan.name] ?? RUNNING, seen.links?.[plan.name]),
+      });
     }
     lab.observer.when('sh -c', { stdout: '' });
     const names = topology.hosts.map(({ name }) => name);
@@ -148,6 +159,33 @@ ${RUNNING_CONTAINER}
     const attempt = attemptsOn(STACKED, { holder: 'cp-2' });
     await attempt();
     expect((await attempt()).asked).toEqual(['cp-1', 'cp-2', 'cp-3']);
+  });
+
+  test.each([
+    ['01 00000000:00000000 02:000005A1 00000000', 'yes'],
+    ['01 0000002E:00000000 01:00000014 00000000', 'yes'],
+    ['01 00000F3A:00000000 01:00000B12 00000008', 'no, messages are stuck on cp-2'],
+    ['01 00000F3A:00000000 04:00000B12 00000000', 'no, messages are stuck on cp-2'],
+    // etcd has closed it.
+    ['04 00000F3A:00000000 01:00000B12 00000008', 'not checked, no connection on port 2380 on cp-2'],
+  ])('with the connection %s, etcd members reach each other: %s', async (state, answer) => {
+    const [between, idle] = [
+      '  12: 5C660A0A:094C 5B660A0A:D2F4',
+      '01 00000000:00000000 02:000005A1 00000000',
+    ];
+    const links = {
+      'cp-1': `${between} ${idle}`,
+      'cp-2': `${between} ${state}`,
+      'cp-3': `${between} ${idle}`,
+    };
+    const { findings } = await inspectSteadyState(clusterWith(STACKED, { links }).cluster);
+    expect(findings).toContain(`etcd members reach each other: ${answer}`);
+  });
+
+  test('does not wait for a connection of etcd from the VIP, which its former holder keeps for minutes', async () => {
+    const topology = { ...STACKED, vip: { address: '10.10.102.21', prefixLength: 24 } };
+    const links = { 'cp-2': '  12: 15660A0A:E0FC 5B660A0A:094C 01 0000006E:00000000 04:000006A4 00000000' };
+    expect(await firstMissing(topology, { links })).toBe('steady');
   });
 
   test('while DNS lacks a pod, runs no command on any host', async () => {

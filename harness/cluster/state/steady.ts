@@ -1,11 +1,19 @@
 // Steady state: the conditions that must hold before a fault is injected, and again afterwards.
-import { clusterMembers, type HostPlan, hostsWithRole, vipHosts } from '../../model/description.ts';
+import {
+  clusterMembers,
+  type Description,
+  type HostPlan,
+  hostsWithRole,
+  vipHosts,
+} from '../../model/description.ts';
 import { etcdEndpoints } from '../../model/etcd-shell.ts';
 import { missingRequirement, type Need, releaseOf, supervisorOf } from '../../model/facts.ts';
+import { ETCD_PEER_PORT } from '../../model/ports.ts';
 import { effectivePriority, electMaster } from '../../model/vrrp.ts';
 import { asError } from '../../util/errors.ts';
 import type { Attempt } from '../../util/wait.ts';
 import type { Cluster } from '../cluster.ts';
+import { type EtcdLinks, hasTwoFollowers } from './etcd-links.ts';
 import { type HostStates, inspectHosts } from './host-state.ts';
 import { askForVip, misledBy } from './vip-neighbours.ts';
 
@@ -21,8 +29,8 @@ interface OnHosts {
 
 interface Condition {
   readonly needs?: readonly Need[];
-  /** In labs, another condition covers it. */
-  readonly isForAttached?: true;
+  /** In other clusters, another condition covers it. */
+  readonly appliesTo?: (topology: Description) => boolean;
   /** Needs only requests to the API, no commands on hosts. */
   readonly asksApi?: true;
   readonly check: (cluster: Cluster, inspected: () => Promise<HostStates>) => Promise<Finding>;
@@ -132,10 +140,22 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       return without('not healthy:', missing);
     },
   },
+  'etcd members reach each other': {
+    appliesTo: hasTwoFollowers,
+    check: async ({ topology }, inspected) => {
+      const [hosts, members] = [await inspected(), namesOf(hostsWithRole(topology, 'etcd'))];
+      const where = (links: EtcdLinks): readonly string[] =>
+        members.filter((name) => hosts.get(name)?.etcdLinks === links);
+      const [stuck, unknown] = [where('stuck'), where('unknown')];
+      if (stuck.length > 0) return { instead: `messages are stuck on ${stuck.join(', ')}`, hosts: stuck };
+      if (unknown.length === 0) return undefined;
+      return { because: `no connection on port ${ETCD_PEER_PORT} on ${unknown.join(', ')}` };
+    },
+  },
   // Not all distributions run them as pods with a readiness probe.
   'every apiserver is ready': {
     asksApi: true,
-    isForAttached: true,
+    appliesTo: ({ cluster }) => !cluster.isLab,
     check: async (cluster) => without('not on', await cluster.mastersNotReady()),
   },
   'control-plane pods of every master Ready': {
@@ -182,8 +202,7 @@ async function preferredNow(cluster: Cluster, hosts: HostStates): Promise<string
 
 function conditionsFor({ topology }: Cluster): readonly (readonly [name: string, Condition])[] {
   return Object.entries(CONDITIONS).filter(
-    ([, { needs, isForAttached }]) =>
-      !missingRequirement(topology, needs) && !(isForAttached && topology.cluster.isLab),
+    ([, { needs, appliesTo }]) => !missingRequirement(topology, needs) && (appliesTo?.(topology) ?? true),
   );
 }
 
