@@ -6,6 +6,7 @@ import { overlap, type Span } from '../timelines/span.ts';
 import { allPodsOnOneNode } from './all-pods-on-one-node.ts';
 import { busyMachine } from './busy-machine.ts';
 import { type Cause, failureTimes, type Proof } from './cause.ts';
+import { etcdConnectsFromTheVip } from './etcd/etcd-connects-from-the-vip.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
 import { lostOwnEtcdMember } from './etcd/lost-own-etcd-member.ts';
@@ -53,6 +54,7 @@ export const CAUSES: readonly Cause[] = [
   slowEtcdLeader,
   lostOwnEtcdMember,
   memberReturnsWithoutLeader,
+  etcdConnectsFromTheVip,
   ownApiserverWithoutEtcd,
   readyWithoutEtcd,
   vipDoesNotMove,

@@ -1,0 +1,55 @@
+// A member of etcd loses its leader when the VIP moves, because their connection used the VIP as its source.
+//
+// A VIP with a longer prefix than its network adds a more specific route, which new connections to the other masters take.
+import { ETCD_PEER_PORT } from '../../../model/ports.ts';
+import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
+import { eventsOfType, injectedFaults, recordEndMs } from '../../scenario-view.ts';
+import { overlap } from '../../timelines/span.ts';
+import { type Cause, hasFailedDuring, logged, type Proof, timeOf, vipReleases } from '../cause.ts';
+
+/** Until the member misses its leader, and the next look at it. */
+const NOTICED_MS = 4_000;
+
+export const etcdConnectsFromTheVip: Cause = {
+  name: 'etcd-connects-from-the-vip',
+  title: 'Members of etcd lose each other when the VIP moves',
+  explanation:
+    'The mask of the VIP makes it the source address of connections that its holder opens to the other masters. They break when the VIP moves, and a member of etcd then no longer hears its leader.',
+  consequences: ['slow-health-check', 'hanging-health-check', 'brief-takeover'],
+  prove(record, result) {
+    return vipReleases(record)
+      .flatMap((release) => leaderlessAfter(record, release) ?? [])
+      .find(({ steps: [first], effectMs }) => {
+        const fromMs = first?.atMs ?? 0;
+        return hasFailedDuring(result, { fromMs, toMs: fromMs + effectMs });
+      });
+  },
+};
+
+function leaderlessAfter(record: ScenarioRecord, { host, atMs: releasedMs }: VipAddress): Proof | undefined {
+  const { address, prefixLength } = record.run.topology.vip;
+  const reports = eventsOfType(record.events, 'etcd.member').filter(({ atMs }) => atMs > releasedMs);
+  const lost = reports.find(({ leaderId, atMs }) => leaderId === undefined && atMs < releasedMs + NOTICED_MS);
+  const fromVip = new RegExp(`tcp ${address.replaceAll('.', '\\.')}:\\d+->[\\d.]+:${ETCD_PEER_PORT}\\b`);
+  const line = record.logs?.lines.find(
+    (one) => one.host === host && one.program === 'etcd' && one.atMs > releasedMs && fromVip.test(one.text),
+  );
+  if (!lost || !line || isUnderFault(record, lost.atMs)) return undefined;
+  const led = reports.find(
+    (one) => one.host === lost.host && one.atMs > lost.atMs && one.leaderId !== undefined,
+  );
+  return {
+    steps: [
+      { atMs: releasedMs, text: `${host} gives up the VIP` },
+      { atMs: lost.atMs, text: `etcd on ${lost.host} has lost its leader` },
+      logged(line),
+    ],
+    remedy: `Configure the VIP as ${address}/32 (now /${prefixLength}): its holder then connects from its own address.`,
+    effectMs: (led?.atMs ?? recordEndMs(record)) - releasedMs,
+  };
+}
+
+/** A fault moves the VIP and costs etcd its leader at once, whatever the addresses. */
+function isUnderFault(record: ScenarioRecord, atMs: number): boolean {
+  return injectedFaults(record).some((fault) => overlap(timeOf(fault), { fromMs: atMs, toMs: atMs }));
+}
