@@ -81,7 +81,7 @@ export interface HostState {
   /** IDs of the containers with running processes. */
   readonly containers: readonly string[];
   readonly vip: VipView;
-  readonly etcdLinks: EtcdLinks;
+  readonly etcdLinks?: EtcdLinks;
   readonly kubelet: KubeletAge;
   /** Empty without keepalived. */
   readonly keepalivedConf: string;
