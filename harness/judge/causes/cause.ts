@@ -47,9 +47,20 @@ export function timeOf({ beganMs, healed }: InjectedFault): Span {
   return { fromMs: beganMs, toMs: healed?.atMs ?? Infinity };
 }
 
-/** What the faults do that are in force at any moment of that time. */
+/** The faults that are in force at any moment of that time. */
+export function faultsDuring(record: ScenarioRecord, time: Span): readonly InjectedFault[] {
+  return injectedFaults(record).filter((fault) => overlap(timeOf(fault), time));
+}
+
 export function damageDuring(record: ScenarioRecord, time: Span): ReturnType<typeof damageBy> {
-  return damageBy(...injectedFaults(record).filter((fault) => overlap(timeOf(fault), time)));
+  return damageBy(...faultsDuring(record, time));
+}
+
+/** From its first step until its effect has ended. */
+export function timeOfProof({ steps, effectMs }: Proof): Span {
+  const timesMs = steps.map(({ atMs }) => atMs);
+  const fromMs = Math.min(...timesMs);
+  return { fromMs, toMs: Math.max(...timesMs, fromMs + effectMs) };
 }
 
 /** When Kubernetes first marked that node as not ready during the fault; undefined if it did not. */

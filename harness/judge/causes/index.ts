@@ -2,10 +2,10 @@
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
-import { overlap, type Span } from '../timelines/span.ts';
+import { overlap } from '../timelines/span.ts';
 import { allPodsOnOneNode } from './all-pods-on-one-node.ts';
 import { busyMachine } from './busy-machine.ts';
-import { type Cause, failureTimes, type Proof } from './cause.ts';
+import { type Cause, failureTimes, timeOfProof } from './cause.ts';
 import { etcdConnectsFromTheVip } from './etcd/etcd-connects-from-the-vip.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
@@ -100,7 +100,7 @@ function provenBy(
   });
   const [first] = failureTimes(result).toSorted((one, other) => one.fromMs - other.fromMs);
   // If it is unknown why that went wrong, everything later may be its consequence.
-  if (first && !proven.some(({ proof }) => overlap(timeOf(proof), first))) return [];
+  if (first && !proven.some(({ proof }) => overlap(timeOfProof(proof), first))) return [];
   // Of two that each explain everything, the first in the list remains.
   const root = proven.find(({ cause }) => cause.consequences === 'all')?.cause.name;
   const isConsequence = (name: string): boolean =>
@@ -108,13 +108,6 @@ function provenBy(
   return proven
     .filter(({ cause }) => cause.wasThereBefore ?? !isConsequence(cause.name))
     .map(({ cause: { name, title, explanation }, proof }) => ({ name, title, explanation, ...proof }));
-}
-
-/** From its first step until its effect has ended. */
-function timeOf({ steps, effectMs }: Proof): Span {
-  const timesMs = steps.map(({ atMs }) => atMs);
-  const fromMs = Math.min(...timesMs);
-  return { fromMs, toMs: Math.max(...timesMs, fromMs + effectMs) };
 }
 
 /** The failures of a run by cause, the one with the largest effect first. Both are absent when they would be empty. */

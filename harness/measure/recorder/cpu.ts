@@ -30,23 +30,29 @@ export interface CpuMonitorOptions {
 export function startCpuMonitor(options: CpuMonitorOptions): () => Promise<void> {
   const { testbed, journal, clock, processes } = options;
   const sharesOfAll = measureCpu(processes);
-  let counters = testbed.cpuSeconds && idleSeconds() !== undefined ? readCounters(options) : undefined;
-  const next = async (): Promise<void> => {
-    const from = await counters;
-    if (!from || performance.now() - from.atMs < SHORTEST_WINDOW_MS) return;
-    counters &&= readCounters(options);
-    const to = await counters;
-    if (counters && to) record(options, from, to);
-  };
-  // Sequential, so a slow container engine only makes a window longer. A failed measurement must not end the scenario.
-  let work: Promise<void> = Promise.resolve();
-  const endWindow = (): Promise<void> => (work = work.then(next).catch(() => undefined));
-  const timer = setInterval(() => void endWindow(), WINDOW_MS);
+  const endWindows = testbed.cpuSeconds && idleSeconds() !== undefined ? startWindows(options) : undefined;
   return async () => {
     journal.append({ type: 'cpu', atMs: clock.now(), shares: sharesOfAll() });
+    await endWindows?.();
+  };
+}
+
+function startWindows(options: CpuMonitorOptions): () => Promise<void> {
+  let isWatching = true;
+  // Sequential, so a slow container engine only makes a window longer. A failed measurement must not end the scenario.
+  let counters = readCounters(options).catch(() => undefined);
+  const next = async (from: Counters | undefined): Promise<Counters | undefined> => {
+    if (from && performance.now() - from.atMs < SHORTEST_WINDOW_MS) return from;
+    const to = await readCounters(options);
+    if (from && isWatching) record(options, from, to);
+    return to;
+  };
+  const endWindow = (): Promise<unknown> => (counters = counters.then((from) => next(from).catch(() => from)));
+  const timer = setInterval(() => void endWindow(), WINDOW_MS);
+  return async () => {
     clearInterval(timer);
     await withTimeout('the last window', WINDOW_MS, endWindow()).catch(() => undefined);
-    counters = undefined;
+    isWatching = false;
   };
 }
 

@@ -3,9 +3,8 @@
 // A VIP with a longer prefix than its network adds a more specific route, which new connections to the other masters take.
 import { ETCD_PEER_PORT } from '../../../model/ports.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
-import { eventsOfType, injectedFaults, recordEndMs } from '../../scenario-view.ts';
-import { overlap } from '../../timelines/span.ts';
-import { type Cause, hasFailedDuring, logged, type Proof, timeOf, vipReleases } from '../cause.ts';
+import { eventsOfType, recordEndMs } from '../../scenario-view.ts';
+import { type Cause, faultsDuring, hasFailedDuring, logged, type Proof, timeOfProof, vipReleases } from '../cause.ts';
 
 /** Until the member misses its leader, and the next look at it. */
 const NOTICED_MS = 4_000;
@@ -19,10 +18,7 @@ export const etcdConnectsFromTheVip: Cause = {
   prove(record, result) {
     return vipReleases(record)
       .flatMap((release) => leaderlessAfter(record, release) ?? [])
-      .find(({ steps: [first], effectMs }) => {
-        const fromMs = first?.atMs ?? 0;
-        return hasFailedDuring(result, { fromMs, toMs: fromMs + effectMs });
-      });
+      .find((proof) => hasFailedDuring(result, timeOfProof(proof)));
   },
 };
 
@@ -34,7 +30,9 @@ function leaderlessAfter(record: ScenarioRecord, { host, atMs: releasedMs }: Vip
   const line = record.logs?.lines.find(
     (one) => one.host === host && one.program === 'etcd' && one.atMs > releasedMs && fromVip.test(one.text),
   );
-  if (!lost || !line || isUnderFault(record, lost.atMs)) return undefined;
+  if (!lost || !line) return undefined;
+  // A fault moves the VIP and costs etcd its leader at once, whatever the addresses.
+  if (faultsDuring(record, { fromMs: lost.atMs, toMs: lost.atMs }).length > 0) return undefined;
   const led = reports.find(
     (one) => one.host === lost.host && one.atMs > lost.atMs && one.leaderId !== undefined,
   );
@@ -47,9 +45,4 @@ function leaderlessAfter(record: ScenarioRecord, { host, atMs: releasedMs }: Vip
     remedy: `Configure the VIP as ${address}/32 (now /${prefixLength}): its holder then connects from its own address.`,
     effectMs: (led?.atMs ?? recordEndMs(record)) - releasedMs,
   };
-}
-
-/** A fault moves the VIP and costs etcd its leader at once, whatever the addresses. */
-function isUnderFault(record: ScenarioRecord, atMs: number): boolean {
-  return injectedFaults(record).some((fault) => overlap(timeOf(fault), { fromMs: atMs, toMs: atMs }));
 }

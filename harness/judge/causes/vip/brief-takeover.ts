@@ -6,7 +6,7 @@ import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { eventsOfType } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, clientSamples, hasFailedDuring, type Proof, vipReleases } from '../cause.ts';
+import { type Cause, clientSamples, hasFailedDuring, type Proof, timeOfProof, vipReleases } from '../cause.ts';
 
 /** A standby that the holder can reach gives way with the next advert. */
 const BRIEF_MS = 2_000;
@@ -22,10 +22,7 @@ export const briefTakeover: Cause = {
     if (!hasVrrp(record.run.topology)) return undefined;
     return vipReleases(record)
       .flatMap((release) => misledAfter(record, release) ?? [])
-      .find(({ steps, effectMs }) => {
-        const toMs = steps.at(-1)?.atMs ?? 0;
-        return hasFailedDuring(result, { fromMs: toMs - effectMs, toMs });
-      });
+      .find((proof) => hasFailedDuring(result, timeOfProof(proof)));
   },
 };
 
