@@ -12,7 +12,7 @@ import { GENEROUS_MS, handoverMs, limitOf } from '../expectations/worst-case.ts'
 import { eventsOfType, type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
 import { hasElected } from '../timelines/elections.ts';
 import { clipped, type Span, totalMs } from '../timelines/span.ts';
-import { arpTimelineOf } from '../timelines/vip-view.ts';
+import { arpTimelineOf, holdersAt } from '../timelines/vip-view.ts';
 import { healingOf, readyTimes, reconnectMs } from './coming-back.ts';
 import type { Allowance, Subject } from './promise.ts';
 
@@ -124,11 +124,26 @@ function endOfSplit(subject: Subject): Allowance | undefined {
   const longestMs = announcedMs(subject);
   if (longestMs === Infinity || !wasSplit(subject)) return undefined;
   const arp = arpTimelineOf(subject.record);
-  const stale = arp?.stretches.filter(({ state }) => state !== 'fresh') ?? [];
   const { fromMs, untilMs: toMs } = subject.phase;
-  const ms = Math.min(longestMs, arp ? totalMs(clipped(stale, { fromMs, toMs })) : Infinity);
-  const because = 'clients learn the remaining holder of the VIP from its next gratuitous ARP';
-  return ms > handoverMs(subject.phase.instances) ? { ms, times: 1, because } : undefined;
+  const stale = clipped(arp?.stretches.filter(({ state }) => state !== 'fresh') ?? [], { fromMs, toMs });
+  const staleMs = Math.min(longestMs, arp ? totalMs(stale) : Infinity);
+  if (staleMs <= handoverMs(subject.phase.instances)) return undefined;
+  const ms = Math.min(longestMs, staleMs + splitBeforeMs(subject, stale[0]));
+  return {
+    ms,
+    times: 1,
+    because: 'clients learn the remaining holder of the VIP from its next gratuitous ARP',
+  };
+}
+
+/**
+ * The wait begins while both hosts still have the VIP: the one that was cut off announces it at once, cannot serve yet, and gives way only
+ * with the next advert (fixtures/runs/cases/announces-and-gives-way.jsonl.gz).
+ */
+function splitBeforeMs({ record, phase }: Subject, stale: Span | undefined): number {
+  if (!stale) return 0;
+  const isSplit = [phase.fromMs, stale.fromMs - 1].every((atMs) => holdersAt(record, atMs).length > 1);
+  return isSplit ? stale.fromMs - phase.fromMs : 0;
 }
 
 /** Clients are back on a host that was cut off. */

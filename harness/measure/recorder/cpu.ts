@@ -47,7 +47,8 @@ function startWindows(options: CpuMonitorOptions): () => Promise<void> {
     if (from && isWatching) record(options, from, to);
     return to;
   };
-  const endWindow = (): Promise<unknown> => (counters = counters.then((from) => next(from).catch(() => from)));
+  const endWindow = (): Promise<unknown> =>
+    (counters = counters.then((from) => next(from).catch(() => from)));
   const timer = setInterval(() => void endWindow(), WINDOW_MS);
   return async () => {
     clearInterval(timer);

@@ -4,7 +4,15 @@
 import { ETCD_PEER_PORT } from '../../../model/ports.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { eventsOfType, recordEndMs } from '../../scenario-view.ts';
-import { type Cause, faultsDuring, hasFailedDuring, logged, type Proof, timeOfProof, vipReleases } from '../cause.ts';
+import {
+  type Cause,
+  faultsDuring,
+  hasFailedDuring,
+  logged,
+  type Proof,
+  timeOfProof,
+  vipReleases,
+} from '../cause.ts';
 
 /** Until the member misses its leader, and the next look at it. */
 const NOTICED_MS = 4_000;

@@ -6,7 +6,14 @@ import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { eventsOfType } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, clientSamples, hasFailedDuring, type Proof, timeOfProof, vipReleases } from '../cause.ts';
+import {
+  type Cause,
+  clientSamples,
+  hasFailedDuring,
+  type Proof,
+  timeOfProof,
+  vipReleases,
+} from '../cause.ts';
 
 /** A standby that the holder can reach gives way with the next advert. */
 const BRIEF_MS = 2_000;
