@@ -8,8 +8,8 @@ inputs:
     description: Scenarios and suites to run
     default: quick
   kubernetes:
-    description: Kubernetes release, such as v1.36.2. Pin it for trends, which compare only runs of the same release.
-    default: latest
+    description: Kubernetes release, such as v1.36.2 or latest. Trends compare only runs of the same release.
+    default: v1.34.3
   watch:
     description: Commands that change a cluster, such as ./upgrade.sh. holdfast measures it meanwhile, with the job's kubeconfig, instead of running scenarios.
     default: ''

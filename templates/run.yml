@@ -7,8 +7,8 @@ spec:
     scenarios: { type: string, default: quick, description: Scenarios and suites to run }
     kubernetes:
       type: string
-      default: latest
-      description: Kubernetes release; pin it for trends, which compare only runs of the same release
+      default: v1.34.3
+      description: Kubernetes release, or latest; trends compare only runs of the same release
     arguments: { type: string, default: '', description: Further arguments of holdfast run }
     package:
       type: string

@@ -14,7 +14,7 @@ const HELP = `
 Examples:
   holdfast up                                  create a cluster; use it with holdfast run, exec and status
   holdfast up --instance 1                     create a second cluster next to the first
-  holdfast up --kubernetes v1.34.1             use another Kubernetes release than the newest
+  holdfast up --kubernetes latest              use the newest Kubernetes release
   holdfast up --json | jq .provision           show how long each step took
   holdfast up --profile v1.4.5 --dry-run       show the installation plan for each host
   holdfast up --profile v1.4.5 --bundle k8s    install from the rpms and images in the directory k8s`;

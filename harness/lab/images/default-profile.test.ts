@@ -1,61 +1,72 @@
 // Which Kubernetes release is used if the user names none.
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { releaseFiles, writeFiles } from '../../../test/support/images/release-writer.ts';
 import { silentProgress } from '../../util/progress.ts';
-import { chooseRelease, defaultProfile } from './default-profile.ts';
+import { defaultProfile, withoutPackages } from './default-profile.ts';
 import { DEFAULT_PROFILE } from './profiles/index.ts';
-import { ensureRelease, releaseFolder } from './release/index.ts';
+import { digestName } from './release/digest.ts';
+import { availableReleases, ensureRelease, releaseFolder } from './release/index.ts';
 
 const site = 'dl.k8s.io';
 
 test.each([
-  [{ newest: 'v1.36.2', stored: ['v1.36.1'] }, 'v1.36.2', 'newest release on dl.k8s.io'],
-  [
-    { newest: undefined, stored: ['v1.9.9', 'v1.36.10', 'v1.36.9'] },
-    'v1.36.10',
-    'newest release on this machine, because dl.k8s.io does not answer',
-  ],
-  [
-    { newest: undefined, stored: ['v1.9.16', 'v1.34.3'] },
-    'v1.34.3',
-    'from conda-forge, because dl.k8s.io does not answer',
-  ],
-])('with %j, %s is chosen', (available, version, reason) => {
-  expect(chooseRelease({ site, ...available })).toEqual({ version, reason });
+  [{ newest: 'v1.36.2', stored: ['v1.36.1'] }, 'release-v1.34.3'],
+  [{ newest: 'v1.36.2', stored: [], isOfficial: false }, 'release-v1.36.2'],
+  [{ newest: undefined, stored: ['v1.9.9', 'v1.36.10', 'v1.36.9'] }, 'release-v1.36.10'],
+  [{ newest: undefined, stored: ['v1.36.2', 'v1.34.3'] }, 'release-v1.34.3'],
+  [{ newest: undefined, stored: [] }, 'v1.34.3'],
+])('without conda-forge and with %j, %s is chosen', (available, name) => {
+  expect(withoutPackages({ site, isOfficial: true, ...available }).name).toBe(name);
 });
 
-test('the newest release of the site is used, or a downloaded one if the site is unreachable', async () => {
+async function mirrorWithNewerRelease(): Promise<string> {
   const root = await mkdtemp(join(tmpdir(), 'holdfast-default-'));
   onTestFinished(() => rm(root, { recursive: true }));
   onTestFinished(() => void vi.unstubAllEnvs());
   const mirror = join(root, 'mirror');
   vi.stubEnv('HOLDFAST_STATE_DIR', join(root, 'state'));
   vi.stubEnv('HOLDFAST_RELEASE_MIRROR', mirror);
-  expect(await defaultProfile()).toEqual({
-    ...DEFAULT_PROFILE,
-    reason: expect.stringContaining('mirror does not answer') as string,
-  });
   await writeFiles(mirror, 'v1.36.2', await releaseFiles('v1.36.2'));
   await writeFile(join(mirror, 'stable.txt'), 'v1.36.2\n');
-  expect(await defaultProfile()).toMatchObject({ name: 'release-v1.36.2' });
+  return mirror;
+}
+
+test('the tested release is used although a newer one exists', async () => {
+  await mirrorWithNewerRelease();
+  const { source } = DEFAULT_PROFILE;
+  for (const hex of Object.values(source.kind === 'conda-forge' ? source.packages : {})) {
+    const path = join(releaseFolder(), digestName({ algorithm: 'sha256', hex }));
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, '');
+  }
+  expect(await defaultProfile()).toEqual({
+    ...DEFAULT_PROFILE,
+    reason: expect.stringContaining('--kubernetes latest'),
+  });
+});
+
+test('downloaded releases are found while the site is silent', async () => {
+  const mirror = await mirrorWithNewerRelease();
+  expect(await availableReleases()).toMatchObject({ newest: 'v1.36.2', stored: [], isOfficial: false });
   const signal = new AbortController().signal;
   const options = { version: 'v1.36.2', mirror, progress: silentProgress, signal };
   await ensureRelease({ ...options, folder: releaseFolder() });
   vi.stubEnv('HOLDFAST_RELEASE_MIRROR', await silentSite());
-  const startedAt = performance.now();
-  expect(await defaultProfile()).toMatchObject({
-    name: 'release-v1.36.2',
-    reason: expect.stringMatching(
-      /^newest release on this machine, because 127.0.0.1:\d+ does not/,
-    ) as string,
-  });
-  expect(performance.now() - startedAt).toBeLessThan(4_500);
+  expect(await availableReleases()).toMatchObject({ newest: undefined, stored: ['v1.36.2'] });
   const stored = { ...options, mirror: undefined, folder: releaseFolder() };
   expect((await ensureRelease(stored)).version).toBe('v1.36.2');
+});
+
+test.each([
+  ['action.yml', /^ {2}kubernetes:\n.*\n {4}default: (.*)/m],
+  ['templates/run.yml', /^ {4}kubernetes:\n.*\n {6}default: (.*)/m],
+])('%s has the same default', async (file, input) => {
+  const text = await readFile(new URL(`../../../${file}`, import.meta.url), 'utf8');
+  expect(input.exec(text)?.[1]).toBe(DEFAULT_PROFILE.kubernetesVersion);
 });
 
 /** Accepts connections, but never answers. */

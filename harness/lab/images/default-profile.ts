@@ -1,23 +1,28 @@
-// Chooses the Kubernetes release when the user does not: the newest that this machine can get.
+// Chooses the Kubernetes release when the user does not: the one that holdfast is tested with, if this machine can get it.
 import { compareVersions } from '../../model/versions.ts';
 import { DEFAULT_PROFILE, type Profile, releaseProfile } from './profiles/index.ts';
-import { availableReleases, type AvailableReleases } from './release/index.ts';
+import { arePackagesAvailable, availableReleases, type AvailableReleases } from './release/index.ts';
 
-export interface ReleaseChoice {
-  readonly version: string;
-  readonly reason: string;
-}
-
-export function chooseRelease({ site, newest, stored }: AvailableReleases): ReleaseChoice {
-  if (newest !== undefined) return { version: newest, reason: `newest release on ${site}` };
-  const embedded = DEFAULT_PROFILE.kubernetesVersion;
-  const version = [embedded, ...stored].toSorted(compareVersions).at(-1) ?? embedded;
-  const source = version === embedded ? 'from conda-forge' : 'newest release on this machine';
-  return { version, reason: `${source}, because ${site} does not answer` };
-}
+const TESTED: Profile = {
+  ...DEFAULT_PROFILE,
+  reason: 'the release that holdfast is tested with; --kubernetes latest takes the newest',
+};
 
 export async function defaultProfile(): Promise<Profile> {
-  const { version, reason } = chooseRelease(await availableReleases());
-  const isEmbedded = version === DEFAULT_PROFILE.kubernetesVersion;
-  return { ...(isEmbedded ? DEFAULT_PROFILE : releaseProfile(version)), reason };
+  const { source } = TESTED;
+  const isAvailable = source.kind === 'conda-forge' && (await arePackagesAvailable(source.packages));
+  return isAvailable ? TESTED : withoutPackages(await availableReleases());
+}
+
+/** Without any source, the engine may still have the images of the tested release. */
+export function withoutPackages({ site, isOfficial, newest, stored }: AvailableReleases): Profile {
+  const tested = TESTED.kubernetesVersion;
+  const instead = (version: string, source: string): Profile => ({
+    ...releaseProfile(version),
+    reason: `${source}, because conda-forge does not answer`,
+  });
+  if (stored.includes(tested)) return instead(tested, 'from an earlier download');
+  if (newest !== undefined) return instead(isOfficial ? tested : newest, `from ${site}`);
+  const downloaded = stored.toSorted(compareVersions).at(-1);
+  return downloaded === undefined ? TESTED : instead(downloaded, 'from an earlier download');
 }

@@ -16,7 +16,7 @@ export const LATEST = 'latest';
 const VARIABLE = 'HOLDFAST_KUBERNETES';
 
 /**
- * Looks up the newest release if it is requested, or if no flag selects one.
+ * Looks up the newest release if it is requested.
  * @param mayChoose false if no release is needed, because the hosts have Kubernetes already
  * @throws UsageError for contradictory flags and for an unknown profile or version
  */

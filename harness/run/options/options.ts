@@ -40,7 +40,7 @@ export const PROFILE_OPTIONS = {
   kubernetes: option(
     '--kubernetes <version>',
     TEXT,
-    'Kubernetes release, such as v1.36.2 or latest (default: the newest that this machine can get)',
+    'Kubernetes release, such as v1.36.2 or latest (default: v1.34.3)',
   ),
   mirror: option(
     '--mirror <dir|url>',

@@ -5,6 +5,7 @@ import { withLock } from '../../../hosts/leases.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { UsageError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
+import { digestName } from './digest.ts';
 import { fetchRelease } from './fetch-release.ts';
 import { FolderMirror } from './folder-mirror.ts';
 import { HttpMirror } from './http-mirror.ts';
@@ -72,9 +73,23 @@ export async function ensurePackages({
   return withLock(folder, DOWNLOAD_TIMEOUT_MS, obtainAll, lock);
 }
 
+/** Whether these packages of conda-forge are in the store, or their site answers. */
+export async function arePackagesAvailable(packages: EnsurePackagesOptions['packages']): Promise<boolean> {
+  const store = new ArtefactStore(releaseFolder());
+  for (const [path, hex] of Object.entries(packages)) {
+    if (await store.has(digestName({ algorithm: 'sha256', hex }))) continue;
+    const limit = AbortSignal.timeout(SITE_LIMIT_MS);
+    const beginning = readText(new HttpMirror(new URL(PACKAGE_SITE)), path, limit);
+    return (await beginning.catch(() => undefined)) !== undefined;
+  }
+  return true;
+}
+
 export interface AvailableReleases {
   /** Where releases come from, such as dl.k8s.io. */
   readonly site: string;
+  /** Otherwise it is the user's mirror, which may have only one release. */
+  readonly isOfficial: boolean;
   /** The newest release there; undefined if the site does not answer. */
   readonly newest: string | undefined;
   /** Complete releases on this machine. */
@@ -89,6 +104,7 @@ export async function availableReleases(): Promise<AvailableReleases> {
   const site = mirrorFrom().where('');
   return {
     site: URL.canParse(site) ? new URL(site).host : site,
+    isOfficial: !process.env[MIRROR_VARIABLE],
     newest: await newestVersion(undefined, AbortSignal.timeout(SITE_LIMIT_MS)).catch(() => undefined),
     stored: complete.flatMap((release) => release?.version ?? []),
   };
