@@ -2,12 +2,13 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { upgradeWords } from '../cluster/inspection/kubeadm-config.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
+import { requireNext } from '../lab/images/next-release.ts';
 import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
 import { jobUnit } from './host-job.ts';
 import { needsNoRunningJob, needsPrograms, obstaclesOn } from './obstacles.ts';
 import { stackedEtcd } from './operation.ts';
 import { lostSettings, readKubeadmInput } from './rewritten-files.ts';
-import { outdatedMasters, requireNext, UPGRADE_JOB } from './upgrade-programs.ts';
+import { outdatedMasters, UPGRADE_JOB } from './upgrade-programs.ts';
 
 /** For both steps, because the host goes on to upgrade kubelet by itself. Does not need `prepareUpgrade`. */
 export async function upgradeObstacles(cluster: Cluster, host: Host): Promise<readonly string[]> {

@@ -4,12 +4,11 @@ import { basename, join } from 'node:path';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { podPatches } from '../lab/build/kubeadm.ts';
-import { nextRelease } from '../lab/images/next-release.ts';
+import { nextRelease, requireNext } from '../lab/images/next-release.ts';
 import { releaseProfile } from '../lab/images/profiles/index.ts';
 import { releaseFolder } from '../lab/images/release/index.ts';
 import type { UpgradePlan } from '../model/description.ts';
-import { compareVersions, minorOf } from '../model/versions.ts';
-import { EnvironmentError } from '../util/errors.ts';
+import { compareVersions } from '../model/versions.ts';
 import { JOB_SCRIPT, jobScript, jobUnit } from './host-job.ts';
 import { addWitness, removeWitness } from './witness.ts';
 
@@ -118,15 +117,6 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
   const files = { [JOB_SCRIPT]: jobScript(UPGRADE_FOLDER, upgradeScript(plan)), version: plan.to };
   for (const [name, text] of Object.entries(files))
     await Promise.all(hosts.map((host) => host.upload(`${UPGRADE_FOLDER}/${name}`, text, { mode: 0o600 })));
-}
-
-/** kubeadm neither downgrades nor skips a minor release. */
-export function requireNext(version: string, to: string): void {
-  const from = minorOf(version);
-  if (compareVersions(version, to) < 0 && minorOf(to) - from <= 1) return;
-  throw new EnvironmentError(`cannot upgrade the control plane from ${version} to ${to}`, {
-    hint: `set upgrade.to to a newer release of v1.${from} or v1.${from + 1}, and attach or create the cluster again`,
-  });
 }
 
 /** @returns its version */

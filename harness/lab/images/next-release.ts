@@ -1,8 +1,9 @@
 // The release to which a lab is upgraded: by default the newest of the next minor version.
-import { minorOf } from '../../model/versions.ts';
+import { compareVersions, minorOf } from '../../model/versions.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { silentProgress } from '../../util/progress.ts';
 import { nextPackaged, packagedSource, UPGRADES_FROM_MINOR } from './profiles/packaged.ts';
+import type { PackagedSource } from './profiles/profile.ts';
 import { ensurePackages, ensureRelease, newestVersion, releaseFolder } from './release/index.ts';
 
 export interface NextRelease {
@@ -13,27 +14,41 @@ export interface NextRelease {
   readonly references?: string;
 }
 
+/** kubeadm neither downgrades nor skips a minor release. */
+export function requireNext(version: string, to: string): void {
+  const from = minorOf(version);
+  if (compareVersions(version, to) < 0 && minorOf(to) - from <= 1) return;
+  throw new EnvironmentError(`cannot upgrade the control plane from ${version} to ${to}`, {
+    hint: `set upgrade.to to a newer release of v1.${from} or v1.${from + 1}, and attach or create the cluster again`,
+  });
+}
+
 /** From the download site, or from conda-forge if that does not answer. @throws EnvironmentError if there is none */
-export async function nextRelease(current: string, wanted?: string): Promise<NextRelease> {
-  const store = { folder: releaseFolder(), progress: silentProgress, signal: new AbortController().signal };
+export async function findNextRelease(
+  current: string,
+  wanted?: string,
+): Promise<{ readonly version: string; readonly packaged?: PackagedSource }> {
   const minor = minorOf(current) + 1;
   if (minor < UPGRADES_FROM_MINOR)
     throw new EnvironmentError(
       `cannot upgrade ${current}: labs need v1.${UPGRADES_FROM_MINOR - 1} or newer for that`,
     );
-  const newest = await newestVersion(undefined, store.signal, minor).catch(asError);
-  if (newest instanceof Error) {
-    const packaged = wanted ?? nextPackaged(current) ?? '';
-    const source = packagedSource(packaged);
-    if (source) return { version: packaged, files: await ensurePackages({ ...source, ...store }) };
-    throw new EnvironmentError(
-      `cannot upgrade ${current}: found no release ${wanted ?? `of v1.${minor}`} (${newest.message})`,
-      {
-        hint: `create a cluster of the release before, with --kubernetes v1.${minor - 2}.<patch> --fresh`,
-      },
-    );
-  }
-  const version = wanted ?? newest;
+  const newest = await newestVersion(undefined, undefined, minor).catch(asError);
+  if (!(newest instanceof Error)) return { version: wanted ?? newest };
+  const version = wanted ?? nextPackaged(current) ?? '';
+  const packaged = packagedSource(version);
+  if (packaged) return { version, packaged };
+  throw new EnvironmentError(
+    `cannot upgrade ${current}: found no release ${wanted ?? `of v1.${minor}`} (${newest.message})`,
+    { hint: `create a cluster of the release before, with --kubernetes v1.${minor - 2}.<patch> --fresh` },
+  );
+}
+
+/** Downloads it, unless it is in the store. */
+export async function nextRelease(current: string, wanted?: string): Promise<NextRelease> {
+  const store = { folder: releaseFolder(), progress: silentProgress, signal: new AbortController().signal };
+  const { version, packaged } = await findNextRelease(current, wanted);
+  if (packaged) return { version, files: await ensurePackages({ ...packaged, ...store }) };
   const { programs, images } = await ensureRelease({ version, mirror: undefined, ...store });
   const archives = Object.entries(images).map(([name, { archive }]) => [`${name}.tar`, archive] as const);
   const references = Object.entries(images).map(([name, { reference }]) => `${name} ${reference}\n`);

@@ -3,17 +3,19 @@ import { randomInt } from 'node:crypto';
 import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { requireMeasured } from '../../judge/limits.ts';
+import { findNextRelease, requireNext } from '../../lab/images/next-release.ts';
 import { providerKind } from '../../lab/providers/providers.ts';
 import { type Load, loadFrom } from '../../measure/load/levels.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
 import { subjectsOf } from '../../measure/probes/selection.ts';
 import type { TestbedDescriptor } from '../../model/description.ts';
+import { missingRequirement } from '../../model/facts.ts';
 import { describePlan, type Plan, planIn } from '../../model/topology/topology.ts';
 import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { DesignChange } from '../../record/design-change.ts';
 import type { ProbeDefinition, ShardOfRun } from '../../record/events.ts';
 import { rolesByDesign } from '../../scenario/by-design.ts';
-import { scenarioFile, scenarioName, scenarioNames, scenariosOf } from '../../scenario/files.ts';
+import { loadScenario, scenarioFile, scenarioName, scenarioNames, scenariosOf } from '../../scenario/files.ts';
 import { parseAbortCondition, unobservableReason } from '../../scenario/safety/abort-when.ts';
 import { loadLimit, requireConsent, type SafetyPolicy } from '../../scenario/safety/policy.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
@@ -187,4 +189,15 @@ export async function requirePermitted(request: CompleteRequest): Promise<void> 
 
   requireConsent(preview.clusterRecord, safety, scenarios.map(scenarioName).join(', '));
   await requirePossible(scenarios, preview);
+  if (!request.attached) await requireUpgradable(request);
+}
+
+/** @throws EnvironmentError if a scenario would upgrade the lab to a release that cannot be had */
+async function requireUpgradable({ scenarios, topology }: CompleteRequest): Promise<void> {
+  const definitions = await Promise.all(scenarios.map(loadScenario));
+  const upgrades = definitions.some(({ needs = [] }) => needs.includes('upgrade'));
+  if (!upgrades || missingRequirement(topology, ['upgrade']) !== undefined) return;
+  const [{ kubernetesVersion }, wanted] = [topology.cluster, topology.upgrade?.to];
+  if (wanted !== undefined) requireNext(kubernetesVersion, wanted);
+  await findNextRelease(kubernetesVersion, wanted);
 }
