@@ -95,7 +95,9 @@ runs:
         # Understands quotes, but runs nothing that the inputs contain.
         words=$(xargs --no-run-if-empty printf '%s\n' <<< "$ARGUMENTS")
         readarray -t arguments <<< "$words"
-        sudo --preserve-env "$(command -v node)" "$GITHUB_ACTION_PATH/bin/holdfast.mjs" run --reports holdfast-reports "${arguments[@]}"
+        # The variables go through a pipe: sudo-rs keeps only those that are named, and sudo would log their values.
+        restore='while IFS= read -r -d "" one; do [[ $one =~ ^(PATH|USER|LOGNAME)= ]] || export "$one" 2> /dev/null; done; exec "$@"'
+        env -0 | sudo bash -c "$restore" bash "$(command -v node)" "$GITHUB_ACTION_PATH/bin/holdfast.mjs" run --reports holdfast-reports "${arguments[@]}"
     - if: ${{ always() && inputs.watch == '' && inputs.lint == '' }}
       shell: bash
       env:

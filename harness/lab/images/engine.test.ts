@@ -16,5 +16,8 @@ test("reads the engine's output, and rejects with its error or that of the conne
   await follow('{"stream":"Step 1/2', ' : FROM a\\n"}\r\n{"status":"Pulling","id":"b"}\n');
   expect(texts).toEqual(['Step 1/2 : FROM a\n', 'b: Pulling\n']);
   await expect(follow('{"error":"no space left"}\n')).rejects.toThrow('no space left');
+  await follow('{"status":"Downloading","id":"b","progressDetail":{"current":1,"total":9}}\n');
+  expect(texts).toHaveLength(2);
+  await expect(follow('{"errorDetail":{"message":"no such image"}}\n')).rejects.toThrow('no such image');
   await expect(follow('{"stream":"x"}\n', new Error('aborted'))).rejects.toThrow('aborted');
 });

@@ -55,8 +55,11 @@ export async function pullImage(
 interface EngineEvent {
   readonly stream?: string;
   readonly status?: string;
-  readonly progress?: string;
+  /** Empty without a progress bar. */
+  readonly progressDetail?: { readonly current?: number };
   readonly id?: string;
+  readonly errorDetail?: { readonly message?: string };
+  /** Deprecated since Docker 28. */
   readonly error?: string;
 }
 
@@ -73,10 +76,11 @@ export async function followEngine(
 }
 
 function handleEvent(event: EngineEvent, onText: (text: string) => void): void {
-  if (event.error !== undefined) throw new Error(event.error);
+  const error = event.errorDetail?.message ?? event.error;
+  if (error !== undefined) throw new Error(error);
   if (event.stream !== undefined) onText(event.stream);
   // Progress bars are not logged.
-  if (event.status !== undefined && event.progress === undefined) {
+  if (event.status !== undefined && event.progressDetail?.current === undefined) {
     onText(`${event.id === undefined ? '' : `${event.id}: `}${event.status}\n`);
   }
 }

@@ -12,6 +12,8 @@ const ETCD_CPU_WEIGHT = 1_000;
  * would answer too late while kubelet and containerd start others.
  */
 const UNITS_CPU_WEIGHT = 300;
+/** The same share with cgroup v2, where kubelet gives pods only 39 per core (kubelet, getCPUWeight). */
+const UNITS_CPU_WEIGHT_V2 = 117;
 /**
  * Outside of /var/lib/etcd, the unit's user cannot create the data directory. --no-block, because a member only becomes active once a
  * majority runs.
@@ -20,7 +22,9 @@ const START = `. /etc/default/etcd
 user=$(systemctl show --property User --value etcd)
 [ -e "$ETCD_DATA_DIR" ] || { mkdir -p -m 700 "$ETCD_DATA_DIR" && chown "\${user:-root}:" "$ETCD_DATA_DIR"; }
 systemctl set-property etcd.service CPUWeight=${ETCD_CPU_WEIGHT}
-systemctl set-property system.slice CPUWeight=${UNITS_CPU_WEIGHT}
+weight=${UNITS_CPU_WEIGHT}
+[ ! -e /sys/fs/cgroup/cgroup.controllers ] || weight=${UNITS_CPU_WEIGHT_V2}
+systemctl set-property system.slice CPUWeight=$weight
 systemctl enable --quiet etcd
 systemctl start --no-block etcd`;
 
