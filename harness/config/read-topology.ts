@@ -10,6 +10,7 @@ import { currentName } from '../model/former-names.ts';
 import { KUBE_VIP_IMAGE, KUBE_VIP_OF_PROGRAM, KUBE_VIP_TIMES } from '../model/kube-vip.ts';
 import { API_PORT } from '../model/ports.ts';
 import { weaknessOfSize } from '../model/quorum.ts';
+import { withFreeObserver, withNetworkOfHosts } from '../model/topology/addresses.ts';
 import { type Problem, problemsOf, type Purpose } from '../model/topology/rules.ts';
 import { type kubeVip, kubeVipTopologySchema, topologySchema } from '../model/topology/schema.ts';
 import { describePlan, type Plan, type Topology } from '../model/topology/topology.ts';
@@ -34,7 +35,7 @@ export interface LoadedTopology {
 
 /**
  * @param nameOrPath a path, or the name of a topology in fixtures/topologies; default `reference`
- * @param purpose `lab` also applies the rules that only matter when holdfast builds the cluster
+ * @param purpose all but `analysis` also apply the rules that only matter when holdfast builds the cluster
  * @throws UsageError with every problem at its file:line:column
  */
 export function loadTopology(nameOrPath = 'reference', purpose: Purpose = 'analysis'): LoadedTopology {
@@ -73,14 +74,29 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
     ? file.parse(kubeVipTopologySchema, overlay({ ...defaults, vip: defaultKubeVip(defaults.vip) }, design))
     : file.parse(topologySchema, overlay(defaults, design));
   const planned = completed(data, dirname(resolve(fileName)));
-  const topology = describePlan(valueAt(design, ['vip']) === undefined ? withHarmlessVip(planned) : planned);
+  const topology = describePlan(withDerivedDefaults(planned, design, purpose));
   const problems = [
     ...problemsOf(topology, purpose),
-    ...(purpose === 'lab' ? programProblems(topology) : []),
+    ...(purpose === 'analysis' ? [] : programProblems(topology)),
   ];
   if (problems.length > 0) throw file.unusable(problems);
   const weakness = weaknessOfSize(hostsWithRole(topology, 'etcd').length);
   return { topology, warnings: weakness === undefined ? [] : [weakness] };
+}
+
+/** Replaces the defaults of the reference design that do not fit the hosts of the file. */
+function withDerivedDefaults(planned: Topology, file: unknown, purpose: Purpose): Topology {
+  const isSet = (...path: readonly string[]): boolean => valueAt(file, path) !== undefined;
+  const topology = isSet('vip') ? planned : withHarmlessVip(planned);
+  // Among existing hosts, a guessed address may belong to any machine.
+  if (purpose !== 'lab') return topology;
+  const hasObserver = isSet('observer', 'address');
+  const others = [
+    ...(isSet('vip') ? [topology.vip.address] : []),
+    ...(hasObserver ? [topology.observer.address] : []),
+  ];
+  const onNetwork = isSet('network') ? topology : withNetworkOfHosts(topology, others);
+  return hasObserver ? onNetwork : withFreeObserver(onNetwork);
 }
 
 /**

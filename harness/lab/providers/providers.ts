@@ -1,5 +1,6 @@
 // All providers. To add one, add an entry here.
 import type { ImageTags, Provider } from '../../hosts/provider.ts';
+import type { Purpose } from '../../model/topology/rules.ts';
 import { unknownName } from '../../util/suggest.ts';
 import { ContainersProvider } from './containers/containers.ts';
 import { findEngine, noEngineError } from './engine/engine.ts';
@@ -58,4 +59,9 @@ export function providerKind(name: string): ProviderKind {
     name,
     PROVIDERS.map((one) => one.name),
   );
+}
+
+/** Which rules and defaults apply to the topology of a lab. */
+export function purposeOf({ isLocal }: ProviderKind): Purpose {
+  return isLocal ? 'lab' : 'existing hosts';
 }

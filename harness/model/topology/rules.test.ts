@@ -32,8 +32,8 @@ describe('rule violations', () => {
     ],
     [
       "the observer's address given to a host",
-      hostsWith({ n2: '{ name: n2, address: 10.10.103.200, roles: [node] }' }),
-      /^lab\.yaml:1:1: observer\.address: found 10\.10\.103\.200, already used by hosts\[4\]\.address.*default value/m,
+      `observer: { address: 10.10.103.200 }\n${hostsWith({ n2: '{ name: n2, address: 10.10.103.200, roles: [node] }' })}`,
+      /^lab\.yaml:1:13: observer\.address: found 10\.10\.103\.200, already used by hosts\[4\]\.address/m,
     ],
     [
       'a duplicate etcd name',
@@ -42,7 +42,7 @@ describe('rule violations', () => {
     ],
     [
       'an address outside of the network',
-      hostsWith({ n2: '{ name: n2, address: 10.10.104.97, roles: [node] }' }),
+      `${hostsWith({ n2: '{ name: n2, address: 10.10.104.97, roles: [node] }' })}\nnetwork: 10.10.102.0/23`,
       /^lab\.yaml:6:17: hosts\[4\]\.address: .*expected an address in network 10\.10\.102\.0\/23/m,
     ],
     [
@@ -100,7 +100,7 @@ describe('rule violations', () => {
 
   it('are reported together, in the order of the file', () => {
     const lines = rejected(
-      `vip: 10.10.103.21/24\n${hostsWith({ m2: '{ name: m1, address: 10.10.99.92, roles: [master] }' })}`,
+      `vip: 10.10.103.21/24\n${hostsWith({ m2: '{ name: m1, address: 10.11.99.92, roles: [master] }' })}`,
     ).split('\n');
     expect(lines).toEqual([
       'invalid topology lab.yaml, 3 problems:',
@@ -139,6 +139,6 @@ describe('rule violations', () => {
   - { name: lb-1, address: 192.168.7.1, roles: [balancer] }
 `;
     expect(parseTopology(elsewhere, 'prod.yaml').topology.hosts).toHaveLength(2);
-    expect(rejected(elsewhere)).toMatch(/^invalid topology lab\.yaml, [5-9] problems:/);
+    expect(rejected(elsewhere)).toMatch(/^invalid topology lab\.yaml, \d problems:/);
   });
 });

@@ -3,6 +3,7 @@ import ipaddr from 'ipaddr.js';
 import { type HostPlan, type HostRole, hostsWithRole, vipHosts } from '../description.ts';
 import { DEFAULT_ETCD_TIMES } from '../facts.ts';
 import { wrongTimeOf } from '../kube-vip.ts';
+import { contains } from './addresses.ts';
 import type { Topology } from './topology.ts';
 
 export interface Problem {
@@ -16,8 +17,11 @@ const NO_BALANCERS = 'holdfast does not build load balancers; remove it, or atta
 
 type Report = (path: Problem['path'], text: string) => void;
 
-/** lab: holdfast builds the cluster. analysis: the design is only judged, and may describe any cluster. */
-export type Purpose = 'lab' | 'analysis';
+/**
+ * lab: holdfast creates the hosts and builds the cluster. existing hosts: it only builds the cluster. analysis: the design is only
+ * judged, and may describe any cluster.
+ */
+export type Purpose = 'lab' | 'existing hosts' | 'analysis';
 
 export function problemsOf(topology: Topology, purpose: Purpose): readonly Problem[] {
   const problems: Problem[] = [];
@@ -30,7 +34,7 @@ export function problemsOf(topology: Topology, purpose: Purpose): readonly Probl
   checkKubeVip(topology, report);
   checkProtected(topology.protect, topology.hosts, report);
   checkVip(topology, purpose, report);
-  if (purpose === 'lab') checkLab(topology, report);
+  if (purpose !== 'analysis') checkLab(topology, report);
   return problems;
 }
 
@@ -211,12 +215,6 @@ function machinesOf({ hosts, observer }: Topology): {
     ...hosts.map((machine, index) => ({ path: ['hosts', index], machine })),
     { path: ['observer'], machine: observer },
   ];
-}
-
-/** Whether the network contains the address, or the first address of another network. */
-function contains(network: string, other: string): boolean {
-  const [address = ''] = other.split('/');
-  return ipaddr.IPv4.parse(address).match(ipaddr.IPv4.parseCIDR(network));
 }
 
 /** ["hosts", 2, "address"] as hosts[2].address. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { knownCluster } from '../../cluster/survey/known-cluster.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
-import { providerKind } from '../../lab/providers/providers.ts';
+import { providerKind, purposeOf } from '../../lab/providers/providers.ts';
 import type { RepairDone } from '../../lab/v1.4.5/install/repairs.ts';
 import type { TestbedDescriptor } from '../../model/description.ts';
 import { describePlan } from '../../model/topology/topology.ts';
@@ -40,7 +40,7 @@ async function createLab(
   const { instance, sequential = false, fresh = sequential, force = false } = request;
   const kind = providerKind(request.provider ?? CREATE_OPTIONS.provider.default);
   const build = await constructionFrom(request, kind);
-  const { topology, warnings } = loadTopology(request.topology, 'lab');
+  const { topology, warnings } = loadTopology(request.topology, purposeOf(kind));
   for (const text of [...warnings, ...build.notes]) note(text);
   if (!force) await requireCapacity(kind, topology);
   const provider = await build.openProvider(phase, signal);

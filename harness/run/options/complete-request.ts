@@ -4,7 +4,7 @@ import { DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts
 import { loadTopology } from '../../config/read-topology.ts';
 import { requireMeasured } from '../../judge/limits.ts';
 import { findNextRelease, requireNext } from '../../lab/images/next-release.ts';
-import { providerKind } from '../../lab/providers/providers.ts';
+import { providerKind, purposeOf } from '../../lab/providers/providers.ts';
 import { type Load, loadFrom } from '../../measure/load/levels.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
 import { subjectsOf } from '../../measure/probes/selection.ts';
@@ -15,7 +15,13 @@ import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { DesignChange } from '../../record/design-change.ts';
 import type { ProbeDefinition, ShardOfRun } from '../../record/events.ts';
 import { rolesByDesign } from '../../scenario/by-design.ts';
-import { loadScenario, scenarioFile, scenarioName, scenarioNames, scenariosOf } from '../../scenario/files.ts';
+import {
+  loadScenario,
+  scenarioFile,
+  scenarioName,
+  scenarioNames,
+  scenariosOf,
+} from '../../scenario/files.ts';
 import { parseAbortCondition, unobservableReason } from '../../scenario/safety/abort-when.ts';
 import { loadLimit, requireConsent, type SafetyPolicy } from '../../scenario/safety/policy.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
@@ -95,15 +101,15 @@ async function complete(
   if (request.objects !== undefined && request.load === undefined)
     throw new UsageError('--objects requires --load', { hint: 'for example: --load light --objects 50k' });
   const ownProbes = (request.probes ?? []).map(ownProbe);
+  const kind = providerKind(attached?.provider ?? request.provider ?? RUN_OPTIONS.provider.default);
   const { topology, warnings } = attached
     ? { topology: planIn(attached.topology), warnings: [] }
-    : loadTopology(request.topology, 'lab');
+    : loadTopology(request.topology, purposeOf(kind));
   requireMeasured(limits, [...subjectsOf(topology, ownProbes), BYSTANDERS]);
   for (const text of request.abortWhen ?? []) {
     const why = unobservableReason(parseAbortCondition(text), topology);
     if (why !== undefined) throw new UsageError(`--abort-when ${why}`);
   }
-  const kind = providerKind(attached?.provider ?? request.provider ?? RUN_OPTIONS.provider.default);
   const build = await constructionFrom(request, kind, !attached && !isPreview);
   const { load, notes } = allowedLoad(request, loadLimit({ provider: kind.name, topology }, request));
   return {

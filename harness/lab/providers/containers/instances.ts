@@ -44,12 +44,6 @@ export function networksOverlap(one: string, other: string): boolean {
   return a.match(b, Math.min(aLength, bLength));
 }
 
-/** The last usable address of an IPv4 network, which no host of the reference design uses. */
-export function gatewayOf(cidr: string): string {
-  const octets = ipaddr.IPv4.broadcastAddressFromCIDR(cidr).octets;
-  return octets.with(3, (octets[3] ?? 0) - 1).join('.');
-}
-
 /**
  * Instances to try, in order: only the fixed one, or all whose network is free.
  * @throws UsageError when none is free

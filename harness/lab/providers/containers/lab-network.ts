@@ -4,6 +4,7 @@ import type Docker from 'dockerode';
 import { runLocal } from '../../../hosts/local.ts';
 import type { ProvisionOptions } from '../../../hosts/provider.ts';
 import type { TestbedDescriptor } from '../../../model/description.ts';
+import { gatewayOf } from '../../../model/topology/addresses.ts';
 import { planIn } from '../../../model/topology/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { onEngineMachine } from '../engine/engine-machine.ts';
@@ -15,7 +16,7 @@ import {
   readInotifyLimits,
   writeInotifyLimits,
 } from '../engine/inotify.ts';
-import { gatewayOf, instancesToTry, shiftTopology, type TakenNetwork } from './instances.ts';
+import { instancesToTry, shiftTopology, type TakenNetwork } from './instances.ts';
 import {
   bridgeName,
   labelFilter,

@@ -1,0 +1,47 @@
+// The network and the observer's address of a lab whose topology sets neither: they follow from the addresses of its hosts.
+import ipaddr from 'ipaddr.js';
+import type { Topology } from './topology.ts';
+
+/** From the smallest network that is tried to the largest. */
+const PREFIX_LENGTHS = [24, 23, 22, 21, 20, 19, 18, 17, 16];
+
+/** Whether the network contains the address, or the first address of another network. */
+export function contains(network: string, other: string): boolean {
+  const [address = ''] = other.split('/');
+  return ipaddr.IPv4.parse(address).match(ipaddr.IPv4.parseCIDR(network));
+}
+
+/** The last usable address of an IPv4 network, which no host of the reference design uses. */
+export function gatewayOf(network: string): string {
+  return belowBroadcast(network, 1);
+}
+
+function belowBroadcast(network: string, distance: number): string {
+  const { octets } = ipaddr.IPv4.broadcastAddressFromCIDR(network);
+  return octets.with(3, (octets[3] ?? 0) - distance).join('.');
+}
+
+/**
+ * Keeps the network if it contains all hosts, and also if they are too far apart for any other.
+ * @param others further addresses that a new network should contain
+ */
+export function withNetworkOfHosts(topology: Topology, others: readonly string[]): Topology {
+  const ofHosts = topology.hosts.map(({ address }) => address);
+  if (ofHosts.every((address) => contains(topology.network, address))) return topology;
+  const addresses = [...ofHosts, ...others];
+  const network = PREFIX_LENGTHS.map(
+    (length) => `${ipaddr.IPv4.networkAddressFromCIDR(`${ofHosts[0] ?? ''}/${length}`).toString()}/${length}`,
+  ).find((one) => addresses.every((address) => contains(one, address) && address !== gatewayOf(one)));
+  return { ...topology, network: network ?? topology.network };
+}
+
+/** Keeps the observer's address if it is free and in the network. Otherwise the observer gets the highest free one. */
+export function withFreeObserver(topology: Topology): Topology {
+  const { network, observer, hosts, vip } = topology;
+  const taken = [vip, ...hosts].map(({ address }) => address);
+  const highest = taken.map((_, index) => belowBroadcast(network, 2 + index));
+  const address = [observer.address, ...highest, belowBroadcast(network, 2 + taken.length)].find(
+    (one) => ipaddr.IPv4.isValid(one) && contains(network, one) && !taken.includes(one),
+  );
+  return { ...topology, observer: { ...observer, address: address ?? observer.address } };
+}
