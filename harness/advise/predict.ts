@@ -20,6 +20,7 @@ import {
   withChanges,
 } from '../model/topology/settings.ts';
 import type { Plan } from '../model/topology/topology.ts';
+import { zoneTargets } from '../model/zones.ts';
 import type { DesignChange } from '../record/design-change.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { locateFaults } from '../run/scenario-preview.ts';
@@ -43,7 +44,7 @@ export interface ClusterPrediction {
 }
 
 interface PredictOptions {
-  /** Default: all scenarios of holdfast. */
+  /** Default: all scenarios of holdfast, and the loss of each zone. */
   readonly scenarios?: readonly string[];
   readonly capabilities?: readonly string[];
 }
@@ -131,7 +132,7 @@ export async function predict(design: Design, cluster = design.topology.name): P
 /** Without scenarios that the cluster does not support, and those without faults. */
 export async function predictScenarios(
   design: Design,
-  { scenarios = EVERY_SCENARIO, capabilities = ['api', 'vip', 'scheduling', 'service'] }: PredictOptions = {},
+  { scenarios, capabilities = ['api', 'vip', 'scheduling', 'service'] }: PredictOptions = {},
 ): Promise<readonly ScenarioPrediction[]> {
   return (await predictionsOf(design, scenarios, capabilities)).map(({ scenario, predictions }) => {
     const outages = capabilities.flatMap((name) => {
@@ -163,11 +164,12 @@ export async function worstOutage(
 
 async function predictionsOf(
   { topology: whole, instances, state }: Design,
-  scenarios: readonly string[],
+  scenarios: readonly string[] | undefined,
   capabilities: readonly string[],
 ): Promise<readonly { readonly scenario: string; readonly predictions: readonly Prediction[] }[]> {
   const rows: { scenario: string; predictions: readonly Prediction[] }[] = [];
-  const loaded = await Promise.all(scenarios.map(async (name) => [name, await loadScenario(name)] as const));
+  const named = (scenarios ?? EVERY_SCENARIO).map(async (name) => [name, await loadScenario(name)] as const);
+  const loaded = [...(await Promise.all(named)), ...(scenarios ? [] : zoneLosses(whole))];
   const topology = withFewWorkers(
     whole,
     loaded.map(([, { faults }]) => faults),
@@ -193,10 +195,20 @@ async function predictionsOf(
   return rows;
 }
 
+type Predictable = Pick<ScenarioDefinition, 'faults' | 'needs'>;
+
+/** Each is named like the arguments of holdfast inject. */
+function zoneLosses(topology: Description): readonly (readonly [name: string, Predictable])[] {
+  return [...zoneTargets(topology).keys()].map((target) => [
+    `power-off ${target}`,
+    { faults: { powerCut: { fault: 'power-off', target } } },
+  ]);
+}
+
 /** One that fails, and one that remains. */
 const WORKERS = 2;
 
-/** Hosts that are only workers are alike, so the first few stand for all. It keeps those up to the last one that a fault names. */
+/** Hosts that are only workers, and have no zone, are alike, so the first few stand for all. It keeps those up to the last one that a fault names. */
 function withFewWorkers(topology: Description, faults: readonly DeclaredFaults[]): Description {
   const aliases = hostAliases(topology);
   const named = new Set(
@@ -204,7 +216,7 @@ function withFewWorkers(topology: Description, faults: readonly DeclaredFaults[]
       .split(/[^\w.-]+/)
       .map((word) => aliases.get(word)),
   );
-  const workers = topology.hosts.filter(({ roles }) => roles.join() === 'node');
+  const workers = topology.hosts.filter(({ roles, zone }) => roles.join() === 'node' && zone === undefined);
   const spare = new Set(
     workers.slice(Math.max(WORKERS, workers.findLastIndex(({ name }) => named.has(name)) + 1)),
   );
@@ -217,7 +229,7 @@ function worstOf(predictions: readonly Prediction[], name: string): Prediction |
 
 /** Of each fault by itself, on every host that the scenario may choose. */
 export async function effectsOf(
-  definition: ScenarioDefinition,
+  definition: Predictable,
   { topology, instances, state }: Design,
 ): Promise<FaultEffect[]> {
   const planned = rolesByDesign(topology);

@@ -6,7 +6,7 @@ import { isMapping, withoutKeys } from './yaml-documents.ts';
 
 const SHARED = ['name', 'ssh', 'hosts', 'observer', 'protect', 'upgrade'];
 const OF_DESIGN = Object.keys(topologySchema.shape).filter((key) => !SHARED.includes(key));
-const OF_DESIGNED_HOST = ['roles', 'priority', 'etcdName', 'etcdDataDir'];
+const OF_DESIGNED_HOST = ['roles', 'priority', 'zone', 'etcdName', 'etcdDataDir'];
 
 /** attach finds the design on the hosts. @throws UsageError for a design without hosts */
 export function accessIn(file: unknown, fileName: string): unknown {

@@ -51,6 +51,8 @@ export interface HostPlan {
   readonly name: string;
   readonly address: string;
   readonly roles: readonly HostRole[];
+  /** Hosts of one zone may fail together. */
+  readonly zone?: string;
   /** etcd's data directory; set on etcd hosts. */
   readonly etcdDataDir?: string;
   /** Name of the etcd member: etcd01, etcd02 … */

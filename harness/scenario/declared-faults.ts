@@ -1,6 +1,7 @@
 // The faults that a scenario declares. Its body injects them by name and can inject no others.
 import type { FaultParams } from '../faults/fault.ts';
 import type { KnownFault } from '../faults/index.ts';
+import { isZoneTarget } from '../model/zones.ts';
 import { HoldfastError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 import type { Wanted } from './injections.ts';
@@ -79,7 +80,9 @@ export async function withHosts(
   const parts = to.split(',').map((part) => part.trim());
   const named = await Promise.all(
     parts.map(async (part) =>
-      isRole(part) && !['masters', 'nodes', 'all'].includes(part) ? hosts(part) : part,
+      isZoneTarget(part) || (isRole(part) && !['masters', 'nodes', 'all'].includes(part))
+        ? hosts(part)
+        : part,
     ),
   );
   return { ...params, to: named.flat().join() };

@@ -3,7 +3,8 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { type Description, type HostRole, hostsWithRole } from '../model/description.ts';
 import { hasVipHolder, missingRequirement } from '../model/facts.ts';
 import { hostAliases } from '../model/topology/host-names.ts';
-import { EnvironmentError, HoldfastError } from '../util/errors.ts';
+import { isZoneTarget, zoneTargets } from '../model/zones.ts';
+import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 
 /** Returns the next random number in [0, 1), derived from the seed of the run. */
@@ -58,15 +59,18 @@ const SELECTORS = {
   ],
 } satisfies Record<string, readonly [summary: string, select: Selector]>;
 
-/** Targets that work on any topology: roles and places. */
-export type Target = keyof typeof SELECTORS | `master${number}` | `node${number}`;
+/** Roles, places and zones. */
+export type Target = keyof typeof SELECTORS | `master${number}` | `node${number}` | `zone:${string}`;
 export type Targets = Target | readonly Target[];
 const PLACE = /^(master|node)\d+$/;
 
 /** The topology lacks a place such as master7. */
 export class MissingHostError extends EnvironmentError {}
 
-export const SELECTOR_SUMMARIES = Object.entries(SELECTORS).map(([name, [summary]]) => ({ name, summary }));
+export const SELECTOR_SUMMARIES = [
+  ...Object.entries(SELECTORS).map(([name, [summary]]) => ({ name, summary })),
+  { name: 'zone:<name>', summary: 'all hosts with that zone in the topology' },
+];
 
 /**
  * Resolves targets without access to the cluster; undefined if one of them is a role.
@@ -74,7 +78,8 @@ export const SELECTOR_SUMMARIES = Object.entries(SELECTORS).map(([name, [summary
  */
 export function namedTargets(topology: Description, text: string): readonly string[] | undefined {
   const aliases = hostAliases(topology);
-  const hosts = partsOf(text).map((part) => {
+  const hosts = partsOf(text).flatMap((part) => {
+    if (isZoneTarget(part)) return hostsOfZone(topology, part);
     if (!aliases.has(part) && !isRole(part)) throw unknownTarget(topology, part);
     return aliases.get(part);
   });
@@ -112,10 +117,21 @@ function unknownTarget(topology: Description, part: string): Error {
   return unknownName('target', part, [...hostAliases(topology).keys(), ...Object.keys(SELECTORS)]);
 }
 
+function hostsOfZone(topology: Description, target: `zone:${string}`): readonly string[] {
+  const zones = zoneTargets(topology);
+  const hosts = zones.get(target);
+  if (hosts) return hosts;
+  if (zones.size > 0) throw unknownName('target', target, [...zones.keys()]);
+  throw new UsageError(`${target}: ${topology.name} has no zones`, {
+    hint: 'give each host of the topology a zone (docs/topology.md)',
+  });
+}
+
 async function resolveOne(context: TargetContext, part: string): Promise<readonly string[]> {
   const { topology } = context.cluster;
   const named = hostAliases(topology).get(part);
   if (named !== undefined) return [named];
+  if (isZoneTarget(part)) return hostsOfZone(topology, part);
   if (PLACE.test(part)) throw new MissingHostError(`${topology.name} has no ${part}`);
   if (!isRole(part)) throw unknownTarget(topology, part);
   const [summary, select] = SELECTORS[part];

@@ -5,6 +5,7 @@ import type { Api } from '../../kube/client.ts';
 import type { NodeFacts, ProgramFacts } from '../../model/inspection.ts';
 import { lostFlags } from '../../model/kubeadm-flags.ts';
 import { ifRead, isUnread, type Section, type Sections, type Snapshot } from '../../model/snapshot.ts';
+import { ZONE_LABEL } from '../../model/zones.ts';
 import { type ApiserverAccess, askApiservers } from '../inspection/apiservers.ts';
 import type { Coverage } from '../inspection/coverage.ts';
 import { readKubeadmConfig } from '../inspection/kubeadm-config.ts';
@@ -14,7 +15,6 @@ import { readWebhooks } from '../inspection/webhooks.ts';
 import { readLeasesAndBudgets } from '../inspection/workloads.ts';
 import { isReady } from '../state/readiness.ts';
 
-const ZONE = 'topology.kubernetes.io/zone';
 const FLANNEL_ADDRESS = 'flannel.alpha.coreos.com/public-ip';
 
 /** What the other sections are read with. */
@@ -93,7 +93,7 @@ function factsOf({ metadata, spec, status }: k8s.V1Node): NodeFacts {
     name: metadata?.name ?? '',
     isReady: isReady(status),
     podNetwork: spec?.podCIDR,
-    zone: metadata?.labels?.[ZONE],
+    zone: metadata?.labels?.[ZONE_LABEL],
     addresses: status?.addresses?.map(({ address }) => address) ?? [],
     tunnelAddress: metadata?.annotations?.[FLANNEL_ADDRESS],
   };

@@ -5,6 +5,7 @@ import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
 import { type HostPlan, hostsWithRole } from '../../model/description.ts';
 import { API_PORT } from '../../model/ports.ts';
 import type { Plan } from '../../model/topology/topology.ts';
+import { ZONE_LABEL } from '../../model/zones.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 import { etcdServers } from './etcd.ts';
 
@@ -107,14 +108,22 @@ function patches({ kubeadm }: Profile): object {
   return kubeadm.patchesPods ? { patches: { directory: PATCHES } } : {};
 }
 
-function nodeRegistration(host: HostPlan, { kubeadm, kubelet }: Profile): object {
-  const nodeIp = { name: 'node-ip', value: host.address };
+/** In the form of this version of kubeadm's API. */
+function extraArgs(flags: Readonly<Record<string, string>>, { kubeadm }: Profile): object {
+  return kubeadm.extraArgs === 'mapping' ? flags : Object.entries(flags).map(([name, value]) => ({ name, value }));
+}
+
+function nodeRegistration(host: HostPlan, profile: Profile): object {
+  const flags = {
+    'node-ip': host.address,
+    ...(host.zone !== undefined && { 'node-labels': `${ZONE_LABEL}=${host.zone}` }),
+  };
   return {
     name: host.name,
-    criSocket: kubelet.criSocket,
+    criSocket: profile.kubelet.criSocket,
     // As in the design document, masters have no taints; only labels determine where pods run.
     taints: [],
-    kubeletExtraArgs: kubeadm.extraArgs === 'mapping' ? { [nodeIp.name]: nodeIp.value } : [nodeIp],
+    kubeletExtraArgs: extraArgs(flags, profile),
   };
 }
 
@@ -142,17 +151,12 @@ function stretchedWaits({ slowness }: Plan, { kubeadm }: Profile): object {
   };
 }
 
-function stretchedControllers(slowness: number, { kubeadm }: Profile): object {
+function stretchedControllers(slowness: number, profile: Profile): object {
   const withSeconds = (defaults: Readonly<Record<string, number>>): object => {
     const flags = Object.entries(defaults).map(
       ([name, seconds]) => [name, `${slowness * seconds}s`] as const,
     );
-    return {
-      extraArgs:
-        kubeadm.extraArgs === 'mapping'
-          ? Object.fromEntries(flags)
-          : flags.map(([name, value]) => ({ name, value })),
-    };
+    return { extraArgs: extraArgs(Object.fromEntries(flags), profile) };
   };
   const lease = {
     'leader-elect-lease-duration': 15,

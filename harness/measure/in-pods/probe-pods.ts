@@ -5,6 +5,7 @@ import type { Api } from '../../kube/client.ts';
 import type { Right } from '../../kube/rights.ts';
 import type { Description } from '../../model/description.ts';
 import { inUrl } from '../../model/facts.ts';
+import { ZONE_LABEL } from '../../model/zones.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
@@ -47,7 +48,7 @@ export function chooseNodes(nodes: readonly V1Node[]): readonly string[] {
       const isWorker = !Object.keys(labels).some((label) =>
         /^node-role.*\/(control-plane|master)$/.test(label),
       );
-      const group = `${isWorker ? 0 : 1} ${labels['topology.kubernetes.io/zone'] ?? ''}`;
+      const group = `${isWorker ? 0 : 1} ${labels[ZONE_LABEL] ?? ''}`;
       const round = seen.get(group) ?? 0;
       seen.set(group, round + 1);
       return { name: metadata?.name ?? '', rank: (isWorker ? 0 : 1_000_000) + round };

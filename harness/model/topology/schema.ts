@@ -98,6 +98,10 @@ const host = z.strictObject(
       })
       .min(1, { error: 'at least one role, such as [master]' }),
     priority: integer(1, 254, '(a VRRP priority), such as 100').exactOptional(),
+    zone: matching(
+      /^(?=.{1,63}$)[A-Za-z0-9]([-\w.]*[A-Za-z0-9])?$/,
+      'a name of at most 63 letters, digits, "-", "_" and ".", such as eu-west-1a; quoted if it consists of digits',
+    ).exactOptional(),
     etcdName: matching(
       /^[a-z0-9][-a-z0-9]*$/,
       'a name of lower-case letters, digits and "-", such as etcd01',

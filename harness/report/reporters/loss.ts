@@ -1,5 +1,6 @@
 // Names what a fault took from the cluster: "the loss of a worker", "a crash of kube-apiserver on the VIP holder".
 import type { Description, HostPlan } from '../../model/description.ts';
+import { zoneTargets } from '../../model/zones.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 
 /** Faults with the same event on hosts of the same kind are the same loss. */
@@ -11,6 +12,8 @@ export interface Loss {
   readonly hosts: readonly string[];
   /** How many hosts of this kind the cluster has. */
   readonly total: number;
+  /** Set if the hosts are all of a zone with several. */
+  readonly zone?: string | undefined;
 }
 
 export type HostKind =
@@ -97,7 +100,15 @@ export function lossOf(
     onProcess === undefined
       ? (HOST_EVENTS[fault]?.(params) ?? `${fault} on`)
       : `${onProcess}${isEtcd ? '' : ` ${String(process ?? 'a process')} on`}`;
-  return { event, kind, hosts, total: isHolder ? 1 : hostsOf(kind, topology).length };
+  const total = isHolder ? 1 : hostsOf(kind, topology).length;
+  const zone = isEtcd || hosts.length === 1 ? undefined : zoneOf(hosts, topology);
+  return { event, kind, hosts, total, zone };
+}
+
+/** @param hosts sorted. @returns "zone a" */
+function zoneOf(hosts: readonly string[], topology: Description): string | undefined {
+  const found = [...zoneTargets(topology)].find(([, members]) => members.toSorted().join() === hosts.join());
+  return found?.[0].replace(':', ' ');
 }
 
 const KINDS: readonly (readonly [kind: HostKind, isOf: (host: HostPlan) => boolean])[] = [
@@ -141,8 +152,9 @@ export function onSameHosts(all: readonly Loss[]): readonly Loss[] {
 export function lossInWords(losses: readonly Loss[]): string {
   const [first] = losses;
   if (!first) return '';
-  const { event, kind, hosts, total } = first;
+  const { event, kind, hosts, total, zone } = first;
   if (OF_CLUSTER.includes(event)) return event;
+  if (zone !== undefined) return `${event} ${zone}`;
   return `${event} ${hostsInWords(kind, hosts.length, total, new Set(losses.flatMap((one) => one.hosts)).size)}`;
 }
 

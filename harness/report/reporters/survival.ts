@@ -37,8 +37,8 @@ export function survivalOf(
   return [...alike.values()].flatMap((same) => survivalIn(same) ?? []).toSorted(byNews);
 }
 
-function keyOf({ event, kind, hosts }: Loss): string {
-  return `${event} ${hosts.length} ${kind}`;
+function keyOf({ event, kind, hosts, zone }: Loss): string {
+  return `${event} ${zone ?? hosts.length} ${kind}`;
 }
 
 /** Whether a part of its losses was enough, for the same reason. */

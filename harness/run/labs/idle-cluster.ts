@@ -29,8 +29,8 @@ function hasTopology({ instance, topology: made }: TestbedDescriptor, topology: 
   const names = [made.name, currentName(made.name)];
   if (JSON.stringify(planIn(made).kubeVip) !== JSON.stringify(topology.kubeVip)) return false;
   if (!names.includes(topology.name) || made.hosts.length !== topology.hosts.length) return false;
-  return topology.hosts.every(({ name, address }, index) => {
+  return topology.hosts.every(({ name, address, zone }, index) => {
     const host = made.hosts[index];
-    return host?.name === name && (instance !== 0 || host.address === address);
+    return host?.name === name && host.zone === zone && (instance !== 0 || host.address === address);
   });
 }

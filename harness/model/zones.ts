@@ -1,0 +1,20 @@
+// Zones: groups of hosts that may fail together.
+import { groupedBy } from '../util/grouped.ts';
+import type { Description } from './description.ts';
+
+export const ZONE_LABEL = 'topology.kubernetes.io/zone';
+
+/** Target, such as "zone:a" → the names of its hosts. */
+export function zoneTargets({
+  hosts,
+}: Pick<Description, 'hosts'>): ReadonlyMap<`zone:${string}`, readonly string[]> {
+  const zones = groupedBy(
+    hosts.filter(({ zone }) => zone !== undefined),
+    ({ zone = '' }) => zone,
+  );
+  return new Map([...zones].map(([zone, members]) => [`zone:${zone}`, members.map(({ name }) => name)]));
+}
+
+export function isZoneTarget(text: string): text is `zone:${string}` {
+  return text.startsWith('zone:');
+}
