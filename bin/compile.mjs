@@ -17,6 +17,7 @@ const MODULES = {
   recorder: 'harness/measure/recorder/main.ts',
   scenarios: 'harness/scenario/main.ts',
   part: 'harness/run/shards/part.ts',
+  proxy: 'harness/run/labs/access/main.ts',
   // What scenarios of the user import as `holdfast`.
   index: 'harness/index.ts',
 };

@@ -1,4 +1,4 @@
-// Runs one of holdfast's other programs: `program.mjs recorder`, `program.mjs scenarios` or `program.mjs part`.
+// Runs one of holdfast's other programs: `program.mjs recorder`, `scenarios`, `part` or `proxy`.
 import { compiled } from './compile.mjs';
 
 await import(await compiled(process.argv[2]));

@@ -30,6 +30,7 @@ export default {
             watch: 'What did that change cost?',
             attach: 'Break your own cluster',
             pods: 'Attach without SSH',
+            lab: 'Working in a lab',
             compatibility: 'Compatibility',
             ci: 'In CI',
             container: 'In a container',

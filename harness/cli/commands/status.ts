@@ -6,6 +6,7 @@ import type { PowerState } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import { etcdEndpoints } from '../../model/etcd-shell.ts';
+import { findKubeconfig } from '../../run/labs/access/kubeconfig.ts';
 import {
   attachCluster,
   clustersNamed,
@@ -32,6 +33,8 @@ export interface TestbedStatus {
   readonly instance: number;
   readonly topology: string;
   readonly createdAt: string;
+  /** Its path, if `up` created the lab. */
+  readonly kubeconfig?: string | undefined;
   readonly hosts: readonly {
     readonly name: string;
     readonly address: string;
@@ -71,7 +74,14 @@ export function defineCommand(command: Command): void {
 /** Queries everything in parallel. Values that time out are unknown, with the reason. */
 export async function statusOf({ descriptor, attach }: FoundTestbed): Promise<TestbedStatus> {
   const { runId: run, provider, instance, createdAt, topology } = descriptor;
-  const head = { run, provider, instance, topology: topology.name, createdAt };
+  const head = {
+    run,
+    provider,
+    instance,
+    topology: topology.name,
+    createdAt,
+    kubeconfig: findKubeconfig(run),
+  };
   const { address } = topology.vip;
   const testbed = await valueOf('connecting to the lab', attach());
   if (isUnknown(testbed))
@@ -137,6 +147,7 @@ function renderTestbed({ hosts, vip, nodes, etcd, ...one }: TestbedStatus): stri
     `  VIP ${vip.address}: ${holders}`,
     `  nodes: ${textOf(nodes, nodesText)}`,
     `  etcd: ${textOf(etcd, etcdText)}`,
+    ...(one.kubeconfig === undefined ? [] : [`  kubeconfig: ${one.kubeconfig}`]),
   ];
 }
 

@@ -1,5 +1,6 @@
 // holdfast up: creates a cluster and keeps it running.
 import { type Command } from 'commander';
+import { shellQuote } from '../../hosts/host.ts';
 import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
 import { create, type Created } from '../../run/labs/create.ts';
 import { CREATE_OPTIONS } from '../../run/options/options.ts';
@@ -12,7 +13,7 @@ import { type SeedPlanFlags, showSeedPlan } from '../views/seed-plan.ts';
 
 const HELP = `
 Examples:
-  holdfast up                                  create a cluster; use it with holdfast run, exec and status
+  holdfast up                                  create a cluster, and print the path of its kubeconfig
   holdfast up --instance 1                     create a second cluster next to the first
   holdfast up --kubernetes latest              use the newest Kubernetes release
   holdfast up --json | jq .provision           show how long each step took
@@ -37,16 +38,17 @@ export function defineCommand(command: Command): void {
     });
 }
 
-function summaryOf({ cluster: run, lab, totalMs, steps, repairs }: Created): object {
+function summaryOf({ cluster: run, lab, kubeconfig, totalMs, steps, repairs }: Created): object {
   const { instance, topology } = lab;
-  return { run, instance, vip: topology.vip.address, provision: { totalMs, steps }, repairs };
+  return { run, instance, vip: topology.vip.address, kubeconfig, provision: { totalMs, steps }, repairs };
 }
 
-function textOf({ cluster, lab, totalMs, repairs = [] }: Created): string {
+function textOf({ cluster, lab, kubeconfig = '', totalMs, repairs = [] }: Created): string {
   const repaired = repairs.map(
     ({ host, said, chapter, commands }) =>
       `${host}: "${said}"; repaired as described in chapter ${chapter}:\n${commands.map((one) => `  ${one}\n`).join('')}`,
   );
   const { address } = lab.topology.vip;
-  return `${repaired.join('')}cluster ${cluster} is up after ${(totalMs / 1000).toFixed(1)} s, VIP ${address}`;
+  return `${repaired.join('')}cluster ${cluster} is up after ${(totalMs / 1000).toFixed(1)} s, VIP ${address}
+export KUBECONFIG=${shellQuote([kubeconfig])}`;
 }

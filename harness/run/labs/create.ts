@@ -13,6 +13,7 @@ import { withDefaults, type Caller } from '../caller.ts';
 import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
 import { requireOptions } from '../options/request.ts';
 import { claimTestbed } from '../testbeds/leases.ts';
+import { openAccess } from './access/kubeconfig.ts';
 import { requireCapacity } from './capacity.ts';
 import { constructionFrom } from './construction.ts';
 import { withEngine } from './prepare-images.ts';
@@ -21,6 +22,8 @@ export interface Created {
   /** The run ID, which names the cluster. */
   readonly cluster: string;
   readonly lab: TestbedDescriptor;
+  /** Path of a kubeconfig that works on this machine until the cluster is removed. Set by `create`. */
+  readonly kubeconfig?: string;
   readonly totalMs: number;
   readonly steps: readonly StepTime[];
   /** Of v1.4.5 only. */
@@ -65,7 +68,10 @@ async function createLab(
     }),
   );
   const totalMs = performance.now() - startedAt;
-  await knownCluster(testbed);
-  testbed.close?.();
-  return { cluster, lab: testbed.descriptor, totalMs, steps, ...(repairs && { repairs }) };
+  try {
+    const [kubeconfig] = await Promise.all([openAccess(testbed), knownCluster(testbed)]);
+    return { cluster, lab: testbed.descriptor, kubeconfig, totalMs, steps, ...(repairs && { repairs }) };
+  } finally {
+    testbed.close?.();
+  }
 }

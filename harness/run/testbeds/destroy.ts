@@ -8,6 +8,7 @@ import { asError } from '../../util/errors.ts';
 import { withDefaults, type Caller } from '../caller.ts';
 import { describeHealing, healLeftovers } from '../healing/leftovers.ts';
 import { removeLoadRemains } from '../healing/load-remains.ts';
+import { closeAccess } from '../labs/access/kubeconfig.ts';
 import { requireOptions } from '../options/request.ts';
 import { SWITCH, TEXT } from '../options/values.ts';
 import { podsRecords } from '../pods/records.ts';
@@ -52,6 +53,7 @@ export async function destroy(choice: ClusterChoice = {}, hooks: Caller = {}): P
     testbeds.length > 0 && cluster !== undefined
       ? testbeds.map((testbed) => testbed.descriptor.runId)
       : [cluster];
+  for (const run of runs) await closeAccess(run);
   for (const provider of providers) for (const run of runs) removed.push(...(await provider.destroy(run)));
   // A run ID means the pods of that cluster too.
   const attached = testbeds.flatMap(({ descriptor: { topology } }) =>

@@ -1,11 +1,11 @@
-// Processes of holdfast itself that run one of its programs. They end with this process, which they are connected to.
+// Processes of holdfast itself that run one of its programs. All but the proxy of a lab end with this process.
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 const LAUNCHER = fileURLToPath(new URL('../../../bin/program.mjs', import.meta.url));
 
 export function startOwnProcess(
-  program: 'recorder' | 'scenarios' | 'part',
+  program: 'recorder' | 'scenarios' | 'part' | 'proxy',
   stdio: StdioOptions,
 ): ChildProcess {
   // A process group of its own: Ctrl-C reaches the run only, which then decides.

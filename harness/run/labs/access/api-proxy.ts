@@ -1,0 +1,45 @@
+// An HTTP proxy on loopback that connects to the API of one lab, and to nothing else. TLS and login stay between client and apiserver.
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import { type Duplex, pipeline } from 'node:stream';
+import type { Host } from '../../../hosts/host.ts';
+import { type Description, hostsWithRole } from '../../../model/description.ts';
+import { endpointPort } from '../../../model/facts.ts';
+
+export const LOOPBACK = '127.0.0.1';
+
+/** @param observer opens the connections, so that they take the way of any other client of the lab */
+export async function startApiProxy(topology: Description, observer: Pick<Host, 'dial'>): Promise<Server> {
+  // lint and watch also ask each apiserver by itself.
+  const allowed = [
+    { address: topology.vip.address, port: endpointPort(topology) },
+    ...hostsWithRole(topology, 'master').map(({ address }) => ({ address, port: topology.cluster.apiPort })),
+  ];
+  const server = createServer((_, response) => response.writeHead(405).end());
+  server.on('connect', ({ url }, client: Duplex, head: Buffer) => {
+    client.on('error', () => undefined);
+    const refuse = (status: string): void => void client.resume().end(`HTTP/1.1 ${status}\r\n\r\n`);
+    const target = allowed.find(({ address, port }) => url === `${address}:${port}`);
+    if (!target) {
+      refuse('403 Not the API of this lab');
+      return;
+    }
+    observer.dial(target.address, target.port).then(
+      (apiserver) => join(client, apiserver, head),
+      () => refuse('502 The API of the lab does not answer'),
+    );
+  });
+  await once(server.listen(0, LOOPBACK), 'listening');
+  return server;
+}
+
+function join(client: Duplex, apiserver: Duplex, head: Buffer): void {
+  client.write('HTTP/1.1 200 Connection established\r\n\r\n');
+  if (head.length > 0) apiserver.write(head);
+  // A host without power never closes its side.
+  client.on('end', () => apiserver.destroy());
+  pipeline(client, apiserver, client, () => {
+    client.destroy();
+    apiserver.destroy();
+  });
+}

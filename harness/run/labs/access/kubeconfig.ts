@@ -1,0 +1,120 @@
+// The kubeconfig with which the user reaches a lab: through its VIP, by a proxy on this machine's loopback.
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { stringify } from 'yaml';
+import { readAnyCredentials } from '../../../cluster/host-credentials.ts';
+import { identityOf, isAlive, type ProcessIdentity } from '../../../hosts/processes.ts';
+import type { Testbed } from '../../../hosts/provider.ts';
+import { stateDirectory } from '../../../hosts/state-directory.ts';
+import type { KubeCredentials } from '../../../kube/client.ts';
+import { type Description, hostsWithRole, type TestbedDescriptor } from '../../../model/description.ts';
+import { endpointUrl, serverNameOf } from '../../../model/facts.ts';
+import { EnvironmentError } from '../../../util/errors.ts';
+import { startOwnProcess } from '../../../util/processes/own-process.ts';
+import { waitFor, withTimeout } from '../../../util/wait.ts';
+import { LOOPBACK } from './api-proxy.ts';
+
+const [KUBECONFIG, PROCESS] = ['kubeconfig', 'proxy.json'];
+const START_TIMEOUT_MS = 60_000;
+const END_TIMEOUT_MS = 10_000;
+
+export interface ProxyOrder {
+  readonly descriptor: TestbedDescriptor;
+  /** The proxy ends when it is deleted. */
+  readonly folder: string;
+}
+
+export type ProxyAnswer = { readonly port: number } | { readonly error: string };
+
+function accessFolder(runId = ''): string {
+  return resolve(stateDirectory(), 'access', runId);
+}
+
+/** Its path; undefined if `up` has not written one for this lab. */
+export function findKubeconfig(runId: string): string | undefined {
+  const path = join(accessFolder(runId), KUBECONFIG);
+  return existsSync(path) ? path : undefined;
+}
+
+/** Starts the proxy. @returns the path of the kubeconfig */
+export async function openAccess(lab: Testbed): Promise<string> {
+  const { descriptor } = lab;
+  const { runId, topology } = descriptor;
+  const folder = accessFolder(runId);
+  await mkdir(accessFolder(), { recursive: true });
+  await mkdir(folder, { mode: 0o700 });
+  try {
+    const masters = hostsWithRole(topology, 'master').map(({ name }) => lab.host(name));
+    const [credentials, port] = await Promise.all([
+      readAnyCredentials(masters),
+      startProxy({ descriptor, folder }),
+    ]);
+    const path = join(folder, KUBECONFIG);
+    await writeFile(path, kubeconfigOf(topology, credentials, port), { mode: 0o600 });
+    return path;
+  } catch (thrown) {
+    await closeAccess(runId);
+    throw new EnvironmentError(`the lab ${runId} is running, but has no kubeconfig`, {
+      cause: thrown,
+      hint: 'use holdfast exec master1 -- kubectl, or remove the lab with holdfast down',
+    });
+  }
+}
+
+async function startProxy(order: ProxyOrder): Promise<number> {
+  const child = startOwnProcess('proxy', ['ignore', 'ignore', 'ignore', 'ipc']);
+  try {
+    const answered = new Promise<ProxyAnswer>((done, fail) => {
+      child.once('message', done).once('error', fail);
+      child.once('exit', () => fail(new Error('its proxy has ended')));
+    });
+    child.send(order);
+    const answer = await withTimeout('starting its proxy', START_TIMEOUT_MS, answered);
+    if ('error' in answer) throw new Error(answer.error);
+    await writeFile(join(order.folder, PROCESS), JSON.stringify((await identityOf(child.pid ?? 0)) ?? null));
+    return answer.port;
+  } finally {
+    if (child.connected) child.disconnect();
+    child.unref();
+  }
+}
+
+function kubeconfigOf(topology: Description, credentials: KubeCredentials, port: number): string {
+  const name = `holdfast-${topology.name}`;
+  const data = (pem: string): string => Buffer.from(pem).toString('base64');
+  const cluster = {
+    server: endpointUrl(topology),
+    'proxy-url': `http://${LOOPBACK}:${port}`,
+    'tls-server-name': serverNameOf(topology),
+    'certificate-authority-data': data(credentials.caPem),
+  };
+  const user = {
+    'client-certificate-data': data(credentials.certPem),
+    'client-key-data': data(credentials.keyPem),
+  };
+  return stringify({
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': name,
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    clusters: [{ name, cluster }],
+    users: [{ name, user }],
+  });
+}
+
+/** Deletes the kubeconfig of a lab, or of all labs, and waits until its proxy has ended. Idempotent. */
+export async function closeAccess(runId?: string): Promise<void> {
+  const all = await readdir(accessFolder()).catch(() => []);
+  for (const folder of all.filter((one) => one === (runId ?? one)).map((one) => accessFolder(one))) {
+    const proxy = await readFile(join(folder, PROCESS), 'utf8')
+      .then((text) => JSON.parse(text) as ProcessIdentity | null)
+      .catch(() => null);
+    await rm(folder, { recursive: true, force: true });
+    if (!proxy) continue;
+    const limit = { timeoutMs: END_TIMEOUT_MS, intervalMs: 50 };
+    await waitFor("the end of the lab's proxy", limit, async () =>
+      (await isAlive(proxy)) ? { missing: `process ${proxy.pid} still runs` } : { done: undefined },
+    );
+  }
+}
