@@ -5,7 +5,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import type { z } from 'zod';
-import { hostsWithRole, type SshSettings, vipHosts } from '../model/description.ts';
+import { isArchive } from '../model/application.ts';
+import { type ApplicationPlan, hostsWithRole, type SshSettings, vipHosts } from '../model/description.ts';
 import { currentName } from '../model/former-names.ts';
 import { KUBE_VIP_IMAGE, KUBE_VIP_OF_PROGRAM, KUBE_VIP_TIMES } from '../model/kube-vip.ts';
 import { API_PORT } from '../model/ports.ts';
@@ -84,10 +85,12 @@ export function parseTopology(text: string, fileName: string, purpose: Purpose =
   return { topology, warnings: weakness === undefined ? [] : [weakness] };
 }
 
-/** Replaces the defaults of the reference design that do not fit the hosts of the file. */
+/** Replaces the defaults of the reference design that do not fit the rest of the file. */
 function withDerivedDefaults(planned: Topology, file: unknown, purpose: Purpose): Topology {
   const isSet = (...path: readonly string[]): boolean => valueAt(file, path) !== undefined;
-  const topology = isSet('vip') ? planned : withHarmlessVip(planned);
+  // Most applications need DNS.
+  const dns = planned.application && !isSet('dns') && ({ dns: 'deployment' } as const);
+  const topology = { ...(isSet('vip') ? planned : withHarmlessVip(planned)), ...dns };
   // Among existing hosts, a guessed address may belong to any machine.
   if (purpose !== 'lab') return topology;
   const hasObserver = isSet('observer', 'address');
@@ -139,7 +142,7 @@ function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVip>> {
  * settings to every host.
  * @param folder base of relative paths in the file
  */
-function completed({ ssh: common, balancer, vip, ...file }: TopologyFile, folder: string): Topology {
+function completed({ ssh: common, balancer, vip, application, ...file }: TopologyFile, folder: string): Topology {
   const holders = vipHosts(file);
   const members = file.hosts.filter(({ roles }) => roles.includes('etcd'));
   const isStacked = file.hosts.every(({ roles }) => roles.includes('master') === roles.includes('etcd'));
@@ -152,6 +155,7 @@ function completed({ ssh: common, balancer, vip, ...file }: TopologyFile, folder
     ...balancerIn(file.hosts, balancer),
     ...(etcdServers && { etcdServers }),
     ...vipOf(vip, folder),
+    ...(application && { application: applicationOf(application, folder) }),
     hosts: file.hosts.map((host) => {
       const { etcdName = `etcd${String(members.indexOf(host) + 1).padStart(2, '0')}` } = host;
       return {
@@ -165,13 +169,24 @@ function completed({ ssh: common, balancer, vip, ...file }: TopologyFile, folder
   };
 }
 
+function pathFrom(folder: string, path: string): string {
+  return resolve(folder, path.replace(/^~(?=\/)/, homedir()));
+}
+
+function applicationOf({ manifests = [], images = [] }: ApplicationPlan, folder: string): ApplicationPlan {
+  return {
+    manifests: manifests.map((path) => pathFrom(folder, path)),
+    images: images.map((image) => (isArchive(image) ? pathFrom(folder, image) : image)),
+  };
+}
+
 function vipOf(vip: TopologyFile['vip'], folder: string): Pick<Topology, 'vip' | 'kubeVip'> {
   // Like keepalived and kube-vip, which take an address without a prefix length for a /32.
   const [address = '', prefixLength = '32'] = (typeof vip === 'string' ? vip : vip.address).split('/');
   const own = { vip: { address, prefixLength: Number(prefixLength) } };
   if (typeof vip === 'string') return own;
   const { leaseDurationS: durationS, renewDeadlineS, retryPeriodS, image, program } = vip;
-  const path = program === undefined ? undefined : resolve(folder, program.replace(/^~(?=\/)/, homedir()));
+  const path = program === undefined ? undefined : pathFrom(folder, program);
   const source = path === undefined ? { image } : { image: KUBE_VIP_OF_PROGRAM, program: path };
   return { ...own, kubeVip: { durationS, renewDeadlineS, retryPeriodS, ...source } };
 }

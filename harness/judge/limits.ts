@@ -46,13 +46,21 @@ export function requireMeasured(limits: readonly string[], known: readonly strin
   }
 }
 
+interface NamedSeries {
+  readonly name: string;
+  readonly capability?: string | undefined;
+  readonly partOf?: string | undefined;
+}
+
+/** Whether a limit with this subject applies to the series. */
+export function isAbout(subject: string, { name, capability, partOf }: NamedSeries): boolean {
+  return [name, capability, partOf].includes(subject);
+}
+
 /** The lowest limit for the outages of a series. */
-export function outageLimitMs(
-  limits: readonly string[],
-  series: { readonly name: string; readonly capability?: string | undefined },
-): number | undefined {
+export function outageLimitMs(limits: readonly string[], series: NamedSeries): number | undefined {
   const own = limits
     .map(parseLimit)
-    .filter(({ subject, kind }) => kind === 'outage' && [series.name, series.capability].includes(subject));
+    .filter(({ subject, kind }) => kind === 'outage' && isAbout(subject, series));
   return own.length === 0 ? undefined : Math.min(...own.map(({ value }) => value));
 }

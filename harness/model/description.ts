@@ -22,12 +22,21 @@ export interface Description {
   readonly guard?: 'on' | 'off';
   /** How the masters run the cluster DNS. Default: none. */
   readonly dns?: DnsVariant;
+  /** The user's own application in a lab. */
+  readonly application?: ApplicationPlan;
   /** Of emulated machines: the factor by which the timers of the cluster are stretched. */
   readonly slowness?: number;
   /** Hosts that faults must not affect. */
   readonly protect?: readonly string[];
   /** Labs need no commands, and by default get the newest release of the next minor version. */
   readonly upgrade?: UpgradePlan | Pick<UpgradePlan, 'to'>;
+}
+
+export interface ApplicationPlan {
+  /** Absolute paths of files and folders. */
+  readonly manifests?: readonly string[];
+  /** Names in the local Docker Engine, and absolute paths of archives. Those that the manifests use need not be listed. */
+  readonly images?: readonly string[];
 }
 
 /** balancer: runs HAProxy, and holds the VIP. */

@@ -30,6 +30,8 @@ export interface ProbeDefinition {
   readonly host?: string;
   /** The host on which the series runs, inside a pod; absent: on the observer. */
   readonly from?: string;
+  /** The name of the user's probe, if it has one series on each worker. Limits use that name. */
+  readonly partOf?: string;
   /** Set if curl samples it on that host, outside a pod: path of the kubeconfig whose certificate it presents. */
   readonly kubeconfig?: string;
   /** Presents a client certificate. */

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
 import { collectHostLogs } from '../cluster/state/host-logs.ts';
-import type { Testbed, Provider } from '../hosts/provider.ts';
+import type { Testbed } from '../hosts/provider.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
-import { providerKind } from '../lab/providers/providers.ts';
+import type { Application } from '../lab/application/application.ts';
 import { describeLoad } from '../measure/load/levels.ts';
 import { RecorderProcess } from '../measure/recorder/connection.ts';
 import { dismantleLedger } from '../measure/workload/ledger.ts';
@@ -23,9 +23,9 @@ import { describeHealing, healLeftovers, requireReachable, unreachableError } fr
 import { removeLoadRemains } from './healing/load-remains.ts';
 import { notedRuns } from './healing/noted-runs.ts';
 import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
-import { requireCapacity } from './labs/capacity.ts';
-import { findIdleCluster } from './labs/idle-cluster.ts';
+import { applicationOf, install } from './labs/application.ts';
 import { withEngine } from './labs/prepare-images.ts';
+import { withServiceProbes } from './labs/service-probes.ts';
 import { startLoad } from './load.ts';
 import {
   type CompleteRequest,
@@ -40,7 +40,7 @@ import { requirePowerCommands } from './scenario-preview.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { countLabs, runOnLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
-import { claimFound, claimTestbed } from './testbeds/leases.ts';
+import { clusterFor } from './testbeds/for-run.ts';
 import { ifUnused } from './testbeds/locks.ts';
 import { requireComingBack, surveyed, takeBaseline } from './testbeds/surveyed.ts';
 
@@ -63,6 +63,7 @@ export async function run(request: RunRequest = {}, hooks: Caller = {}): Promise
 
 /** Performs a request that has been validated. */
 export async function perform(request: CompleteRequest, caller: Required<Caller>): Promise<RunOutcome> {
+  const application = await applicationOf(request.topology, caller);
   const folder = makeRunFolder(request.reports, newRunId(new Date()));
   const details = {
     seed: request.seed,
@@ -81,7 +82,7 @@ export async function perform(request: CompleteRequest, caller: Required<Caller>
   const stoppable = { ...caller, signal: AbortSignal.any([caller.signal, stop.signal]) };
   try {
     return await experiment({ folder, details, caller: stoppable }, (frame) =>
-      act({ ...frame, request, caller: stoppable, signal: stoppable.signal, stop }, open),
+      act({ ...frame, request, application, caller: stoppable, signal: stoppable.signal, stop }, open),
     );
   } finally {
     open.testbed?.close?.();
@@ -111,6 +112,7 @@ async function act(context: RunContext, open: Open): Promise<void> {
     const lock = await lockFor(context, found);
     if (found.descriptor.runId !== folder.id) await healDeadRuns(context, found, lock);
     await lock.requireHeld();
+    await install(found, context.application, context);
     const testbed = await surveyed(context, found, provider);
     open.testbed = testbed;
     await requireComingBack(testbed, request);
@@ -141,6 +143,7 @@ interface Owned {
 
 interface RunContext extends Frame {
   readonly request: CompleteRequest;
+  readonly application: Application | undefined;
   readonly caller: Required<Caller>;
   readonly signal: AbortSignal;
   /** Ends the run like a signal. */
@@ -157,39 +160,6 @@ async function serveLive(folder: RunFolder, note: Caller['note']): Promise<Serve
     note?.(`live report not available: ${explainError(thrown)}`);
     return undefined;
   }
-}
-
-/** A running cluster to use; undefined if one has to be created. */
-async function standingCluster({ request }: RunContext, provider: Provider): Promise<Testbed | undefined> {
-  const { attached, fresh, isOnOwnLab, topology, build } = request;
-  if (attached) return provider.attach(attached);
-  return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name);
-}
-
-async function clusterFor(context: RunContext, provider: Provider): Promise<Testbed> {
-  const { request, phase, signal, folder, journal, clock } = context;
-  const { topology, build, instance } = request;
-  const idle = await claimFound(signal, () => standingCluster(context, provider));
-  if (idle) {
-    journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: idle.descriptor, reused: true });
-    return idle;
-  }
-  if (!request.force) await requireCapacity(providerKind(provider.name), topology);
-  await claimTestbed(folder.id);
-  const { lab } = await phase('cluster', (progress) =>
-    build.make({
-      provider,
-      topology,
-      fresh: request.fresh === true,
-      runId: folder.id,
-      progress,
-      signal,
-      logFolder: join(folder.path, 'hosts'),
-      ...(instance !== undefined && { instance }),
-    }),
-  );
-  journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: false });
-  return lab;
 }
 
 /** @throws UsageError if another run uses the cluster, or if a power command cannot work */
@@ -232,7 +202,8 @@ async function performScenarios(
 ): Promise<void> {
   const { folder, request, origin: clock } = context;
   const { journal } = folder;
-  const { durationMs, seed, safety, limits, ownProbes, probeImage: podImage } = request;
+  const { durationMs, seed, safety, limits, probeImage: podImage } = request;
+  const ownProbes = await withServiceProbes(testbed, request.ownProbes);
   const pace = await takeBaseline(context, testbed, request);
   const measured = { pace, descriptor: testbed.descriptor, journal, clock, durationMs, ownProbes, podImage };
   const plan = planOf(request);

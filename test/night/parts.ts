@@ -104,6 +104,7 @@ const OTHERS: readonly NightPart[] = [
     packages: ['curl', 'openssl', 'iproute2'],
   },
   onCluster('lab', 12, 'clusters/run'),
+  onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('guard', 35, 'clusters/guard'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),

@@ -13,6 +13,7 @@ import { effectivePriority, electMaster } from '../../model/vrrp.ts';
 import { asError } from '../../util/errors.ts';
 import type { Attempt } from '../../util/wait.ts';
 import type { Cluster } from '../cluster.ts';
+import { unreadyWorkloads } from './application.ts';
 import { type EtcdLinks, hasTwoFollowers } from './etcd-links.ts';
 import { type HostStates, inspectHosts } from './host-state.ts';
 import { askForVip, misledBy } from './vip-neighbours.ts';
@@ -89,6 +90,11 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       const { wanted, available } = await cluster.logapiReplicas();
       return wanted > 0 && available === wanted ? undefined : `${available} of ${wanted} available`;
     },
+  },
+  'the application is ready': {
+    asksApi: true,
+    appliesTo: ({ application }) => application !== undefined,
+    check: async (cluster) => without('not ready:', await unreadyWorkloads(cluster)),
   },
   'logapi answers on every node': {
     needs: ['workload'],

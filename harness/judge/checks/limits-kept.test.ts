@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { changed, failed, isBetween } from '../../../fixtures/runs/altered.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import type { ProbeDefinition } from '../../record/events.ts';
 import { parseLimit } from '../limits.ts';
-import { seriesOf } from '../scenario-view.ts';
+import { injectedFaults, seriesOf } from '../scenario-view.ts';
 import { limitsKept } from './limits-kept.ts';
 
 const withLimits = (...limits: readonly string[]) =>
@@ -44,6 +45,29 @@ test.each([
     one.type === 'sample' && failing.includes(one) ? failed(one) : one,
   );
   expect(limitsKept.judge({ ...record, events }).verdict).toBe(verdict);
+});
+
+test('a series of a Service does not count if the fault hits its worker, unless there is no other', () => {
+  const record = withLimits('shop outage 1s');
+  const [target = ''] = injectedFaults(record).map(({ prepared }) => prepared.target);
+  // The first series has the outage of the failover, and the second has none.
+  const names = [
+    'api-vip-new',
+    seriesOf(record).find(({ outages }) => outages.length === 0)?.definition.name,
+  ];
+  const verdictFrom = (...workers: readonly string[]): string => {
+    const asService = (probe: ProbeDefinition): ProbeDefinition => {
+      const from = workers[names.indexOf(probe.name)];
+      return from === undefined ? probe : { ...probe, partOf: 'shop', from };
+    };
+    const events = record.events.map((one) =>
+      one.type === 'probes.started' ? { ...one, probes: one.probes.map(asService) } : one,
+    );
+    return limitsKept.judge({ ...record, events }).verdict;
+  };
+  expect(verdictFrom('worker-1', 'worker-2')).toBe('fail');
+  expect(verdictFrom(target, 'worker-2')).toBe('pass');
+  expect(verdictFrom(target)).toBe('fail');
 });
 
 test('the worst of several limits determines the verdict', () => {

@@ -6,7 +6,7 @@ import { WATCH_STOPPED } from '../../record/workloads.ts';
 import { bounds, count, ms, percent } from '../../util/text.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
 import { type Check, inconclusive, invalid, type Judgement, pass } from '../check.ts';
-import { type Limit, parseLimit } from '../limits.ts';
+import { isAbout, type Limit, parseLimit } from '../limits.ts';
 import { eventsOfType, injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
 import { failedMs, longestOf, availabilityBounds, type Outage } from '../timelines/series.ts';
 import { totalMs } from '../timelines/span.ts';
@@ -31,10 +31,15 @@ export const limitsKept = {
 function judgeLimit(limit: Limit, record: ScenarioRecord): Judgement {
   const { subject, kind, value } = limit;
   if (subject === BYSTANDERS) return judgeBystanders(value, record);
-  const measured = seriesOf(record).filter(
-    ({ definition: { name, capability }, samples }) =>
-      [name, capability].includes(subject) && samples.length > 0,
+  const all = seriesOf(record).filter(
+    ({ definition, samples }) => isAbout(subject, definition) && samples.length > 0,
   );
+  // A client on a worker that is off or cut off says nothing about the application.
+  const hit = injectedFaults(record).flatMap(({ prepared }) => prepared.target.split(','));
+  const unharmed = all.filter(
+    ({ definition: { partOf, from = '' } }) => partOf === undefined || !hit.includes(from),
+  );
+  const measured = unharmed.length > 0 ? unharmed : all;
   const judge = kind === 'outage' ? judgeOutage : judgeAvailability;
   const judged = measured
     .map((series) => judge(series, value, record))

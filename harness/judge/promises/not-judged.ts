@@ -5,7 +5,7 @@ import { compareScheduling } from '../expectations/comparison-of-states.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { otherNodes, silenceShowsMs } from '../expectations/other-nodes.ts';
 import { capabilityOf } from '../expectations/prediction.ts';
-import { parseLimit } from '../limits.ts';
+import { isAbout, parseLimit } from '../limits.ts';
 import type { CheckResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';
@@ -29,10 +29,7 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
   const limited = (record.started.limits ?? []).map((text) => parseLimit(text).subject);
   const promises = judgedPromises(record);
   const ofClients = promises
-    .filter(
-      ({ part: { definition } }) =>
-        !limited.includes(definition.name) && !limited.includes(definition.capability),
-    )
+    .filter(({ part }) => !limited.some((subject) => isAbout(subject, part.definition)))
     .toSorted((one, other) => (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0))
     .flatMap(openPromise);
   const all = [
@@ -51,7 +48,8 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
 /** Without a failure that clients notice, every limit would have been kept. */
 function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudged[] {
   const { definition, phase, samples } = part;
-  const { capability, name, cached, intervalMs, timeoutMs } = definition;
+  const { capability, cached, intervalMs, timeoutMs } = definition;
+  const name = definition.partOf ?? definition.name;
   const what = capability === 'own' ? name : NOT_JUDGED_SUBJECTS[capability];
   const failedMs = samples.filter(({ ok }) => !ok).length * intervalMs;
   if (what === undefined || cached || promised.kind === 'loss') return [];

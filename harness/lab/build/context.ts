@@ -1,4 +1,5 @@
 // The context passed to every step of cluster creation.
+import type { Readable } from 'node:stream';
 import type { Host, RunOptions, RunResult } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { type HostPlan, hostsWithRole } from '../../model/description.ts';
@@ -53,4 +54,10 @@ export async function kubectl(
 ): Promise<RunResult> {
   const argv = ['kubectl', '--kubeconfig', ADMIN_CONF, ...words];
   return initMaster(context).run(argv, { timeoutMs: 120_000, signal: context.signal, ...options });
+}
+
+/** @param archive as `docker save` writes it */
+export async function importImage(host: Host, archive: Buffer | Readable, signal: AbortSignal): Promise<void> {
+  const argv = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
+  await host.run(argv, { stdin: archive, timeoutMs: 600_000, signal });
 }

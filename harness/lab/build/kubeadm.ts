@@ -1,4 +1,4 @@
-// kubeadm configuration: external etcd, the VIP as control-plane endpoint, and no taints on masters.
+// kubeadm configuration: external etcd, and the VIP as control-plane endpoint.
 import { randomBytes } from 'node:crypto';
 import { stringify } from 'yaml';
 import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
@@ -62,7 +62,7 @@ export function initConfiguration(
       bootstrapTokens: [{ token: secrets.bootstrapToken, ttl: '2h0m0s' }],
       certificateKey: secrets.certificateKey,
       localAPIEndpoint: { advertiseAddress: host.address, bindPort: API_PORT },
-      nodeRegistration: nodeRegistration(host, profile),
+      nodeRegistration: nodeRegistration(topology, host, profile),
       ...patches(profile),
       ...stretchedWaits(topology, profile),
     },
@@ -98,7 +98,7 @@ export function joinConfiguration(
       ...(timeout !== undefined && isInDiscovery && { timeout }),
     },
     ...(timeout !== undefined && !isInDiscovery && { timeouts: { discovery: timeout } }),
-    nodeRegistration: nodeRegistration(host, profile),
+    nodeRegistration: nodeRegistration(topology, host, profile),
     ...(host.roles.includes('master') && { controlPlane }),
     ...patches(profile),
   });
@@ -113,7 +113,7 @@ function extraArgs(flags: Readonly<Record<string, string>>, { kubeadm }: Profile
   return kubeadm.extraArgs === 'mapping' ? flags : Object.entries(flags).map(([name, value]) => ({ name, value }));
 }
 
-function nodeRegistration(host: HostPlan, profile: Profile): object {
+function nodeRegistration(topology: Plan, host: HostPlan, profile: Profile): object {
   const flags = {
     'node-ip': host.address,
     ...(host.zone !== undefined && { 'node-labels': `${ZONE_LABEL}=${host.zone}` }),
@@ -121,10 +121,15 @@ function nodeRegistration(host: HostPlan, profile: Profile): object {
   return {
     name: host.name,
     criSocket: profile.kubelet.criSocket,
-    // As in the design document, masters have no taints; only labels determine where pods run.
-    taints: [],
+    taints: host.roles.includes('master') ? taintsOfMasters(topology) : [],
     kubeletExtraArgs: extraArgs(flags, profile),
   };
+}
+
+/** In the design document, only labels determine where pods run. The user's application relies on kubeadm's taint instead. */
+function taintsOfMasters(topology: Plan): readonly object[] {
+  const isNeeded = topology.application && hostsWithRole(topology, 'node').length > 0;
+  return isNeeded ? [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }] : [];
 }
 
 function clusterConfiguration(topology: Plan, profile: Profile): object {

@@ -167,9 +167,9 @@ async function selectorFor(
     !(capability === 'etcd' && membersWithoutProbe.includes(host));
   const { pace, ownProbes } = measured;
   return (selection) =>
-    [...selectProbes(context, selection).filter(isPossible), ...ownProbes].map((one) =>
-      pace ? atPace(one, pace) : one,
-    );
+    [...selectProbes(context, selection), ...ownProbes]
+      .filter(isPossible)
+      .map((one) => (pace ? atPace(one, pace) : one));
 }
 
 function wantsNewPods({ only = [NEW_POD], without = [] }: ProbeSelection): boolean {

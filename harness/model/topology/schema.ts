@@ -184,6 +184,17 @@ const balancer = z.strictObject(
   { error: 'a mapping, such as { port: 8443, intervalS: 2, fall: 3 }' },
 );
 
+/** What the user wants to have in a lab. */
+const application = z.strictObject(
+  {
+    manifests: z.array(text, { error: 'a list of files and folders, such as [deploy/]' }).exactOptional(),
+    images: z
+      .array(text, { error: 'a list of images and archives, such as [shop/operator:dev, build/agent.tar]' })
+      .exactOptional(),
+  },
+  { error: 'a mapping, such as { manifests: [deploy/], images: [shop/operator:dev] }' },
+);
+
 export const clusterName = matching(
   /^[a-z0-9][-a-z0-9.]*$/,
   'a name of lower-case letters, digits, "-" and ".", such as seed',
@@ -211,6 +222,7 @@ export const topologySchema = z.strictObject(
     etcdServers: z.enum(['local', 'all'], { error: 'local or all' }).exactOptional(),
     guard: z.enum(['on', 'off'], { error: 'on or off' }),
     dns: z.enum(['none', 'deployment', 'daemonset'], { error: 'one of none, deployment, daemonset' }),
+    application: application.exactOptional(),
     ssh: ssh.exactOptional(),
     upgrade: z
       .strictObject({ to: upgrade.shape.to }, { error: 'a release, such as { to: v1.34.0 }' })

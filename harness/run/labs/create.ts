@@ -14,6 +14,7 @@ import { CREATE_OPTIONS, type CreateRequest } from '../options/options.ts';
 import { requireOptions } from '../options/request.ts';
 import { claimTestbed } from '../testbeds/leases.ts';
 import { openAccess } from './access/kubeconfig.ts';
+import { applicationOf, install } from './application.ts';
 import { requireCapacity } from './capacity.ts';
 import { constructionFrom } from './construction.ts';
 import { withEngine } from './prepare-images.ts';
@@ -46,6 +47,8 @@ async function createLab(
   const { topology, warnings } = loadTopology(request.topology, purposeOf(kind));
   for (const text of [...warnings, ...build.notes]) note(text);
   if (!force) await requireCapacity(kind, topology);
+  const plan = describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion });
+  const application = await applicationOf(plan, { phase, signal });
   const provider = await build.openProvider(phase, signal);
   const cluster = newRunId(new Date());
   await claimTestbed(cluster);
@@ -57,7 +60,7 @@ async function createLab(
   } = await phase('cluster', (progress) =>
     build.make({
       provider,
-      topology: describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
+      topology: plan,
       runId: cluster,
       progress,
       signal,
@@ -70,6 +73,10 @@ async function createLab(
   const totalMs = performance.now() - startedAt;
   try {
     const [kubeconfig] = await Promise.all([openAccess(testbed), knownCluster(testbed)]);
+    await install(testbed, application, { phase, signal }).catch((thrown: unknown) => {
+      note(`the lab keeps running until holdfast down; its kubeconfig is ${kubeconfig}`);
+      throw thrown;
+    });
     return { cluster, lab: testbed.descriptor, kubeconfig, totalMs, steps, ...(repairs && { repairs }) };
   } finally {
     testbed.close?.();

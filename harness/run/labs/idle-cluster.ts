@@ -28,6 +28,7 @@ export async function findIdleCluster(
 function hasTopology({ instance, topology: made }: TestbedDescriptor, topology: Plan): boolean {
   const names = [made.name, currentName(made.name)];
   if (JSON.stringify(planIn(made).kubeVip) !== JSON.stringify(topology.kubeVip)) return false;
+  if (!made.application !== !topology.application) return false;
   if (!names.includes(topology.name) || made.hosts.length !== topology.hosts.length) return false;
   return topology.hosts.every(({ name, address, zone }, index) => {
     const host = made.hosts[index];

@@ -1,0 +1,98 @@
+// Reads the manifests of the user's application, and checks what can be checked without a cluster.
+import { z } from 'zod';
+import { APPLICATION_LABEL } from '../model/application.ts';
+import { UsageError } from '../util/errors.ts';
+import { filesIn, isFolder } from './folders.ts';
+import { LocatedYaml, valueAt } from './located-yaml.ts';
+import { readUserFile } from './user-file.ts';
+import { isMapping } from './yaml-documents.ts';
+
+type Path = readonly (string | number)[];
+
+/** Enough of an object to find it again. It has no secrets. */
+export interface Reference {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace?: string | undefined };
+}
+
+export interface Manifest {
+  readonly reference: Reference;
+  /** With the label of the application. Its containers pull no image, because a lab reaches no registry. */
+  readonly object: object;
+  /** Of its containers, each with its file:line. */
+  readonly images: readonly { readonly name: string; readonly at: string }[];
+}
+
+const KIND = {
+  what: 'manifest',
+  hint: 'name only files that kubectl apply -f accepts; render charts and kustomizations into a file first',
+};
+
+const objectSchema = z.looseObject(
+  {
+    apiVersion: z.string('a version such as apps/v1'),
+    kind: z.string('a kind such as Deployment'),
+    metadata: z.looseObject(
+      {
+        name: z.string('a name'),
+        namespace: z.string('a name').optional(),
+        labels: z.record(z.string(), z.string('a text in quotes')).nullish(),
+      },
+      'a mapping with name',
+    ),
+  },
+  'an object of Kubernetes, with apiVersion, kind and metadata',
+);
+const listSchema = z.looseObject({ items: z.array(objectSchema, 'a list of objects') });
+
+/** Where the built-in kinds have their pod. */
+const POD_SPECS: Readonly<Record<string, Path>> = {
+  Pod: ['spec'],
+  CronJob: ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
+  ...Object.fromEntries(
+    ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job'].map((kind) => [
+      kind,
+      ['spec', 'template', 'spec'],
+    ]),
+  ),
+};
+
+/** @param paths of files and folders. @throws UsageError with file, line and column */
+export function readManifests(paths: readonly string[]): readonly Manifest[] {
+  return paths.flatMap((path) => {
+    const files = isFolder(path) ? filesIn(path).filter((file) => /\.(ya?ml|json)$/.test(file)) : [path];
+    const manifests = files.flatMap(manifestsIn);
+    if (manifests.length > 0) return manifests;
+    throw new UsageError(`${path}: found no manifest`, { hint: KIND.hint });
+  });
+}
+
+function manifestsIn(file: string): readonly Manifest[] {
+  return LocatedYaml.documents(readUserFile(file, KIND.what), file, KIND).flatMap((document) => {
+    const placeOf = (path: Path): string => `${file}:${document.lineOf(path)}`;
+    if (valueAt(document.value, ['kind']) !== 'List')
+      return manifestOf(document.parse(objectSchema), placeOf);
+    const { items } = document.parse(listSchema);
+    return items.map((item, index) => manifestOf(item, (path) => placeOf(['items', index, ...path])));
+  });
+}
+
+function manifestOf(given: z.infer<typeof objectSchema>, placeOf: (path: Path) => string): Manifest {
+  const object = structuredClone(given);
+  object.metadata.labels = { ...object.metadata.labels, [APPLICATION_LABEL.name]: APPLICATION_LABEL.value };
+  const spec = Object.hasOwn(POD_SPECS, object.kind) ? POD_SPECS[object.kind] : undefined;
+  const lists = spec ? ['initContainers', 'containers'].map((key) => [...spec, key]) : [];
+  const images = lists.flatMap((path) => {
+    const containers = valueAt(object, path);
+    return (Array.isArray(containers) ? containers : []).flatMap((container: unknown, index) => {
+      const name = valueAt(container, ['image']);
+      if (!isMapping(container) || typeof name !== 'string') return [];
+      Object.assign(container, { imagePullPolicy: 'IfNotPresent' });
+      return { name, at: placeOf([...path, index, 'image']) };
+    });
+  });
+  const { apiVersion, kind, metadata } = object;
+  const reference = { apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace } };
+  return { reference, object, images };
+}

@@ -1,0 +1,94 @@
+// Finds the images of the user's application: in archives, or in the local Docker Engine.
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { Readable } from 'node:stream';
+import type Docker from 'dockerode';
+import { isArchive } from '../../model/application.ts';
+import { asError, UsageError } from '../../util/errors.ts';
+import { httpStatusOf } from '../../util/http-status.ts';
+import { unpacked } from '../images/archive/decompress.ts';
+import { readImageArchive } from '../images/archive/image-archive.ts';
+import { LOGAPI_IMAGES } from '../images/index.ts';
+
+export interface ImageSource {
+  /** Of the image, or the path of the archive. */
+  readonly name: string;
+  /** Changes with the content. */
+  readonly version: string;
+  /** An archive for containerd. */
+  readonly open: () => Promise<Readable>;
+}
+
+export interface WantedImage {
+  readonly name: string;
+  /** Where the user has named it. */
+  readonly at: string;
+}
+
+/**
+ * @param openEngine called only for images that no archive has
+ * @throws UsageError for a missing image or a damaged archive
+ */
+export async function findImages(
+  wanted: readonly WantedImage[],
+  openEngine: () => Promise<Docker>,
+): Promise<readonly ImageSource[]> {
+  const sources: ImageSource[] = [];
+  const found = new Set(Object.values(LOGAPI_IMAGES).map(fullName));
+  for (const archive of wanted.filter(({ name }) => isArchive(name))) {
+    const { source, names } = await fromArchive(archive);
+    sources.push(source);
+    for (const name of names) found.add(fullName(name));
+  }
+  for (const image of wanted) {
+    if (isArchive(image.name) || found.has(fullName(image.name))) continue;
+    sources.push(await fromEngine(image, openEngine));
+    found.add(fullName(image.name));
+  }
+  return sources;
+}
+
+/** "nginx" is docker.io/library/nginx:latest. */
+export function fullName(image: string): string {
+  const [first = '', second] = image.split('/');
+  const hasRegistry = second !== undefined && /[.:]|^localhost$/.test(first);
+  const name = (hasRegistry ? image : `docker.io/${image}`).replace(/^docker\.io\/(?=[^/]+$)/, '$&library/');
+  return /:[^/]+$/.test(name) ? name : `${name}:latest`;
+}
+
+async function fromArchive({
+  name,
+  at,
+}: WantedImage): Promise<{ source: ImageSource; names: readonly string[] }> {
+  const file = await stat(name).catch(() => undefined);
+  if (!file?.isFile()) {
+    throw new UsageError(`${at}: found no archive ${name}`, {
+      hint: 'paths are relative to the topology file; docker save --output writes an archive',
+    });
+  }
+  const { images } = await readImageArchive(createReadStream(name), name);
+  const open = (): Promise<Readable> =>
+    Promise.resolve(Readable.from(unpacked(createReadStream(name), name)));
+  const source = { name, version: `${file.size} ${file.mtimeMs}`, open };
+  return { source, names: images.flatMap(({ names }) => names) };
+}
+
+async function fromEngine(
+  { name, at }: WantedImage,
+  openEngine: () => Promise<Docker>,
+): Promise<ImageSource> {
+  if (name.includes('@')) {
+    throw new UsageError(`${at}: found the image ${name}, expected a name with a tag instead of a digest`, {
+      hint: 'Docker saves images without their digests, so the lab would not find it',
+    });
+  }
+  // Without a tag, Docker would save all tags of the repository.
+  const image = (await openEngine()).getImage(fullName(name));
+  const { Id: version } = await image.inspect().catch((thrown: unknown) => {
+    if (![400, 404].includes(httpStatusOf(thrown) ?? 0)) throw asError(thrown);
+    throw new UsageError(`${at}: the image ${name} is not in the Docker Engine`, {
+      hint: 'build or pull it, or add its archive to application.images in the topology',
+    });
+  });
+  return { name, version, open: async () => (await image.get()) as Readable };
+}

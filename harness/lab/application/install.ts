@@ -1,0 +1,131 @@
+// Installs the user's application in a lab. One that has changed since the last time is removed first.
+import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { unreadyWorkloads } from '../../cluster/state/application.ts';
+import type { Reference } from '../../config/manifests.ts';
+import { ANY_EXIT_CODE } from '../../hosts/host.ts';
+import { testbedNotes } from '../../hosts/provider.ts';
+import { clusterMembers } from '../../model/description.ts';
+import { planIn } from '../../model/topology/topology.ts';
+import { HoldfastError, UsageError } from '../../util/errors.ts';
+import { type ProgressListener, trackTask } from '../../util/progress.ts';
+import { waitFor } from '../../util/wait.ts';
+import { importImage, kubectl, onEach, type Place } from '../build/context.ts';
+import type { Application } from './application.ts';
+
+const READY_TIMEOUT_MS = 180_000;
+/** Other objects cannot be created before these. */
+const FIRST_KINDS = ['Namespace', 'CustomResourceDefinition'];
+/** The lab needs these, even if a manifest has described them too. */
+const LAB_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease', 'holdfast'];
+/** The application's own webhook or definition may need some time. */
+const TOO_EARLY = /failed calling webhook|connection refused|timeout|timed out|unable to handle the request/i;
+
+/** In the notes of the lab. */
+interface Installed {
+  /** Absent until the installation is complete. */
+  readonly version?: string;
+  readonly objects: readonly Reference[];
+}
+
+/** @throws UsageError if the API refuses a manifest */
+export async function installApplication(
+  cluster: Cluster,
+  { manifests, images }: Application,
+  { progress, signal }: { readonly progress: ProgressListener; readonly signal: AbortSignal },
+): Promise<void> {
+  const { testbed: lab } = cluster;
+  const place = { lab, topology: planIn(cluster.topology), signal };
+  const { host, folder } = testbedNotes(lab);
+  const path = posix.join(folder, 'application.json');
+  const objectsOf = (isFirst: boolean): readonly object[] =>
+    manifests
+      .filter(({ reference }) => FIRST_KINDS.includes(reference.kind) === isFirst)
+      .map(({ object }) => object);
+  const content = [objectsOf(true), objectsOf(false), images.map(({ name, version }) => [name, version])];
+  const version = createHash('sha256').update(JSON.stringify(content)).digest('hex');
+  const { stdout } = await host.run(['cat', path], { acceptExitCodes: [0, 1], signal });
+  const former = JSON.parse(stdout || '{"objects": []}') as Installed;
+  if (former.version === version) return;
+  const note = (installed: Installed): Promise<void> => host.upload(path, JSON.stringify(installed));
+  if (former.objects.length > 0) {
+    await note({ objects: former.objects });
+    await trackTask(progress, 'former version removed', () => remove(place, former.objects));
+  }
+  const objects = manifests.flatMap(({ reference }) =>
+    reference.kind === 'Namespace' && LAB_NAMESPACES.includes(reference.metadata.name) ? [] : reference,
+  );
+  await note({ objects });
+  for (const { name, open } of images) {
+    await trackTask(progress, `image ${name}`, () =>
+      onEach(place, clusterMembers(place.topology), async (node) => importImage(node, await open(), signal)),
+    );
+  }
+  await trackTask(progress, 'manifests applied', async () => {
+    await apply(place, objectsOf(true));
+    const definitions = manifests.filter(({ reference }) => reference.kind === 'CustomResourceDefinition');
+    const stdin = listOf(definitions.map(({ reference }) => reference));
+    if (definitions.length > 0)
+      await kubectl(place, ['wait', '--for=condition=Established', '-f', '-'], { stdin });
+    await apply(place, objectsOf(false));
+  });
+  await trackTask(progress, 'pods ready', () => awaitReady(cluster, place));
+  await note({ version, objects });
+}
+
+function listOf(items: readonly object[]): string {
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+}
+
+async function apply(place: Place, objects: readonly object[]): Promise<void> {
+  if (objects.length === 0) return;
+  const limit = { timeoutMs: READY_TIMEOUT_MS, intervalMs: 2_000, signal: place.signal };
+  // On the server, because large definitions do not fit into the annotation of the last applied configuration.
+  const words = ['apply', '--server-side', '--force-conflicts', '--filename', '-'];
+  const refusal = await waitFor('the manifests of the application', limit, async () => {
+    const { exitCode, stderr } = await kubectl(place, words, {
+      stdin: listOf(objects),
+      acceptExitCodes: ANY_EXIT_CODE,
+    });
+    if (exitCode === 0) return { done: undefined };
+    return TOO_EARLY.test(stderr) ? { missing: stderr } : { done: stderr.trim() };
+  });
+  if (refusal === undefined) return;
+  throw new UsageError(`the cluster refuses a manifest of the application:\n${refusal}`, {
+    hint: 'correct the manifest, and run the command again',
+  });
+}
+
+/** Custom resources first, while the operator that removes their finalizers still runs. */
+async function remove(place: Place, objects: readonly Reference[]): Promise<void> {
+  const isBuiltIn = ({ apiVersion }: Reference): boolean => /^(\w+\/)?v\d\w*$|\.k8s\.io\//.test(apiVersion);
+  const words = ['delete', '--ignore-not-found', '--cascade=foreground', '--timeout=100s', '--filename', '-'];
+  for (const some of [objects.filter((one) => !isBuiltIn(one)), objects.filter(isBuiltIn)]) {
+    if (some.length === 0) continue;
+    const { stderr } = await kubectl(place, words, { stdin: listOf(some), acceptExitCodes: ANY_EXIT_CODE });
+    // A kind that the cluster does not know has no objects.
+    if (!/timed out|connect/i.test(stderr)) continue;
+    throw new HoldfastError(`cannot remove the former version of the application:\n${stderr.trim()}`, {
+      hint: 'remove the lab with holdfast down, and create a new one',
+    });
+  }
+}
+
+async function awaitReady(cluster: Cluster, place: Place): Promise<void> {
+  const limit = { timeoutMs: READY_TIMEOUT_MS, intervalMs: 1_000, signal: place.signal };
+  try {
+    await waitFor('the pods of the application', limit, async () => {
+      const unready = await unreadyWorkloads(cluster);
+      return unready.length === 0 ? { done: undefined } : { missing: unready.join(', ') };
+    });
+  } catch (thrown) {
+    place.signal.throwIfAborted();
+    const { stdout } = await kubectl(place, ['get', 'pods', '--all-namespaces', '--no-headers']);
+    const waiting = stdout.split('\n').filter((line) => !/^$| (\d+)\/\1 | Completed /.test(line));
+    throw new HoldfastError(`the application is not ready:\n${waiting.join('\n')}`, {
+      cause: thrown,
+      hint: 'create the lab with holdfast up, and look at these pods with kubectl describe and kubectl logs',
+    });
+  }
+}

@@ -1,0 +1,43 @@
+// The user's application in the commands that create or use a lab.
+import { type Application, readApplication } from '../../lab/application/application.ts';
+import { installApplication } from '../../lab/application/install.ts';
+import type { Testbed } from '../../hosts/provider.ts';
+import { ensureEngine } from '../../lab/providers/engine/engine.ts';
+import type { Description } from '../../model/description.ts';
+import { releaseOf } from '../../model/facts.ts';
+import { UsageError } from '../../util/errors.ts';
+import type { Phase } from '../../util/progress.ts';
+import { withCluster } from '../testbeds/find.ts';
+
+interface Caller {
+  readonly phase: Phase;
+  readonly signal: AbortSignal;
+}
+
+/** Checks the application of a topology, if it has one. @throws UsageError for an invalid manifest or a missing image */
+export async function applicationOf(
+  topology: Description,
+  { phase, signal }: Caller,
+): Promise<Application | undefined> {
+  const { application } = topology;
+  if (!application) return undefined;
+  if (!releaseOf(topology).hasOwnSteps)
+    throw new UsageError(`application does not work with Kubernetes ${topology.cluster.kubernetesVersion}`, {
+      hint: 'choose another profile, or a topology without application',
+    });
+  return phase('checking the application', (progress) =>
+    readApplication(application, () => ensureEngine({ progress, signal })),
+  );
+}
+
+/** Does nothing if the lab has this version already. */
+export async function install(
+  lab: Testbed,
+  application: Application | undefined,
+  { phase, signal }: Caller,
+): Promise<void> {
+  if (!application) return;
+  await phase('application', (progress) =>
+    withCluster(lab, (cluster) => installApplication(cluster, application, { progress, signal })),
+  );
+}

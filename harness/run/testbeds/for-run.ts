@@ -1,0 +1,47 @@
+// Gets the cluster of a run: the attached one, an idle lab, or a new lab.
+import { join } from 'node:path';
+import type { Provider, Testbed } from '../../hosts/provider.ts';
+import { providerKind } from '../../lab/providers/providers.ts';
+import type { Frame } from '../experiment.ts';
+import { requireCapacity } from '../labs/capacity.ts';
+import { findIdleCluster } from '../labs/idle-cluster.ts';
+import type { CompleteRequest } from '../options/complete-request.ts';
+import { claimFound, claimTestbed } from './leases.ts';
+
+interface Context extends Frame {
+  readonly request: CompleteRequest;
+  readonly signal: AbortSignal;
+}
+
+/** A running cluster to use; undefined if one has to be created. */
+async function standingCluster({ request }: Context, provider: Provider): Promise<Testbed | undefined> {
+  const { attached, fresh, isOnOwnLab, topology, build } = request;
+  if (attached) return provider.attach(attached);
+  return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name);
+}
+
+export async function clusterFor(context: Context, provider: Provider): Promise<Testbed> {
+  const { request, phase, signal, folder, journal, clock } = context;
+  const { topology, build, instance } = request;
+  const idle = await claimFound(signal, () => standingCluster(context, provider));
+  if (idle) {
+    journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: idle.descriptor, reused: true });
+    return idle;
+  }
+  if (!request.force) await requireCapacity(providerKind(provider.name), topology);
+  await claimTestbed(folder.id);
+  const { lab } = await phase('cluster', (progress) =>
+    build.make({
+      provider,
+      topology,
+      fresh: request.fresh === true,
+      runId: folder.id,
+      progress,
+      signal,
+      logFolder: join(folder.path, 'hosts'),
+      ...(instance !== undefined && { instance }),
+    }),
+  );
+  journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor: lab.descriptor, reused: false });
+  return lab;
+}
