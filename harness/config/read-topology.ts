@@ -20,6 +20,7 @@ import { isStaticProgram } from '../util/processes/static-program.ts';
 import { nearestName } from '../util/suggest.ts';
 import { apiBalancerIn } from './haproxy/balancer.ts';
 import { parseHaproxyCfg } from './haproxy/haproxy-cfg.ts';
+import { plannedHaproxyCfg } from './haproxy/planned.ts';
 import { LocatedYaml, valueAt } from './located-yaml.ts';
 import { designIn } from './one-file.ts';
 import { readUserFile } from './user-file.ts';
@@ -142,7 +143,10 @@ function defaultKubeVip(vip: string): Partial<z.infer<typeof kubeVip>> {
  * settings to every host.
  * @param folder base of relative paths in the file
  */
-function completed({ ssh: common, balancer, vip, application, ...file }: TopologyFile, folder: string): Topology {
+function completed(
+  { ssh: common, balancer, vip, application, ...file }: TopologyFile,
+  folder: string,
+): Topology {
   const holders = vipHosts(file);
   const members = file.hosts.filter(({ roles }) => roles.includes('etcd'));
   const isStacked = file.hosts.every(({ roles }) => roles.includes('master') === roles.includes('etcd'));
@@ -205,14 +209,14 @@ const ON_MASTERS_PORT = 8443;
 function balancerIn(
   hosts: TopologyFile['hosts'],
   balancer: TopologyFile['balancer'],
-): Pick<Topology, 'balancer'> {
+): Pick<Topology, 'balancer' | 'haproxy'> {
   if (balancer === undefined && !hosts.some(({ roles }) => roles.includes('balancer'))) return {};
   const sharesHost = vipHosts({ hosts }).some(({ roles }) => roles.includes('master'));
   const { port = sharesHost ? ON_MASTERS_PORT : API_PORT, intervalS = 2, fall = 3 } = balancer ?? {};
-  const server = `server one 127.0.0.1:${API_PORT} check check-ssl verify none inter ${intervalS}s fall ${fall}`;
-  const cfg = `listen api\n  bind :${port}\n  option httpchk GET /readyz\n  ${server}\n`;
+  const haproxy = { port, intervalS, fall };
+  const cfg = plannedHaproxyCfg(haproxy, [{ name: 'any', address: '127.0.0.1' }]);
   const read = apiBalancerIn(parseHaproxyCfg(cfg).backends);
-  return read ? { balancer: read } : {};
+  return read ? { balancer: read, haproxy } : {};
 }
 
 /** Makes paths absolute, because later commands may run in another folder. */

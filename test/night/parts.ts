@@ -105,6 +105,7 @@ const OTHERS: readonly NightPart[] = [
   },
   onCluster('lab', 12, 'clusters/run'),
   onCluster('working-in-a-lab', 7, 'clusters/working-in-a-lab'),
+  onCluster('layouts', 7, 'clusters/layouts'),
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('guard', 35, 'clusters/guard'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),

@@ -22,8 +22,8 @@ export interface Place {
 export interface ClusterContext extends Place {
   readonly profile: Profile;
   readonly secrets: JoinSecrets;
-  /** An archive for containerd; set if kube-vip has the VIP. */
-  readonly kubeVipImage?: Buffer | undefined;
+  /** An archive for containerd; set if the masters run kube-vip or HAProxy. */
+  readonly endpointImage?: Buffer | undefined;
 }
 
 /** The master where kubeadm init runs: the preferred holder of the VIP. */
@@ -57,7 +57,11 @@ export async function kubectl(
 }
 
 /** @param archive as `docker save` writes it */
-export async function importImage(host: Host, archive: Buffer | Readable, signal: AbortSignal): Promise<void> {
+export async function importImage(
+  host: Host,
+  archive: Buffer | Readable,
+  signal: AbortSignal,
+): Promise<void> {
   const argv = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
   await host.run(argv, { stdin: archive, timeoutMs: 600_000, signal });
 }

@@ -15,7 +15,7 @@ test('kube-vip has the VIP before anything but kubeadm init uses it', () => {
   const steps = stepsFor(loadTopology('kube-vip', 'lab').topology);
   const names = steps.map(({ name }) => name);
   expect(names.filter((name) => name.includes('keepalived'))).toEqual([]);
-  expect(names.filter((name) => name.includes('kube-vip'))).toHaveLength(3);
+  expect(names.filter((name) => name.includes('kube-vip'))).toHaveLength(2);
   for (const [index, { needs }] of steps.entries()) {
     expect(names.slice(0, index)).toEqual(expect.arrayContaining([...needs]));
   }

@@ -15,7 +15,7 @@ import * as controlPlane from './steps/control-plane.ts';
 import { deployDns } from './steps/dns.ts';
 import { startEtcd } from './steps/etcd.ts';
 import { startGuards } from './steps/guard.ts';
-import { configureHosts, verifyContainerd } from './steps/hosts.ts';
+import { configureHosts, importOnMasters, verifyContainerd } from './steps/hosts.ts';
 import * as kubeVip from './steps/kube-vip.ts';
 import * as services from './steps/services.ts';
 
@@ -40,7 +40,10 @@ function step(
 
 const CLUSTER_STEPS: readonly ClusterStep[] = [
   step('hosts configured', [], 120, configureHosts),
-  step('containerd running', ['hosts configured'], 90, verifyContainerd),
+  step('containerd running', ['hosts configured'], 120, async (context) => {
+    await verifyContainerd(context);
+    await importOnMasters(context, context.endpointImage);
+  }),
   step('etcd running', ['hosts configured'], 180, startEtcd),
   step('VIP bound to the first master', ['hosts configured'], 60, controlPlane.bindVip),
   step(
@@ -79,13 +82,7 @@ const WITH_KUBE_VIP: Readonly<Record<string, string>> = {
 
 /** Each follows the first step that it needs. */
 const KUBE_VIP_STEPS: readonly ClusterStep[] = [
-  step('image of kube-vip on the masters', ['containerd running'], 120, kubeVip.importKubeVip),
-  step(
-    'kube-vip on the first master',
-    ['first master initialized', 'image of kube-vip on the masters'],
-    120,
-    kubeVip.startFirstKubeVip,
-  ),
+  step('kube-vip on the first master', ['first master initialized'], 120, kubeVip.startFirstKubeVip),
   step('kube-vip on the other masters', ['other masters joined'], 30, kubeVip.startOtherKubeVips),
 ];
 
@@ -137,13 +134,20 @@ export function stepsFor(topology: Plan): readonly ClusterStep[] {
 }
 
 /** Waits until a cluster is steady whose hosts have booted from saved disks. */
-export async function restoreCluster(lab: Testbed, options: RunStepsOptions): Promise<readonly StepTime[]> {
+export async function restoreCluster(
+  lab: Testbed,
+  options: RunStepsOptions & Pick<ClusterContext, 'endpointImage'>,
+): Promise<readonly StepTime[]> {
   const steady: Step<Testbed> = {
     name: 'cluster steady again',
     needs: [],
     timeoutMs: RESTORE_TIMEOUT_MS,
     run: async (_, signal) => {
       const limit = { timeoutMs: RESTORE_TIMEOUT_MS, intervalMs: 500, signal };
+      await importOnMasters(
+        { lab, topology: planIn(lab.descriptor.topology), signal },
+        options.endpointImage,
+      );
       const cluster = await Cluster.attach(lab);
       try {
         const leadership = waitFor('the API', limit, async () => {
@@ -178,13 +182,13 @@ async function restartKubelets(lab: Testbed, signal: AbortSignal): Promise<void>
 export async function createCluster(
   lab: Testbed,
   profile: Profile,
-  options: RunStepsOptions & Pick<ClusterContext, 'kubeVipImage'>,
+  options: RunStepsOptions & Pick<ClusterContext, 'endpointImage'>,
 ): Promise<readonly StepTime[]> {
   const topology = planIn(lab.descriptor.topology);
-  const { kubeVipImage } = options;
+  const { endpointImage } = options;
   const secrets = { bootstrapToken: randomToken(), certificateKey: randomBytes(32).toString('hex') };
   const sequential = options.sequential === true;
-  const context = { lab, topology, profile, secrets, kubeVipImage, sequential };
+  const context = { lab, topology, profile, secrets, endpointImage, sequential };
   const times = await runSteps(stepsFor(topology), context, options);
   await writeMarker(lab, profile.name);
   return times;

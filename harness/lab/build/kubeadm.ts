@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { stringify } from 'yaml';
 import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
 import { type HostPlan, hostsWithRole } from '../../model/description.ts';
+import { endpointPort } from '../../model/facts.ts';
 import { API_PORT } from '../../model/ports.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import { ZONE_LABEL } from '../../model/zones.ts';
@@ -46,7 +47,7 @@ export function randomToken(): string {
 }
 
 export function controlPlaneEndpoint(topology: Plan): string {
-  return `${topology.vip.address}:${API_PORT}`;
+  return `${topology.vip.address}:${endpointPort(topology)}`;
 }
 
 export function initConfiguration(
@@ -110,7 +111,9 @@ function patches({ kubeadm }: Profile): object {
 
 /** In the form of this version of kubeadm's API. */
 function extraArgs(flags: Readonly<Record<string, string>>, { kubeadm }: Profile): object {
-  return kubeadm.extraArgs === 'mapping' ? flags : Object.entries(flags).map(([name, value]) => ({ name, value }));
+  return kubeadm.extraArgs === 'mapping'
+    ? flags
+    : Object.entries(flags).map(([name, value]) => ({ name, value }));
 }
 
 function nodeRegistration(topology: Plan, host: HostPlan, profile: Profile): object {

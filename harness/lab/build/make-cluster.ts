@@ -25,8 +25,8 @@ export interface NewClusterOptions {
   readonly signal: AbortSignal;
   /** Folder for the hosts' logs if creation fails. */
   readonly logFolder: string;
-  /** An archive for containerd; set if kube-vip has the VIP. */
-  readonly kubeVipImage?: Buffer | undefined;
+  /** An archive for containerd; set if the masters run kube-vip or HAProxy. */
+  readonly endpointImage?: Buffer | undefined;
 }
 
 /** A way to create a cluster. */
@@ -60,8 +60,10 @@ export async function makeCluster(
     // Every program and manifest that the steps write to the hosts.
     dependsOn: async () => {
       const content = await contentOf('harness/lab/build', 'fixtures/manifests', 'fixtures/guard');
-      const { kubeVipImage } = options;
-      return kubeVipImage ? `${content} ${createHash('sha256').update(kubeVipImage).digest('hex')}` : content;
+      const { endpointImage } = options;
+      return endpointImage
+        ? `${content} ${createHash('sha256').update(endpointImage).digest('hex')}`
+        : content;
     },
     create: (lab) => createCluster(lab, profile, options),
   });

@@ -76,6 +76,9 @@ export const LOGAPI_IMAGES = { v1: 'holdfast/logapi:v1', v2: 'holdfast/logapi:v2
 /** The cluster DNS, as named in pod specs. */
 export const KUBE_DNS_IMAGE = 'holdfast/kube-dns:lab';
 
+/** The load balancer behind the VIP, as named in pod specs. */
+export const HAPROXY_IMAGE = 'holdfast/haproxy:lab';
+
 /** Must match containerd's configuration in fixtures/images/host-system. */
 const SANDBOX_IMAGE = 'k8s.gcr.io/pause:3.2';
 
@@ -114,6 +117,7 @@ export function imageSpecs(
     build('logapi-v2', 'logapi-version', { LOGAPI_IMAGE: 'logapi' }, { LOGAPI_VERSION: 'v2' }),
     ...dnsImages(official, hasPackages),
     build('observer', 'observer', fromBase),
+    build('haproxy', 'haproxy', fromBase),
     build('host-system', 'host-system', fromBase, suite),
     // Without NEWER_SUITE, whatever the release.
     build('rpm-host-system', 'host-system', fromBase),

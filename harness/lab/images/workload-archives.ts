@@ -1,7 +1,8 @@
-// The log service for hosts that do not include its images, as archives for `docker load`.
+// Images that the hosts of a lab do not include, as archives for `docker load` or containerd.
 import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
-import { ensureWorkload, type EnsureImagesOptions } from './ensure-images.ts';
+import { HAPROXY_IMAGE } from './catalogue.ts';
+import { type EnsureImagesOptions, ensureNamed, ensureWorkload } from './ensure-images.ts';
 
 /** @returns one archive per version, by the name of the image in pod specs */
 export async function workloadArchives(options: EnsureImagesOptions): Promise<ReadonlyMap<string, Buffer>> {
@@ -10,6 +11,11 @@ export async function workloadArchives(options: EnsureImagesOptions): Promise<Re
     archives.set(name, await archiveOf(options.docker, tag, name));
   }
   return archives;
+}
+
+export async function haproxyArchive(options: EnsureImagesOptions): Promise<Buffer> {
+  const [tag = ''] = await ensureNamed(options, ['haproxy']);
+  return archiveOf(options.docker, tag, HAPROXY_IMAGE);
 }
 
 /** An archive contains the name under which the image was saved. */

@@ -111,9 +111,9 @@ describe('rule violations', () => {
     ]);
   });
 
-  it('are reported for load balancers, which holdfast does not build', () => {
-    const shared = `balancer: { port: 8443 }\n${hostsWith({})}`;
-    expect(rejected(shared)).toMatch(/^lab\.yaml:1:1: balancer: holdfast does not build load balancers/m);
+  it('are reported for load balancers that a lab cannot have', () => {
+    expect(rejected('balancer: { port: 6443 }')).toMatch(/^lab\.yaml:1:13: balancer\.port: found 6443/m);
+    expect(rejected('balancer: {}\nvip: { by: kube-vip }')).toMatch(/balancer: found a balancer beside/);
     const separate = hostsWith({ n2: '{ name: lb, address: 10.10.103.97, roles: [balancer] }' });
     expect(rejected(separate)).toMatch(/^lab\.yaml:6:\d+: hosts\[4\]\.roles: found balancer/m);
   });

@@ -3,6 +3,7 @@ import ipaddr from 'ipaddr.js';
 import { type HostPlan, type HostRole, hostsWithRole, vipHosts } from '../description.ts';
 import { DEFAULT_ETCD_TIMES } from '../facts.ts';
 import { wrongTimeOf } from '../kube-vip.ts';
+import { API_PORT, ETCD_PEER_PORT, ETCD_PORT } from '../ports.ts';
 import { contains } from './addresses.ts';
 import type { Topology } from './topology.ts';
 
@@ -12,8 +13,6 @@ export interface Problem {
   /** What was found, what was expected and what to do. */
   readonly text: string;
 }
-
-const NO_BALANCERS = 'holdfast does not build load balancers; remove it, or attach an existing cluster';
 
 type Report = (path: Problem['path'], text: string) => void;
 
@@ -43,8 +42,18 @@ function checkLab(topology: Topology, report: Report): void {
   checkAddresses(topology, report);
   checkNetworks(topology, report);
   for (const [index, host] of topology.hosts.entries()) checkLabHost(host, index, report);
-  if (topology.balancer && !topology.hosts.some(({ roles }) => roles.includes('balancer'))) {
-    report(['balancer'], NO_BALANCERS);
+  checkBalancer(topology, report);
+}
+
+/** In a lab, HAProxy runs on the masters. */
+function checkBalancer({ balancer, kubeVip, hosts }: Topology, report: Report): void {
+  if (!balancer || hosts.some(({ roles }) => roles.includes('balancer'))) return;
+  if (kubeVip) report(['balancer'], 'found a balancer beside kube-vip, expected one of them in a lab');
+  if ([API_PORT, ETCD_PORT, ETCD_PEER_PORT].includes(balancer.port)) {
+    report(
+      ['balancer', 'port'],
+      `found ${balancer.port}, which the cluster needs; expected a free port such as 8443`,
+    );
   }
 }
 
@@ -157,7 +166,9 @@ function checkLabHost({ roles }: HostPlan, index: number, report: Report): void 
     refuse('found master and node, expected only one of them: a host joins the cluster once');
   }
   if (roles.includes('balancer')) {
-    refuse(`found balancer: ${NO_BALANCERS}`);
+    refuse(
+      'found balancer, expected master, node or etcd: in a lab, the key balancer puts HAProxy on the masters',
+    );
   }
 }
 

@@ -38,6 +38,14 @@ export interface KeepalivedPlan {
   };
 }
 
+export interface HaproxyPlan {
+  readonly port: number;
+  /** Between two health checks of an apiserver. */
+  readonly intervalS: number;
+  /** Failed checks until an apiserver is down. */
+  readonly fall: number;
+}
+
 /** Default: etcd's own. */
 export interface EtcdPlan {
   readonly electionTimeoutMs?: number;
@@ -52,7 +60,9 @@ export interface Topology extends Omit<Description, 'cluster'> {
   /** Set if kube-vip has the VIP instead of keepalived. */
   readonly kubeVip?: KubeVipPlan;
   readonly etcd?: EtcdPlan;
-  /** HAProxy behind the VIP, in designs that holdfast does not build. */
+  /** The settings from which the times of `balancer` follow, unless they were read from the user's haproxy.cfg. */
+  readonly haproxy?: HaproxyPlan;
+  /** HAProxy behind the VIP. */
   readonly balancer?: BalancerTimes & {
     /** On which clients reach it. */
     readonly port: number;

@@ -6,7 +6,13 @@ import {
   type NewCluster,
   type NewClusterOptions,
 } from '../../lab/build/make-cluster.ts';
-import { imageRegistry, kubeVipArchive, workloadArchives } from '../../lab/images/index.ts';
+import {
+  type EnsureImagesOptions,
+  haproxyArchive,
+  imageRegistry,
+  kubeVipArchive,
+  workloadArchives,
+} from '../../lab/images/index.ts';
 import { DEFAULT_PROFILE } from '../../lab/images/profiles/index.ts';
 import { ensureEngine } from '../../lab/providers/engine/engine.ts';
 import { requireLabMachine, requireLabSystem } from '../../lab/providers/engine/requirements.ts';
@@ -17,7 +23,7 @@ import type { RepairDone } from '../../lab/v1.4.5/install/repairs.ts';
 import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
 import type { Choices } from '../../lab/v1.4.5/plan/row.ts';
 import { UsageError } from '../../util/errors.ts';
-import type { Phase } from '../../util/progress.ts';
+import type { Phase, ProgressListener } from '../../util/progress.ts';
 import type { BuildChoice } from '../options/options.ts';
 import { notesOf, profileFrom, refuseReleaseFlags } from './choose-profile.ts';
 import { hostFilesFrom, imageLogFolder, prepareBox, prepareImages } from './prepare-images.ts';
@@ -65,12 +71,36 @@ export async function constructionFrom(
       return kind.open(undefined, await prepareBox(profile, phase, signal, mirror));
     },
     make: async (options) => {
-      const { topology, progress, signal } = options;
-      const openEngine = (): ReturnType<typeof ensureEngine> => ensureEngine({ progress, signal });
-      const kubeVipImage = topology.kubeVip && (await kubeVipArchive(topology.kubeVip, openEngine, signal));
+      const endpointImage = await endpointImageOf(options);
       const openFiles = hostFilesFrom(profile, choice.mirror);
-      return makeCluster({ ...options, profile, openFiles, kubeVipImage });
+      return makeCluster({ ...options, profile, openFiles, endpointImage });
     },
+  };
+}
+
+async function endpointImageOf({
+  topology,
+  progress,
+  signal,
+}: NewClusterOptions): Promise<Buffer | undefined> {
+  const openEngine = (): ReturnType<typeof ensureEngine> => ensureEngine({ progress, signal });
+  if (topology.kubeVip) return kubeVipArchive(topology.kubeVip, openEngine, signal);
+  return topology.haproxy && haproxyArchive(await ownImageOptions(progress, signal));
+}
+
+/** For images that are the same with every release. */
+async function ownImageOptions(
+  progress: ProgressListener,
+  signal: AbortSignal,
+): Promise<EnsureImagesOptions> {
+  const docker = await ensureEngine({ progress, signal });
+  return {
+    docker,
+    profile: DEFAULT_PROFILE,
+    logDir: imageLogFolder(),
+    registry: imageRegistry(),
+    progress,
+    signal,
   };
 }
 
@@ -87,19 +117,13 @@ function fromBundle(choice: BuildChoice, kind: ProviderKind): Construction {
     },
     make: async (options) => {
       const { topology, progress, signal } = options;
-      if (topology.kubeVip) {
-        throw new UsageError(`kube-vip does not work with --profile ${SEED_PROFILE.name}`, {
-          hint: 'choose another profile, or a topology without vip: { by: kube-vip }',
+      if (topology.kubeVip ?? topology.balancer) {
+        const what = topology.kubeVip ? 'kube-vip' : 'balancer';
+        throw new UsageError(`${what} does not work with --profile ${SEED_PROFILE.name}`, {
+          hint: `choose another profile, or a topology without ${what}`,
         });
       }
-      const images = await workloadArchives({
-        docker: await ensureEngine({ progress, signal }),
-        profile: DEFAULT_PROFILE,
-        logDir: imageLogFolder(),
-        registry: imageRegistry(),
-        progress,
-        signal,
-      });
+      const images = await workloadArchives(await ownImageOptions(progress, signal));
       const bundle = withImages(await requiredBundle(choice), images);
       return makeSeedCluster({ ...options, bundle, choices: choicesOf(choice) });
     },

@@ -27,11 +27,15 @@ export async function findIdleCluster(
 /** The name alone is not enough: a topology file may have changed. Other instances have shifted addresses. */
 function hasTopology({ instance, topology: made }: TestbedDescriptor, topology: Plan): boolean {
   const names = [made.name, currentName(made.name)];
-  if (JSON.stringify(planIn(made).kubeVip) !== JSON.stringify(topology.kubeVip)) return false;
-  if (!made.application !== !topology.application) return false;
+  if (extrasOf(planIn(made)) !== extrasOf(topology)) return false;
   if (!names.includes(topology.name) || made.hosts.length !== topology.hosts.length) return false;
   return topology.hosts.every(({ name, address, zone }, index) => {
     const host = made.hosts[index];
     return host?.name === name && host.zone === zone && (instance !== 0 || host.address === address);
   });
+}
+
+/** The content of an application may differ, because each run installs it. */
+function extrasOf({ kubeVip, haproxy, application }: Plan): string {
+  return JSON.stringify([kubeVip, haproxy, application !== undefined]);
 }

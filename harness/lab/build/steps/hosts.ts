@@ -1,10 +1,11 @@
 // Writes all configuration files of a host with one command, before any component of the cluster starts.
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import { type Host, shellQuote } from '../../../hosts/host.ts';
-import type { HostPlan } from '../../../model/description.ts';
+import { type HostPlan, hostsWithRole } from '../../../model/description.ts';
 import { KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
-import { type ClusterContext, onEach } from '../context.ts';
+import { type ClusterContext, importImage, onEach, type Place } from '../context.ts';
 import { etcdDefaults } from '../etcd.ts';
+import { haproxyFiles } from '../haproxy.ts';
 import { KEEPALIVED_DEFAULTS, KEEPALIVED_SYSLOG, keepalivedConf } from '../keepalived.ts';
 import { cniConfiguration, podRoutesUnit } from '../pod-network.ts';
 
@@ -44,6 +45,14 @@ export async function verifyContainerd(context: ClusterContext): Promise<void> {
   });
 }
 
+/** The image of kube-vip or HAProxy, if the topology has one of them. Neither the hosts nor saved disks include it. */
+export async function importOnMasters(place: Place, image: Buffer | undefined): Promise<void> {
+  if (!image) return;
+  await onEach(place, hostsWithRole(place.topology, 'master'), (host) =>
+    importImage(host, image, place.signal),
+  );
+}
+
 /** Container images that every host needs. */
 export function neededImages({
   profile,
@@ -65,6 +74,7 @@ function filesOf(
     '/etc/default/kubelet': KUBELET_DEFAULTS,
     [`/etc/systemd/system/${ROUTES_UNIT}`]: podRoutesUnit(topology, plan),
     ...(plan.roles.includes('etcd') && { '/etc/default/etcd': etcdDefaults(topology, plan) }),
+    ...(plan.roles.includes('master') && haproxyFiles(topology)),
     ...(plan.roles.includes('master') &&
       !topology.kubeVip && {
         '/etc/keepalived/keepalived.conf': keepalivedConf(topology, plan, profile, device),

@@ -1,17 +1,11 @@
 // Starts kube-vip on the masters, if it has the VIP instead of keepalived.
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
-import { type HostPlan, hostsWithRole } from '../../../model/description.ts';
+import type { HostPlan } from '../../../model/description.ts';
 import { preferredHolder } from '../../../model/facts.ts';
 import { KUBE_VIP_LEASE } from '../../../model/kube-vip.ts';
 import { waitFor } from '../../../util/wait.ts';
-import { type ClusterContext, importImage, kubectl, onEach, otherMasters } from '../context.ts';
+import { type ClusterContext, kubectl, onEach, otherMasters } from '../context.ts';
 import { KUBE_VIP_MANIFEST, kubeVipManifest } from '../kube-vip.ts';
-
-export async function importKubeVip(context: ClusterContext): Promise<void> {
-  const { topology, kubeVipImage, signal } = context;
-  if (!kubeVipImage) throw new Error('the image of kube-vip is missing');
-  await onEach(context, hostsWithRole(topology, 'master'), (host) => importImage(host, kubeVipImage, signal));
-}
 
 /** It removes the VIP that was bound for kubeadm, and adds it again when it has its lease. */
 export async function startFirstKubeVip(context: ClusterContext): Promise<void> {

@@ -24,6 +24,7 @@ const WRITTEN = [
   '/etc/default/etcd',
   '/etc/default/keepalived',
   '/etc/default/holdfast-guard',
+  '/etc/haproxy/haproxy.cfg',
   '/etc/keepalived/keepalived.conf',
   '/etc/rsyslog.d/10-keepalived.conf',
   '/etc/systemd/system/holdfast-pod-routes.service',

@@ -1,0 +1,28 @@
+// The haproxy.cfg of a topology's balancer. Labs run it, and predictions read their times from it.
+import type { HostPlan } from '../../model/description.ts';
+import { API_PORT } from '../../model/ports.ts';
+import type { HaproxyPlan } from '../../model/topology/topology.ts';
+
+export function plannedHaproxyCfg(
+  { port, intervalS, fall }: HaproxyPlan,
+  masters: readonly Pick<HostPlan, 'name' | 'address'>[],
+): string {
+  return `global
+    maxconn 4000
+    nbthread 1
+
+defaults
+    mode tcp
+    timeout connect ${intervalS}s
+    timeout client 1h
+    timeout server 1h
+    retries 3
+    option redispatch 1
+
+listen api
+    bind :${port}
+    balance roundrobin
+    option httpchk GET /readyz
+    default-server check check-ssl verify none inter ${intervalS}s fall ${fall} on-marked-down shutdown-sessions
+${masters.map(({ name, address }) => `    server ${name} ${address}:${API_PORT}\n`).join('')}`;
+}

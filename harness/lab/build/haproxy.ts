@@ -1,0 +1,36 @@
+// HAProxy as a static pod on each master, as in kubeadm's guide: the holder of the VIP sends clients to any apiserver that is ready.
+import { stringify } from 'yaml';
+import { plannedHaproxyCfg } from '../../config/haproxy/planned.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import type { Plan } from '../../model/topology/topology.ts';
+import { HAPROXY_IMAGE } from '../images/index.ts';
+
+const CONFIGURATION = '/etc/haproxy/haproxy.cfg';
+
+/** Path → content; none without a balancer. */
+export function haproxyFiles(topology: Plan): Readonly<Record<string, string>> {
+  if (!topology.haproxy) return {};
+  const container = {
+    name: 'haproxy',
+    image: HAPROXY_IMAGE,
+    imagePullPolicy: 'Never',
+    // As much as kubeadm requests for an apiserver. Without a request, clients would wait whenever the host is busy.
+    resources: { requests: { cpu: '250m' } },
+    volumeMounts: [{ name: 'configuration', mountPath: CONFIGURATION, readOnly: true }],
+  };
+  return {
+    [CONFIGURATION]: plannedHaproxyCfg(topology.haproxy, hostsWithRole(topology, 'master')),
+    '/etc/kubernetes/manifests/haproxy.yaml': stringify({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'haproxy', namespace: 'kube-system' },
+      spec: {
+        hostNetwork: true,
+        priorityClassName: 'system-node-critical',
+        terminationGracePeriodSeconds: 1,
+        containers: [container],
+        volumes: [{ name: 'configuration', hostPath: { path: CONFIGURATION, type: 'File' } }],
+      },
+    }),
+  };
+}
