@@ -10,6 +10,8 @@ import type { ProxyAnswer, ProxyOrder } from './kubeconfig.ts';
 
 const FOLDER_LOOK_MS = 250;
 const LAB_LOOK_MS = 5_000;
+/** An engine that is slow or restarts may still have the lab. */
+const SILENCE_MS = 120_000;
 
 function answer(message: ProxyAnswer): void {
   if (process.connected) process.send?.(message);
@@ -26,17 +28,20 @@ async function serve({ descriptor, folder }: ProxyOrder): Promise<void> {
     answer({ error: explainError(thrown) });
     return;
   }
-  while (await exists(descriptor)) await letTimePass(LAB_LOOK_MS);
+  await awaitEnd(descriptor);
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** An engine that is slow or restarts may still have the lab, so only its answer counts. */
-async function exists({ provider, runId }: TestbedDescriptor): Promise<boolean> {
-  const labs = await providerKind(provider)
-    .open()
-    .then((opened) => opened.list())
-    .catch(() => undefined);
-  return labs?.some((one) => one.runId === runId) ?? true;
+async function awaitEnd({ provider, runId }: TestbedDescriptor): Promise<void> {
+  for (let silentMs = 0; silentMs < SILENCE_MS;) {
+    await letTimePass(LAB_LOOK_MS);
+    const labs = await providerKind(provider)
+      .open()
+      .then((opened) => opened.list())
+      .catch(() => undefined);
+    if (labs?.every((one) => one.runId !== runId)) return;
+    silentMs = labs ? 0 : silentMs + LAB_LOOK_MS;
+  }
 }
 
 process.title = 'holdfast-proxy';
