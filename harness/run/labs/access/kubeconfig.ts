@@ -105,7 +105,10 @@ function kubeconfigOf(topology: Description, credentials: KubeCredentials, port:
 
 /** Deletes the kubeconfig of a lab, or of all labs, and waits until its proxy has ended. Idempotent. */
 export async function closeAccess(runId?: string): Promise<void> {
-  const all = await readdir(accessFolder()).catch(() => []);
+  const all = await readdir(accessFolder()).catch((thrown: unknown) => {
+    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw thrown;
+  });
   for (const folder of all.filter((one) => one === (runId ?? one)).map((one) => accessFolder(one))) {
     const proxy = await readFile(join(folder, PROCESS), 'utf8')
       .then((text) => JSON.parse(text) as ProcessIdentity | null)
