@@ -20,7 +20,10 @@ const FIRST_KINDS = ['Namespace', 'CustomResourceDefinition'];
 /** The lab needs these, even if a manifest has described them too. */
 const LAB_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease', 'holdfast'];
 /** The application's own webhook or definition may need some time. */
-const TOO_EARLY = /failed calling webhook|connection refused|timeout|timed out|unable to handle the request/i;
+const TOO_EARLY =
+  /failed calling webhook|connection refused|i\/o timeout|\(Timeout\)|timed out|unable to handle the request/i;
+/** A kind that the cluster does not know has no objects. */
+const UNKNOWN_KIND = /no matches for kind|^ensure CRDs are installed|^Warning: |^$/;
 
 /** In the notes of the lab. */
 interface Installed {
@@ -45,7 +48,7 @@ export async function installApplication(
       .map(({ object }) => object);
   const content = [objectsOf(true), objectsOf(false), images.map(({ name, version }) => [name, version])];
   const version = createHash('sha256').update(JSON.stringify(content)).digest('hex');
-  const { stdout } = await host.run(['cat', path], { acceptExitCodes: [0, 1], signal });
+  const { stdout } = await host.run(['sh', '-c', '[ ! -e "$1" ] || cat "$1"', 'sh', path], { signal });
   const former = JSON.parse(stdout || '{"objects": []}') as Installed;
   if (former.version === version) return;
   const note = (installed: Installed): Promise<void> => host.upload(path, JSON.stringify(installed));
@@ -103,9 +106,10 @@ async function remove(place: Place, objects: readonly Reference[]): Promise<void
   const words = ['delete', '--ignore-not-found', '--cascade=foreground', '--timeout=100s', '--filename', '-'];
   for (const some of [objects.filter((one) => !isBuiltIn(one)), objects.filter(isBuiltIn)]) {
     if (some.length === 0) continue;
-    const { stderr } = await kubectl(place, words, { stdin: listOf(some), acceptExitCodes: ANY_EXIT_CODE });
-    // A kind that the cluster does not know has no objects.
-    if (!/timed out|connect/i.test(stderr)) continue;
+    const options = { stdin: listOf(some), acceptExitCodes: ANY_EXIT_CODE };
+    const { exitCode, stderr } = await kubectl(place, words, options);
+    if (exitCode === 0 || (stderr !== '' && stderr.split('\n').every((line) => UNKNOWN_KIND.test(line))))
+      continue;
     throw new HoldfastError(`cannot remove the former version of the application:\n${stderr.trim()}`, {
       hint: 'remove the lab with holdfast down, and create a new one',
     });
