@@ -65,7 +65,7 @@ export function initConfiguration(
       localAPIEndpoint: { advertiseAddress: host.address, bindPort: API_PORT },
       nodeRegistration: nodeRegistration(topology, host, profile),
       ...patches(profile),
-      ...stretchedWaits(topology, profile),
+      ...timeoutsOf(topology, profile),
     },
     clusterConfiguration(topology, profile),
     kubeletConfiguration(profile),
@@ -98,7 +98,7 @@ export function joinConfiguration(
       },
       ...(timeout !== undefined && isInDiscovery && { timeout }),
     },
-    ...(timeout !== undefined && !isInDiscovery && { timeouts: { discovery: timeout } }),
+    ...timeoutsOf(topology, profile, timeout),
     nodeRegistration: nodeRegistration(topology, host, profile),
     ...(host.roles.includes('master') && { controlPlane }),
     ...patches(profile),
@@ -152,11 +152,13 @@ function clusterConfiguration(topology: Plan, profile: Profile): object {
 }
 
 /** Only the newest version of kubeadm's API has these. */
-function stretchedWaits({ slowness }: Plan, { kubeadm }: Profile): object {
-  if (!slowness || kubeadm.discoveryTimeout === 'discovery.timeout') return {};
-  return {
-    timeouts: { controlPlaneComponentHealthCheck: `${4 * slowness}m`, kubernetesAPICall: `${slowness}m` },
+function timeoutsOf({ slowness }: Plan, { kubeadm }: Profile, discovery?: string): object {
+  if (kubeadm.discoveryTimeout === 'discovery.timeout' || (slowness ?? discovery) === undefined) return {};
+  const stretched = slowness !== undefined && {
+    controlPlaneComponentHealthCheck: `${4 * slowness}m`,
+    kubernetesAPICall: `${slowness}m`,
   };
+  return { timeouts: { ...stretched, ...(discovery !== undefined && { discovery }) } };
 }
 
 function stretchedControllers(slowness: number, profile: Profile): object {
