@@ -14,8 +14,8 @@ ls -d /var/lib/containerd /run/containerd 2> /dev/null`,
 find /run -maxdepth 1 -name 'holdfast*'; find /tmp -maxdepth 1 -name '*holdfast*'`,
   units: "systemctl list-unit-files --no-legend | awk '{ print $1, $2 }' | sort",
   'active units':
-    "systemctl list-units --no-legend --plain --state=active,failed,activating | awk '{ print $1, $3, $4 }' | grep -v '\\.scope\\|^session\\|^user' | sort",
-  processes: "ps -e -o ppid=,comm= | awk '$1 == 1 { print $2 }' | sort",
+    "systemctl list-units --no-legend --plain --state=active,failed,activating | awk '{ print $1, $3, $4 }' | grep -v '\\.scope\\|^session\\|^user\\|-dispatcher' | sort",
+  processes: "ps -e -o ppid=,comm= | awk '$1 == 1 && !/-dispatcher/ { print $2 }' | sort",
   addresses:
     "ip -4 -oneline address show | awk '{ print $2, $4 }' | sort; ip -oneline link show | awk '{ print $2 }' | sed 's/@.*//' | sort",
   routes: "ip -4 route show table all | sed 's/ *$//' | sort; ip rule show",

@@ -109,6 +109,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('attach', 18, 'clusters/attach'),
   onCluster('guard', 35, 'clusters/guard'),
   onCluster('bare-hosts', 18, 'clusters/provision', 'ssh/provision'),
+  onCluster('centos', 10, 'clusters/centos'),
   onCluster('pods', 11, 'clusters/talos'),
   onCluster('workers', 5, 'clusters/distribution'),
   onCluster('change', 4, 'clusters/change'),

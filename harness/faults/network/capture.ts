@@ -17,7 +17,7 @@ export async function captureWhile(
   send: () => Promise<unknown>,
 ): Promise<readonly string[]> {
   const script = `${findDevice(address)}
-exec timeout ${MOST_S} tcpdump -n -v -l --immediate-mode -i "$device" '${filter}' 2>&1 < /dev/null`;
+exec timeout ${MOST_S} tcpdump -Z root -n -v -l --immediate-mode -i "$device" '${filter}' 2>&1 < /dev/null`;
   const stream = await host.stream(['sh', '-c', script]);
   const lines: string[] = [];
   let sent: Promise<Error | undefined> | undefined;

@@ -24,7 +24,7 @@ const PROGRAMS: readonly Program[] = [
   {
     name: 'kubelet',
     // Without credentials it has to fail.
-    failures: `! ls /etc/kubernetes/*kubelet.conf > /dev/null 2>&1 || systemctl show kubelet --property NRestarts --value`,
+    failures: `! ls /etc/kubernetes/*kubelet.conf > /dev/null 2>&1 || systemctl show kubelet --property NRestarts | cut -d = -f 2`,
     lastError: `journalctl --unit kubelet --lines 100 --output cat --no-pager | ${LAST_ERROR}`,
   },
   {

@@ -79,5 +79,6 @@ function healthCheckCommand(topology: Plan, { apiServer }: Profile): string {
 }
 
 /** From the design document: keepalived logs to syslog facility local0, which rsyslog writes to its own file. */
-export const KEEPALIVED_DEFAULTS = 'DAEMON_ARGS="-D -d -S 0"\n';
+export const KEEPALIVED_OPTIONS = '-D -d -S 0';
+export const KEEPALIVED_DEFAULTS = `DAEMON_ARGS="${KEEPALIVED_OPTIONS}"\n`;
 export const KEEPALIVED_SYSLOG = 'local0.* /var/log/keepalived.log\n& stop\n';

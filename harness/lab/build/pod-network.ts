@@ -4,6 +4,7 @@ import ipaddr from 'ipaddr.js';
 import type { HostPlan } from '../../model/description.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 
+export const ROUTES_UNIT = 'holdfast-pod-routes.service';
 const POD_SUBNET_PREFIX_LENGTH = 24;
 
 /** The n-th /24 of the pod network for the n-th host of the topology. */
@@ -42,7 +43,7 @@ export function cniConfiguration(topology: Plan, host: HostPlan): string {
   return `${JSON.stringify(configuration, undefined, 2)}\n`;
 }
 
-/** A oneshot unit that sets the routes to the other hosts' pods at every boot. */
+/** A oneshot unit that sets the routes to the other hosts' pods at every boot. NetworkManager sets the address after network.target. */
 export function podRoutesUnit(topology: Plan, host: HostPlan): string {
   const routes = topology.hosts
     .filter((other) => other !== host)
@@ -50,13 +51,13 @@ export function podRoutesUnit(topology: Plan, host: HostPlan): string {
   return `[Unit]
 Description=Routes to the pods of the other hosts
 After=network.target
-Before=kubelet.service
+Before=kubelet.service etcd.service keepalived.service
 
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-# Required, even if there is no other host.
-ExecStart=/bin/true
+TimeoutStartSec=300
+ExecStart=/bin/sh -c 'until /sbin/ip -4 address show to ${host.address}/32 | grep -q inet; do sleep 0.2; done'
 ${routes.join('\n')}
 
 [Install]

@@ -12,13 +12,14 @@ const FORBIDDEN = /operation not permitted|don't have permission|tcpdump: not fo
 /**
  * tcpdump reports dropped packets when it is terminated, so a background process waits for input and then terminates it.
  * tcpdump replaces the shell's process, and the background process checks that this is still the case. Its standard error is
- * needed to detect that it is listening. Without immediate mode, the kernel delays packets by a second.
+ * needed to detect that it is listening. Without immediate mode, the kernel delays packets by a second. Without -Z, root would
+ * need the user tcpdump, which a host lacks if the program was copied to it.
  */
 const CAPTURE_SCRIPT = `
 device=$(ip -o route get "$1" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')
 exec 3<&0
 ( read -r _ <&3; [ "$(cat /proc/$$/comm)" = tcpdump ] && kill $$ ) >/dev/null 2>&1 &
-exec tcpdump -n -l -e -tt --immediate-mode -s 256 -i "$device" "$2" 2>&1 </dev/null 3<&-
+exec tcpdump -Z root -n -l -e -tt --immediate-mode -s 256 -i "$device" "$2" 2>&1 </dev/null 3<&-
 `;
 
 /**

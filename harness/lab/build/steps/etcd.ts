@@ -16,15 +16,16 @@ const UNITS_CPU_WEIGHT = 300;
 const UNITS_CPU_WEIGHT_V2 = 117;
 /**
  * Outside of /var/lib/etcd, the unit's user cannot create the data directory. --no-block, because a member only becomes active once a
- * majority runs.
+ * majority runs. Before version 232, systemd has only CPUShares.
  */
 const START = `. /etc/default/etcd
-user=$(systemctl show --property User --value etcd)
+user=$(systemctl show --property User etcd | cut -d = -f 2)
 [ -e "$ETCD_DATA_DIR" ] || { mkdir -p -m 700 "$ETCD_DATA_DIR" && chown "\${user:-root}:" "$ETCD_DATA_DIR"; }
-systemctl set-property etcd.service CPUWeight=${ETCD_CPU_WEIGHT}
+weigh() { systemctl set-property "$1" "CPUWeight=$2" 2> /dev/null || systemctl set-property "$1" "CPUShares=$(($2 * 1024 / 100))"; }
+weigh etcd.service ${ETCD_CPU_WEIGHT}
 weight=${UNITS_CPU_WEIGHT}
 [ ! -e /sys/fs/cgroup/cgroup.controllers ] || weight=${UNITS_CPU_WEIGHT_V2}
-systemctl set-property system.slice CPUWeight=$weight
+weigh system.slice $weight
 systemctl enable --quiet etcd
 systemctl start --no-block etcd`;
 

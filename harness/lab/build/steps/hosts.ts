@@ -1,17 +1,18 @@
 // Writes all configuration files of a host with one command, before any component of the cluster starts.
+import { posix } from 'node:path';
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import { type Host, shellQuote } from '../../../hosts/host.ts';
 import { type HostPlan, hostsWithRole } from '../../../model/description.ts';
 import { KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
+import { applyingFiles, centosFiles } from '../centos.ts';
 import { type ClusterContext, importImage, onEach, type Place } from '../context.ts';
 import { etcdDefaults } from '../etcd.ts';
 import { haproxyFiles } from '../haproxy.ts';
 import { KEEPALIVED_DEFAULTS, KEEPALIVED_SYSLOG, keepalivedConf } from '../keepalived.ts';
-import { cniConfiguration, podRoutesUnit } from '../pod-network.ts';
+import { cniConfiguration, podRoutesUnit, ROUTES_UNIT } from '../pod-network.ts';
 
 // Otherwise kubelet waits several seconds for a cloud metadata service that does not exist.
 const KUBELET_DEFAULTS = 'AWS_EC2_METADATA_DISABLED=true\n';
-const ROUTES_UNIT = 'holdfast-pod-routes.service';
 /** Only masters have an rsyslog configuration. The link lets users run kubectl there, as kubeadm recommends after init. */
 const ON_MASTERS = [
   'systemctl restart rsyslog',
@@ -27,6 +28,10 @@ export async function configureHost(context: ClusterContext, host: Host, plan: H
   const files = filesOf(context, plan, await addressedInterface(host, signal));
   const stdin = [
     ...Object.entries(files).map(([path, content]) => writeFile(path, content)),
+    ...Object.entries(centosFiles(context.topology)).map(
+      ([path, content]) => `if [ -d ${posix.dirname(path)} ]; then\n${writeFile(path, content)}\nfi`,
+    ),
+    applyingFiles(context.topology),
     `systemctl enable --now --quiet ${ROUTES_UNIT}`,
     ...(plan.roles.includes('master') ? ON_MASTERS : []),
   ].join('\n');

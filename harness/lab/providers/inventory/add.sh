@@ -35,7 +35,8 @@ if adds kubelet; then
   add $folder/10-holdfast.conf /etc/sysctl.d/10-holdfast.conf
   ! is_new /etc/modules-load.d/holdfast.conf || printf 'overlay\nbr_netfilter\n' > /etc/modules-load.d/holdfast.conf
   # Hosts in containers may not load modules, and have those of their machine.
-  modprobe -a overlay br_netfilter 2> /dev/null || true
+  refusal=$(modprobe -a overlay br_netfilter 2>&1) || { grep -qw overlay /proc/filesystems && [ -d /proc/sys/net/bridge ]; } ||
+    { echo "cannot load the modules overlay and br_netfilter: $refusal" >&2 && exit 1; }
   sysctl --quiet --load $folder/10-holdfast.conf 2> /dev/null || true
 fi
 systemctl daemon-reload

@@ -1,32 +1,49 @@
-// The requirements for existing hosts, with and without preinstalled Kubernetes.
+// The requirements for the operating system of existing hosts, with and without preinstalled Kubernetes.
 import { expect, test } from 'vitest';
 import { FakeHost } from '../../../../test/support/hosts/fake-host.ts';
-import { loadTopology } from '../../../config/read-topology.ts';
-import { unmetRequirements } from './bare.ts';
+import { workbench } from '../../../../test/support/hosts/stubbed-programs.ts';
+import type { ClusterNeeds } from '../../../hosts/provider.ts';
+import { unfitSystem } from './bare.ts';
 
-const { topology } = loadTopology('seed');
-const [master] = topology.hosts;
-if (!master) throw new Error('the reference design has masters');
+const NEEDS: ClusterNeeds = {
+  images: [],
+  kubernetesVersion: 'v1.34.3',
+  openFiles: () => Promise.reject(new Error('nothing is copied')),
+};
 
-async function scriptFor(needs: Parameters<typeof unmetRequirements>[3]): Promise<string> {
-  const host = new FakeHost(master?.name).when('sh -s', { stdout: 'it does not run systemd\n' });
-  expect(master && (await unmetRequirements(host, master, topology, needs))).toEqual([
-    'it does not run systemd',
-  ]);
-  return host.commands[0]?.stdin ?? '';
+/** What the script prints on a host with this kernel, these modules, and nothing else. */
+async function problemsWith(needs: ClusterNeeds | undefined, kernel: string, modules = ''): Promise<string> {
+  const host = new FakeHost('host').when('sh -s', { stdout: '' });
+  await unfitSystem(host, needs, '');
+  const { folder, program, shell } = workbench();
+  program('id', 'echo 0');
+  program('uname', `echo ${kernel}`);
+  const script = (host.commands[0]?.stdin ?? '').replaceAll(
+    /\/(proc|lib|sys|run)\//g,
+    (path) => folder + path,
+  );
+  const prepare = `mkdir -p ${folder}/lib/modules/${kernel} ${folder}/sys/fs/cgroup
+echo '${modules}' > ${folder}/lib/modules/${kernel}/modules.dep
+touch ${folder}/sys/fs/cgroup/cgroup.controllers
+set +eu`;
+  return shell(`${prepare}\n${script}`).stdout;
 }
 
-test('hosts that have Kubernetes need the version of the profile', async () => {
-  const script = await scriptFor({
-    images: ['k8s.gcr.io/pause:3.2'],
-    kubernetesVersion: 'v1.20.2',
-    openFiles: () => Promise.reject(new Error('nothing is copied')),
-  });
-  expect(script).toContain("programs='systemctl ip tar'\nlacks=''\nversion=v1.20.2\ncgroup_v1=''\n");
+test('the kernel of CentOS 7 is only good for v1.4.5', async () => {
+  expect(await problemsWith(NEEDS, '3.10.0-1127.el7')).toContain(
+    'kernel 3.10.0-1127.el7 is too old for v1.34.3',
+  );
+  expect(await problemsWith(undefined, '3.10.0-1127.el7')).not.toContain('kernel');
 });
 
-test('hosts on which holdfast installs everything only need systemd, their name and their address', async () => {
-  const script = await scriptFor(undefined);
-  expect(script).toContain("programs='systemctl ip tar curl'\nlacks=''\nversion=''\ncgroup_v1=needed\n");
-  expect(script).toContain(`name=${master.name}\naddress=${master.address}\n`);
+test('br_netfilter has to be installed, but not loaded', async () => {
+  expect(await problemsWith(NEEDS, '6.12.0')).toContain('lacks the module br_netfilter');
+  expect(await problemsWith(NEEDS, '6.12.0', 'kernel/net/bridge/br_netfilter.ko.xz:')).not.toContain(
+    'kernel',
+  );
+});
+
+test('only old releases need cgroup v1', async () => {
+  expect(await problemsWith(undefined, '5.14.0')).toContain('it uses cgroup v2, and kubelet v1.4 needs v1');
+  expect(await problemsWith(NEEDS, '5.14.0')).not.toContain('cgroup');
 });

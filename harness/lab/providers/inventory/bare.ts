@@ -1,11 +1,12 @@
-// Prepares existing hosts for a cluster and restores them afterwards. The work is done by shell scripts on the host (look.sh,
-// keep.sh, restore.sh), so that a host can also be restored without holdfast.
+// Prepares existing hosts for a cluster and restores them afterwards. The work is done by shell scripts on the host (system.sh,
+// look.sh, keep.sh, restore.sh), so that a host can also be restored without holdfast.
 import { readFile } from 'node:fs/promises';
 import { ANY_EXIT_CODE, type Host, shellQuote } from '../../../hosts/host.ts';
 import type { ClusterNeeds } from '../../../hosts/provider.ts';
 import type { HostPlan } from '../../../model/description.ts';
 import type { Plan } from '../../../model/topology/topology.ts';
 import { HoldfastError } from '../../../util/errors.ts';
+import { DISPATCHER_SCRIPT, FIREWALLD_ZONE, KEEPALIVED_SYSCONFIG } from '../../build/centos.ts';
 
 const TIMEOUT_MS = 60_000;
 const RESTORE_TIMEOUT_MS = 180_000;
@@ -44,6 +45,8 @@ const WRITTEN = [
   '/var/log/containers',
   '/var/log/keepalived.log',
 ];
+/** The same for files that are only written on hosts that have their folder. */
+const WRITTEN_IF_USED = [FIREWALLD_ZONE, DISPATCHER_SCRIPT, KEEPALIVED_SYSCONFIG];
 const UNITS = ['kubelet', 'etcd', 'keepalived', 'rsyslog', 'containerd'];
 /** Under /proc/sys. Loaded kernel modules are not unloaded. */
 const SETTINGS = [
@@ -75,16 +78,29 @@ export async function unmetRequirements(
     name: plan.name,
     address: plan.address,
     etcd_data: plan.etcdDataDir ?? '',
-    // v1.4.5 is installed with curl.
+    version: needs?.kubernetesVersion ?? '',
+    vip: plan.roles.includes('master') ? vip.address : '',
+  };
+  return [...(await unfitSystem(host, needs, lacks)), ...(await problemsBy(host, 'look.sh', variables))];
+}
+
+/** Those of the requirements that concern its operating system. */
+export function unfitSystem(
+  host: Host,
+  needs: ClusterNeeds | undefined,
+  lacks: string,
+): Promise<readonly string[]> {
+  return problemsBy(host, 'system.sh', {
+    // Without needs, holdfast installs v1.4.5, with curl.
     programs: `${PROGRAMS_OF_ANY_SYSTEM}${needs ? '' : ' curl'}`,
     lacks,
     version: needs?.kubernetesVersion ?? '',
-    // Without needs, holdfast installs v1.4.5.
     cgroup_v1: !needs || needs.needsCgroupV1 ? 'needed' : '',
-    vip: plan.roles.includes('master') ? vip.address : '',
-  };
-  const stdin = await script('look.sh', variables);
-  const { stdout } = await host.run(['sh', '-s'], { stdin, timeoutMs: TIMEOUT_MS });
+  });
+}
+
+async function problemsBy(host: Host, ...call: Parameters<typeof script>): Promise<readonly string[]> {
+  const { stdout } = await host.run(['sh', '-s'], { stdin: await script(...call), timeoutMs: TIMEOUT_MS });
   return linesOf(stdout);
 }
 
@@ -96,7 +112,7 @@ export async function unmetObserverRequirements(observer: Host): Promise<readonl
 version=$(node --version 2> /dev/null) || { echo 'Node.js is missing, which the probes need'; exit 0; }
 major=\${version#v}; [ "\${major%%.*}" -ge ${OLDEST_NODE} ] || echo "its Node is $version, expected ${OLDEST_NODE} or newer"
 # Exit code 1: capturing is not permitted; 124: timeout, so capturing works.
-! command -v tcpdump > /dev/null || { timeout 1 tcpdump -n -i lo -c 1 > /dev/null 2>&1; [ $? != 1 ]; } ||
+! command -v tcpdump > /dev/null || { timeout 1 tcpdump -Z root -n -i lo -c 1 > /dev/null 2>&1; [ $? != 1 ]; } ||
   echo "$(id -un) cannot capture packets: setcap cap_net_raw=ep $(command -v tcpdump), or set ssh: { sudo: true }"
 exit 0`;
   const { stdout } = await observer.run(['sh', '-c', look], { timeoutMs: TIMEOUT_MS });
@@ -111,6 +127,7 @@ export async function backUpHost(
 ): Promise<void> {
   const stdin = await script('keep.sh', {
     written: WRITTEN.join(' '),
+    written_if_used: WRITTEN_IF_USED.join(' '),
     units: UNITS.join(' '),
     settings: SETTINGS.join(' '),
     vip: vip.address,

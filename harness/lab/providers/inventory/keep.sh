@@ -1,5 +1,5 @@
 # Backs up the state of this host before a cluster is created on it. Idempotent: an existing backup is kept.
-# Variables: written units settings vip pod_network service_network etcd_data
+# Variables: written written_if_used units settings vip pod_network service_network etcd_data
 # shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 set -e
 [ ! -e /var/lib/holdfast/before ] || exit 0
@@ -16,6 +16,7 @@ done > $new/settings
 for unit in $units; do
   echo "$unit $(systemctl is-enabled $unit 2> /dev/null) $(systemctl is-active $unit 2> /dev/null)"
 done > $new/units
+for path in $written_if_used; do [ ! -d "${path%/*}" ] || written="$written $path"; done
 for path in $written $etcd_data; do
   # With the folders above it that are new too.
   while parent=${path%/*} && [ ! -e "${parent:-/}" ]; do path=$parent; done

@@ -1,5 +1,5 @@
-# Prints one line for each problem that prevents creating a cluster on this host. Changes nothing.
-# Variables: name address etcd_data programs lacks version cgroup_v1 vip. An empty version means that holdfast installs Kubernetes.
+# Prints one line for each problem that prevents creating a cluster on this host, besides those of system.sh. Changes nothing.
+# Variables: name address etcd_data version vip. An empty version means that holdfast installs Kubernetes.
 # shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 
 if [ "$(id -u)" != 0 ]; then
@@ -9,27 +9,6 @@ fi
 [ "$(hostname)" = "$name" ] || echo "it calls itself $(hostname): hostnamectl set-hostname $name"
 device=$(ip -4 -oneline address show to "$address/32" | awk '{ print $2; exit }')
 [ -n "$device" ] || echo "it has no address $address, but $(ip -4 -oneline address show scope global | awk '{ printf "%s%s", space, $4; space = " " }')"
-[ -d /run/systemd/system ] || echo 'it does not run systemd'
-[ -z "$cgroup_v1" ] || [ ! -e /sys/fs/cgroup/cgroup.controllers ] ||
-  echo "it uses cgroup v2, and kubelet ${version:-v1.4} needs v1: boot it with systemd.unified_cgroup_hierarchy=0"
-
-missing=
-for program in $programs; do command -v "$program" > /dev/null || missing="$missing $program"; done
-[ -z "$missing" ] || echo "these programs are missing:$missing"
-if [ -n "$lacks" ]; then
-  existing() { path=$1; while [ -n "$path" ] && [ ! -e "$path" ]; do path=${path%/*}; done; echo "${path:-/}"; }
-  for folder in /opt /usr/bin /etc /var/lib; do
-    case $folder,$(findmnt --noheadings --output OPTIONS --target "$(existing $folder)"), in
-      *,ro,*) echo "$lacks are missing and cannot be added: $folder is read-only" ;;
-      /opt,*,noexec,*) echo "$lacks are missing and cannot be added: $folder is mounted with noexec" ;;
-    esac
-  done
-  # Half of it is for programs in /opt, and half for images in /var/lib/containerd, which may be one file system.
-  df -Pm "$(existing /opt)" "$(existing /var/lib/containerd)" | awk -v lacks="$lacks" '
-    NR > 1 { free[$6] = $4; needed[$6] += 1280 }
-    END { for (path in free) if (free[path] < needed[path])
-      printf "%s are missing and need %d MiB in %s, which has %d MiB left\n", lacks, needed[path], path, free[path] }'
-fi
 if [ -n "$version" ] && command -v kubeadm > /dev/null; then
   there=$(kubeadm version --output short 2> /dev/null)
   [ "$there" = "$version" ] || echo "its kubeadm is ${there:-broken}, not $version"

@@ -1,8 +1,9 @@
 // Copies programs and container images to hosts that lack them.
 import type { Host } from '../../../hosts/host.ts';
 import type { HostFiles, Testbed, ProvisionOptions } from '../../../hosts/provider.ts';
+import { UsageError } from '../../../util/errors.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
-import { linesOf, script } from './bare.ts';
+import { linesOf, script, unfitSystem } from './bare.ts';
 import { OBSERVER_PROGRAMS, programsOf, USEFUL_PROGRAMS } from './programs.ts';
 
 const LOOK_TIMEOUT_MS = 60_000;
@@ -60,12 +61,30 @@ export async function addMissing(testbed: Testbed, options: ProvisionOptions): P
   const add = async (hosts: readonly Host[], receiver: 'host' | 'observer'): Promise<void> => {
     const looks = await Promise.all(hosts.map((host) => whatIsMissing(host, options)));
     const lacking = looks.filter((one) => one !== undefined);
+    if (receiver === 'host') await requireFitBox(lacking, options);
     const missing = await openMissing(lacking, receiver, options);
     await runSteps(missing.steps, testbed, options).finally(missing.close);
   };
   await add(testbed.hosts, 'host');
   // Nothing is copied to this machine.
   if (!testbed.descriptor.topology.observer.local) await add([testbed.observer], 'observer');
+}
+
+/** @throws UsageError */
+async function requireFitBox(
+  lacking: readonly LackingHost[],
+  { topology, needs }: ProvisionOptions,
+): Promise<void> {
+  const [first] = lacking;
+  if (!first || !needs) return;
+  const problems = await unfitSystem(first.host, needs, missingParts(first));
+  if (problems.length === 0) return;
+  throw new UsageError(
+    `cannot create a cluster on the machines of ${topology.name}:\n${problems.join('\n')}`,
+    {
+      hint: 'choose another box with HOLDFAST_VAGRANT_BOX',
+    },
+  );
 }
 
 /** "programs and images" */

@@ -80,6 +80,15 @@ tar -C / --xattrs -xf $here/files.tar || problem 'cannot restore the backup of t
 while read -r setting value; do
   [ "$(cat "/proc/sys/$setting")" = "$value" ] || echo "$value" > "/proc/sys/$setting" || problem "cannot reset $setting to $value"
 done < $here/settings
+# Without a reload (lab/build/centos.ts). firewalld forgets the empty zone at its next start.
+if quietly systemctl is-active firewalld; then
+  distrust() { sed 's/[^ ][^ ]*/--remove-source=&/g' | xargs -r firewall-cmd --quiet "--zone=$1" || problem "cannot remove sources from the zone $1"; }
+  [ ! -e /run/holdfast-trusted ] || distrust trusted < /run/holdfast-trusted
+  distrust holdfast << END
+$(firewall-cmd --zone=holdfast --list-sources 2> /dev/null)
+END
+fi
+rm -f /run/holdfast-trusted
 
 systemctl daemon-reload
 while read -r unit enabled active; do
