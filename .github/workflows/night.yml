@@ -39,6 +39,37 @@ jobs:
       - run: npm ci
       - run: npx vitest run test/unit/macos.test.ts test/unit/watch.test.ts harness/hosts/leases.test.ts
 
+  # The maker's box of a successor of CentOS, which the other jobs only have stand-ins for.
+  rocky:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    env:
+      HOLDFAST_VAGRANT_BOX: rockylinux/9
+      HOLDFAST_VAGRANT_CPUS: '2'
+      # Without KVM the job fails, instead of emulating the machines.
+      HOLDFAST_VAGRANT_DRIVER: kvm
+      VAGRANT_DEFAULT_PROVIDER: libvirt
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 22 }
+      - name: Install libvirt, and Vagrant, which Ubuntu does not have
+        run: |
+          key=/usr/share/keyrings/hashicorp.asc
+          sudo curl -fsSL -o "$key" https://apt.releases.hashicorp.com/gpg
+          echo "deb [signed-by=$key] https://apt.releases.hashicorp.com noble main" | sudo tee /etc/apt/sources.list.d/hashicorp.list
+          sudo apt-get update
+          sudo apt-get install -y vagrant libvirt-daemon-system libvirt-dev qemu-system-x86 qemu-utils dnsmasq-base tcpdump
+          sudo vagrant plugin install vagrant-libvirt
+      - run: >-
+          sudo env "PATH=$PATH" $(env | grep -E '^(HOLDFAST|VAGRANT)_') node bin/holdfast.mjs
+          run power-off-vip-holder --provider vagrant --topology pair --retries 0 --verbose
+      - if: failure()
+        run: sudo mkdir -p reports && sudo chmod -R a+rX reports
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with: { name: rocky, path: reports }
+
   # One seed for all shards, also if they start after midnight or are run again on another day.
   seed:
     runs-on: ubuntu-24.04

@@ -1,14 +1,20 @@
 // The Vagrantfile as Vagrant itself judges it, for both hypervisors. VirtualBox cannot be had here: in its place stands a program
 // that tells its version and nothing else, which is all that Vagrant asks of it to check the settings of its own provider.
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { chmod, copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type LocalRunOptions, runLocal } from '../../harness/hosts/local.ts';
+import { chooseBox } from '../../harness/lab/providers/vagrant/boxes.ts';
+import { vagrant } from '../../harness/lab/providers/vagrant/command.ts';
 import { machinePlan } from '../../harness/lab/providers/vagrant/plan.ts';
 import { vagrantSettings } from '../../harness/lab/providers/vagrant/settings.ts';
-import { topologyUnderTest } from './lab-under-test.ts';
+import { topologyUnderTest, virsh } from './lab-under-test.ts';
 
 const VAGRANTFILE = fileURLToPath(new URL('../../vagrant/Vagrantfile', import.meta.url));
 const folder = await mkdtemp(join(tmpdir(), 'vagrantfile-'));
@@ -40,7 +46,8 @@ describe.each([
 
   beforeAll(async () => {
     const lab = { runId: 'validated', topology };
-    const choices = { hypervisor, driver, managementAddress: '192.168.200.0/24' } as const;
+    const box = { box: 'own', boxUrl: 'http://127.0.0.1/own.box', boxSha256: '0'.repeat(64) };
+    const choices = { hypervisor, box, driver, managementAddress: '192.168.200.0/24' } as const;
     await copyFile(VAGRANTFILE, vagrantfile);
     await writeFile(join(folder, 'plan.json'), JSON.stringify(machinePlan(lab, vagrantSettings(), choices)));
   });
@@ -55,4 +62,29 @@ describe.each([
     const { stderr, stdout } = await validate(hypervisor, { acceptExitCodes: [1] });
     expect(stdout + stderr).toMatch(/nonsense/);
   });
+});
+
+test('Vagrant refuses a box with another checksum, before it creates a machine', async () => {
+  const server = createServer((_, answer) =>
+    answer.setHeader('content-type', 'application/x-tar').end('no box'),
+  );
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const asked = `http://127.0.0.1:${(server.address() as AddressInfo).port}/own.box#sha256=${'0'.repeat(64)}`;
+  const box = await chooseBox({ asked, hypervisor: 'libvirt', needs: undefined });
+  const choices = {
+    hypervisor: 'libvirt',
+    box,
+    driver: 'qemu',
+    managementAddress: '192.168.200.0/24',
+  } as const;
+  const plan = machinePlan({ runId: 'checked', topology: observedFromHere }, vagrantSettings(), choices);
+  await copyFile(VAGRANTFILE, join(folder, 'Vagrantfile'));
+  await writeFile(join(folder, 'plan.json'), JSON.stringify(plan));
+  const up = vagrant(folder, ['up', '--provider', 'libvirt', '--no-parallel'], { timeoutMs: 120_000 });
+  const received = createHash('sha256').update('no box').digest('hex');
+  await expect(up).rejects.toMatchObject({
+    failure: { stderr: expect.stringContaining(received) as unknown },
+  });
+  expect(await virsh('list', '--all', '--name')).not.toContain('checked');
 });

@@ -48,7 +48,7 @@ export async function chooseHypervisor(
 
 /**
  * Uses hardware virtualisation if it works, else emulation. The existence of /dev/kvm is not enough: in a virtual machine it may
- * lack required features. So a tiny guest is started on QEMU's most basic CPU.
+ * lack required features. So a tiny guest is started on QEMU's most basic CPU, without AMD's virtualisation, which Ubuntu adds to it.
  */
 export async function libvirtDriver(): Promise<LibvirtDriver> {
   if (!existsSync('/dev/kvm')) return 'qemu';
@@ -58,7 +58,7 @@ export async function libvirtDriver(): Promise<LibvirtDriver> {
     await writeFile(disk, bootSector());
     const { exitCode } = await runLocal(
       [
-        ...['qemu-system-x86_64', '-machine', 'pc,accel=kvm', '-cpu', 'qemu64,enforce', '-m', '16'],
+        ...['qemu-system-x86_64', '-machine', 'pc,accel=kvm', '-cpu', 'qemu64,-svm,enforce', '-m', '16'],
         ...['-display', 'none', '-nodefaults', '-no-reboot', '-drive', `file=${disk},format=raw,if=ide`],
         ...['-device', `isa-debug-exit,iobase=${EXIT_PORT},iosize=1`],
       ],

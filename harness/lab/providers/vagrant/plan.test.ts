@@ -4,8 +4,13 @@ import { freeManagementNetwork, machinePlan } from './plan.ts';
 import type { VagrantSettings } from './settings.ts';
 
 const topology = TWO_HOSTS;
-const settings: VagrantSettings = { box: 'centos/7', memoryMiB: 2048, cpus: 1 };
-const choices = { hypervisor: 'libvirt', driver: 'kvm', managementAddress: '192.168.200.0/24' } as const;
+const settings: VagrantSettings = { memoryMiB: 2048, cpus: 1 };
+const choices = {
+  hypervisor: 'libvirt',
+  box: { box: 'centos/7' },
+  driver: 'kvm',
+  managementAddress: '192.168.200.0/24',
+} as const;
 
 test('the plan has all machines with their addresses, and names with the run id', () => {
   expect(machinePlan({ runId: 'r1', topology }, settings, choices)).toEqual({
@@ -41,14 +46,6 @@ test('this machine as the observer has its address on the lab network, and no ma
   const plan = machinePlan({ runId: 'r1', topology: { ...topology, observer } }, settings, choices);
   expect(plan.network.hostAddress).toBe('10.10.103.200');
   expect(plan.machines.map(({ name }) => name)).toEqual(['10-10-102-91.master', '10-10-103-96.node']);
-});
-
-test('the plan has the URL of a box file', () => {
-  const own = { ...settings, box: 'holdfast/debian', boxUrl: 'file:///var/debian.box' };
-  expect(machinePlan({ runId: 'r1', topology }, own, choices)).toMatchObject({
-    box: 'holdfast/debian',
-    boxUrl: 'file:///var/debian.box',
-  });
 });
 
 test('the management network is the first free one', () => {

@@ -5,12 +5,11 @@ import { planIn } from '../../../model/topology/topology.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import { networksOverlap } from '../containers/instances.ts';
 import { networkName } from '../containers/labels.ts';
+import type { Box } from './boxes.ts';
 import type { HypervisorName, LibvirtDriver, VagrantSettings } from './settings.ts';
 
-export interface MachinePlan {
+export interface MachinePlan extends Box {
   readonly hypervisor: HypervisorName;
-  readonly box: string;
-  readonly boxUrl?: string;
   readonly memoryMiB: number;
   readonly cpus: number;
   readonly bootTimeoutS: number;
@@ -37,6 +36,7 @@ export interface MachinePlan {
 }
 
 interface PlanChoices extends Pick<MachinePlan, 'hypervisor'> {
+  readonly box: Box;
   readonly driver: LibvirtDriver;
   /** CIDR of a free network. */
   readonly managementAddress: string;
@@ -57,15 +57,14 @@ const EMULATED_CPU = { cpuMode: 'custom', cpuModel: 'EPYC' } as const;
 export function machinePlan(
   { runId, topology }: Pick<TestbedDescriptor, 'runId' | 'topology'>,
   settings: VagrantSettings,
-  { hypervisor, driver, managementAddress }: PlanChoices,
+  { hypervisor, box, driver, managementAddress }: PlanChoices,
 ): MachinePlan {
-  const { box, boxUrl, memoryMiB, cpus } = settings;
+  const { memoryMiB, cpus } = settings;
   const [, prefixLength = ''] = planIn(topology).network.split('/');
   const { observer } = topology;
   return {
     hypervisor,
-    box,
-    ...(boxUrl !== undefined && { boxUrl }),
+    ...box,
     memoryMiB,
     cpus,
     bootTimeoutS: BOOT_TIMEOUT_S[driver],

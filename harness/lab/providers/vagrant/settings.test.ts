@@ -1,11 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { vagrantSettings } from './settings.ts';
 
-test('has defaults for the box and the size of machines', () => {
-  expect(vagrantSettings({})).toEqual({ box: 'centos/7', memoryMiB: 2048, cpus: 1 });
+test('has defaults for the size of machines', () => {
+  expect(vagrantSettings({})).toEqual({ memoryMiB: 2048, cpus: 1 });
 });
 
 test('reads the environment variables', () => {
@@ -18,18 +15,6 @@ test('reads the environment variables', () => {
       HOLDFAST_VAGRANT_CPUS: '2',
     }),
   ).toEqual({ box: 'debian/bookworm64', hypervisor: 'virtualbox', driver: 'qemu', memoryMiB: 512, cpus: 2 });
-});
-
-test('accepts a box file, which is named after the file', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-box-'));
-  const path = join(folder, 'debian-0f3a.box');
-  writeFileSync(path, '');
-  expect(vagrantSettings({ HOLDFAST_VAGRANT_BOX: path })).toMatchObject({
-    box: 'holdfast/debian-0f3a',
-    boxUrl: `file://${path}`,
-  });
-  rmSync(folder, { recursive: true });
-  expect(() => vagrantSettings({ HOLDFAST_VAGRANT_BOX: path })).toThrow(`box not found: ${path}`);
 });
 
 test.each([

@@ -2,14 +2,12 @@
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Host, shellQuote } from '../../../hosts/host.ts';
 import type { Provider, ProvisionOptions } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
-import { waitForSystemd } from '../../../hosts/systemd.ts';
 import { removeAfterFailure } from '../../../hosts/testbed-parts.ts';
 import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
 import type { TestbedDescriptor } from '../../../model/description.ts';
-import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import { planIn } from '../../../model/topology/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { stretchTimeouts } from '../../../util/patience.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
@@ -19,11 +17,12 @@ import { routedNetworks } from '../containers/lab-network.ts';
 import { addMissing } from '../inventory/missing.ts';
 import { LabNotes } from '../lab-notes.ts';
 import { chooseHypervisor, libvirtDriver, type Surroundings, thisMachine } from './available.ts';
+import { type Box, chooseBox } from './boxes.ts';
 import { vagrant } from './command.ts';
 import { coarsenTimers, slownessOf, stretchedPlan } from './emulation.ts';
+import { bootStep } from './first-boot.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { machineLab, type MachineLab, SSH_CONFIG } from './machine-lab.ts';
-import { BOOT_TIMEOUT_MS } from './machine-power.ts';
 import { freeManagementNetwork, machinePlan, type MachinePlan } from './plan.ts';
 import { BOX_VARIABLE, vagrantSettings } from './settings.ts';
 
@@ -32,7 +31,6 @@ const UP = 'vagrant up';
 const UP_TIMEOUT_MS = 1_800_000;
 const DESTROY_TIMEOUT_MS = 300_000;
 const SSH_CONFIG_TIMEOUT_MS = 120_000;
-const NAMES_TIMEOUT_MS = 120_000;
 
 export interface VagrantOptions {
   /** Replaced in tests. */
@@ -88,6 +86,9 @@ export class VagrantProvider implements Provider {
         },
       );
     }
+    const { needs, signal } = options;
+    const asked = this.#box ?? vagrantSettings().box;
+    const box = await chooseBox({ asked, hypervisor: choice.hypervisor.name, needs, signal });
     const instance = await firstInstance(options);
     const descriptor: TestbedDescriptor = {
       provider: this.name,
@@ -99,11 +100,11 @@ export class VagrantProvider implements Provider {
     // Recorded first, so that the machines can be removed even if this process is killed.
     await this.#notes.write(descriptor);
     try {
-      const driver = await this.#writePlan(descriptor, choice.hypervisor);
+      const driver = await this.#writePlan(descriptor, choice.hypervisor, box);
       await runSteps([this.#up(runId, choice.hypervisor, options.progress)], undefined, options);
       const booted = machineLab(descriptor, choice.hypervisor, this.#folder(runId));
       await runSteps(booted.machines.map(bootStep(planIn(descriptor.topology))), undefined, options);
-      const lab = driver === 'qemu' && options.needs ? await this.#stretched(booted) : booted;
+      const lab = driver === 'qemu' && needs ? await this.#stretched(booted) : booted;
       // holdfast's own box has everything.
       if (this.#box === undefined) await addMissing(lab, options);
       return lab;
@@ -165,12 +166,13 @@ export class VagrantProvider implements Provider {
     };
   }
 
-  async #writePlan(descriptor: TestbedDescriptor, { name }: Hypervisor): Promise<string> {
+  async #writePlan(descriptor: TestbedDescriptor, { name }: Hypervisor, box: Box): Promise<string> {
     const folder = this.#folder(descriptor.runId);
-    const settings = vagrantSettings({ ...process.env, ...(this.#box && { [BOX_VARIABLE]: this.#box }) });
+    const settings = vagrantSettings();
     const driver = settings.driver ?? (name === 'libvirt' ? await libvirtDriver() : 'kvm');
     const plan = machinePlan(descriptor, settings, {
       hypervisor: name,
+      box,
       driver,
       managementAddress: freeManagementNetwork((await routedNetworks()).map(({ cidr }) => cidr)),
     });
@@ -232,29 +234,4 @@ async function firstInstance({ topology, instance }: ProvisionOptions): Promise<
   if (!topology.observer.local) return instance ?? 0;
   const [free = 0] = instancesToTry(topology, await routedNetworks(), instance);
   return free;
-}
-
-/** Names a new machine and waits until it has booted. */
-function bootStep(topology: Plan): (host: Host) => Step<void> {
-  return (host) => ({
-    name: `host ${host.name}`,
-    needs: [],
-    timeoutMs: BOOT_TIMEOUT_MS,
-    run: async (_, signal) => {
-      await configureNames(host, topology, signal);
-      await waitForSystemd(host, { timeoutMs: BOOT_TIMEOUT_MS, signal, accepts: 'degraded' });
-    },
-  });
-}
-
-/** Not done by Vagrant, because it would map the host name to a loopback address, which breaks clusters. */
-async function configureNames(host: Host, topology: Plan, signal: AbortSignal): Promise<void> {
-  const everyone = [...topology.hosts, topology.observer];
-  const hosts = ['127.0.0.1 localhost', ...everyone.map(({ name, address }) => `${address} ${name}`), ''];
-  // Synced, so that the files survive an immediate power cut.
-  const script = `hostnamectl set-hostname ${shellQuote([host.name])}
-cat > /etc/hosts <<'END_OF_FILE'
-${hosts.join('\n')}END_OF_FILE
-sync`;
-  await host.run(['sh', '-eu', '-s'], { stdin: script, timeoutMs: NAMES_TIMEOUT_MS, signal });
 }

@@ -1,0 +1,141 @@
+// Which box the machines of a lab boot from, where it comes from, and whether the cluster can run on it.
+import { existsSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { ClusterNeeds } from '../../../hosts/provider.ts';
+import { EnvironmentError, UsageError } from '../../../util/errors.ts';
+import { fetchThroughProxy } from '../../../util/proxy.ts';
+import { USER_AGENT } from '../../../util/user-agent.ts';
+import { BOX_VARIABLE, type HypervisorName } from './settings.ts';
+
+export interface Box {
+  /** Its name in Vagrant. */
+  readonly box: string;
+  /** Where Vagrant downloads it from. Default: Vagrant's registry. */
+  readonly boxUrl?: string;
+  /** Vagrant refuses a download with another one. */
+  readonly boxSha256?: string;
+}
+
+export interface Maker {
+  /** URL of a list of checksums. The boxes are in the same folder. */
+  readonly checksums: string;
+  /** Patterns, because the names of files change with each release. */
+  readonly files: Readonly<Record<HypervisorName, RegExp>>;
+}
+
+const [CENTOS, SUCCESSOR] = ['centos/7', 'rockylinux/9'];
+/** By the names that these boxes had in Vagrant's registry. */
+export const MAKERS: Readonly<Record<string, Maker>> = {
+  [CENTOS]: {
+    checksums: 'https://cloud.centos.org/centos/7/vagrant/x86_64/images/sha256sum.txt.asc',
+    files: { libvirt: /-Vagrant-\d+_\d+\.LibVirt\.box$/, virtualbox: /-Vagrant-\d+_\d+\.VirtualBox\.box$/ },
+  },
+  [SUCCESSOR]: {
+    checksums: 'https://dl.rockylinux.org/pub/rocky/9/images/x86_64/CHECKSUM',
+    files: { libvirt: /-Vagrant-Libvirt.*\.box$/, virtualbox: /-Vagrant-Vbox.*\.box$/ },
+  },
+};
+
+const LIST_TIMEOUT_MS = 60_000;
+const WITH_CHECKSUM = `${BOX_VARIABLE}=https://…/name.box#sha256=<checksum>`;
+
+export interface WantedBox {
+  /** A name, a URL or a path. Default: CentOS 7 for v1.4.5, else its successor. */
+  readonly asked: string | undefined;
+  readonly hypervisor: HypervisorName;
+  /** undefined for v1.4.5. */
+  readonly needs: Pick<ClusterNeeds, 'kubernetesVersion' | 'needsCgroupV1'> | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** @throws UsageError if the cluster cannot run on it; EnvironmentError if its maker does not answer */
+export async function chooseBox(wanted: WantedBox, makers = MAKERS): Promise<Box> {
+  const { needs, asked = needs ? SUCCESSOR : CENTOS } = wanted;
+  const isUrl = /^https?:\/\//.test(asked);
+  const isFile = !isUrl && asked.endsWith('.box');
+  const refusal = whyUnfit(isUrl || isFile ? basename(asked.replace(/#.*/, '')) : asked, needs, isFile);
+  if (refusal) throw refusal;
+  if (isUrl) return fromUrl(asked);
+  if (isFile) return fromFile(resolve(asked));
+  const maker = makers[asked];
+  return maker ? fromMaker(asked, maker, wanted) : { box: asked };
+}
+
+/** By its name. Other boxes are checked once they have booted. */
+function whyUnfit(name: string, needs: WantedBox['needs'], isOwn: boolean): UsageError | undefined {
+  const [, version = '0'] =
+    /(?:centos|rocky|alma|rhel)(?:linux|stream|vagrant|[-_/.])*(\d+)/i.exec(name) ?? [];
+  const major = Number(version);
+  const refuse = (why: string, hint: string): UsageError =>
+    new UsageError(
+      `Kubernetes ${needs?.kubernetesVersion ?? 'v1.4.5'} cannot run on the box ${name}: ${why}`,
+      {
+        hint,
+      },
+    );
+  const successor = `use ${BOX_VARIABLE}=${SUCCESSOR}`;
+  if (major === 7 && needs) return refuse('its kernel 3.10 is too old', `${successor}, or --profile v1.4.5`);
+  if (major >= 9 && !needs) return refuse('it has cgroup v2', `use ${BOX_VARIABLE}=${CENTOS}`);
+  if (major >= 9 && needs?.needsCgroupV1) return refuse('it has cgroup v2', 'choose v1.19 or newer');
+  if (major < 10 || isOwn) return undefined;
+  return refuse('it lacks the module br_netfilter', `${successor}, or a box with kernel-modules-extra`);
+}
+
+function fromFile(path: string): Box {
+  if (!existsSync(path))
+    throw new UsageError(`box not found: ${path}`, { hint: 'build one with vagrant/box/build.sh' });
+  return { box: nameOf(path), boxUrl: pathToFileURL(path).href };
+}
+
+function fromUrl(text: string): Box {
+  const [, url, sha256] = /^([^#]+)#sha256=([\da-f]{64})$/i.exec(text) ?? [];
+  if (url !== undefined && sha256 !== undefined) return downloaded(url, sha256);
+  // Vagrant's list of the versions of a box, which has their checksums.
+  if (!/\.box([?#]|$)/.test(text)) return { box: text };
+  throw new UsageError(`${BOX_VARIABLE}="${text}" is invalid: expected the box's checksum after its URL`, {
+    hint: `write ${WITH_CHECKSUM}`,
+  });
+}
+
+async function fromMaker(name: string, maker: Maker, { hypervisor, signal }: WantedBox): Promise<Box> {
+  const { checksums, files } = maker;
+  try {
+    const limit = AbortSignal.any([AbortSignal.timeout(LIST_TIMEOUT_MS), ...(signal ? [signal] : [])]);
+    const answer = await fetchThroughProxy(checksums, {
+      headers: { 'user-agent': USER_AGENT },
+      signal: limit,
+    });
+    if (!answer.ok) throw new Error(`HTTP ${answer.status}`);
+    const newest = checksumsIn(await answer.text())
+      .filter(({ file }) => files[hypervisor].test(file))
+      .toSorted((one, other) => other.file.localeCompare(one.file, 'en', { numeric: true }))[0];
+    if (!newest) throw new Error(`it lists no box for ${hypervisor}`);
+    return downloaded(new URL(newest.file, checksums).href, newest.sha256);
+  } catch (thrown) {
+    signal?.throwIfAborted();
+    throw new EnvironmentError(`cannot get the box ${name} by ${checksums}`, {
+      cause: thrown,
+      hint: `set ${BOX_VARIABLE} to a file, to a name in "vagrant box list", or write ${WITH_CHECKSUM}`,
+    });
+  }
+}
+
+/** Lines of sha256sum, with or without --tag. */
+function checksumsIn(text: string): readonly { readonly file: string; readonly sha256: string }[] {
+  return text.split('\n').flatMap((line) => {
+    const [, sha256] = /\b([\da-f]{64})\b/i.exec(line) ?? [];
+    const [file] = /[\w.-]+\.box(?=\)|\s*$)/.exec(line) ?? [];
+    return sha256 !== undefined && file !== undefined ? { file, sha256 } : [];
+  });
+}
+
+/** Vagrant downloads a name only once, so other content needs another name. */
+function downloaded(url: string, checksum: string): Box {
+  const boxSha256 = checksum.toLowerCase();
+  return { box: `${nameOf(url.replace(/\?.*/, ''))}-${boxSha256.slice(0, 12)}`, boxUrl: url, boxSha256 };
+}
+
+function nameOf(path: string): string {
+  return `holdfast/${basename(path, '.box').replaceAll(/[^\w.-]/g, '-')}`;
+}

@@ -1,0 +1,40 @@
+// What a new machine needs before anything is installed on it.
+import { type Host, shellQuote } from '../../../hosts/host.ts';
+import { waitForSystemd } from '../../../hosts/systemd.ts';
+import type { Plan } from '../../../model/topology/topology.ts';
+import type { Step } from '../../../util/steps.ts';
+import { BOOT_TIMEOUT_MS } from './machine-power.ts';
+
+const TIMEOUT_MS = 120_000;
+
+/** As in kubeadm's guide. The repositories of CentOS 7 have moved to its archive, which only machines of VirtualBox reach. */
+const ON_CENTOS = `if [ -e /sys/fs/selinux/enforce ]; then
+  setenforce 0
+  sed -i 's/^SELINUX=enforcing/SELINUX=permissive/' /etc/selinux/config
+fi
+[ ! -e /etc/yum.repos.d/CentOS-Base.repo ] || sed -i -e '/^mirrorlist=/d' \\
+  -e 's|^#baseurl=http://mirror\\(.centos.org/.*\\)|baseurl=https://vault\\1\\nskip_if_unavailable=1|' /etc/yum.repos.d/CentOS-Base.repo`;
+
+/** Prepares a new machine and waits until it has booted. */
+export function bootStep(topology: Plan): (host: Host) => Step<void> {
+  return (host) => ({
+    name: `host ${host.name}`,
+    needs: [],
+    timeoutMs: BOOT_TIMEOUT_MS,
+    run: async (_, signal) => {
+      // Synced, so that the files survive an immediate power cut.
+      const stdin = [namesOn(host, topology), ON_CENTOS, 'sync'].join('\n');
+      await host.run(['sh', '-eu', '-s'], { stdin, timeoutMs: TIMEOUT_MS, signal });
+      await waitForSystemd(host, { timeoutMs: BOOT_TIMEOUT_MS, signal, accepts: 'degraded' });
+    },
+  });
+}
+
+/** Not done by Vagrant, because it would map the host name to a loopback address, which breaks clusters. */
+function namesOn(host: Host, topology: Plan): string {
+  const everyone = [...topology.hosts, topology.observer];
+  const hosts = ['127.0.0.1 localhost', ...everyone.map(({ name, address }) => `${address} ${name}`), ''];
+  return `hostnamectl set-hostname ${shellQuote([host.name])}
+cat > /etc/hosts <<'END_OF_FILE'
+${hosts.join('\n')}END_OF_FILE`;
+}
