@@ -5,7 +5,7 @@ import { Coverage } from '../cluster/inspection/coverage.ts';
 import { readEtcdStatus } from '../cluster/inspection/etcd-status.ts';
 import { readWebhooksAndWorkloads } from '../cluster/snapshot/api-sections.ts';
 import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
-import { surveyHost } from '../cluster/survey/host-survey.ts';
+import { type surveyHost, surveyingOnce } from '../cluster/survey/host-survey.ts';
 import { surveyCluster } from '../cluster/survey/survey.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { hostsWithRole } from '../model/description.ts';
@@ -18,10 +18,9 @@ const MAX_WORKERS = 16;
 
 export async function snapshotOfTestbed(stored: Testbed): Promise<DescribedSnapshot> {
   const coverage = new Coverage();
-  const surveys = new Map(stored.hosts.map((host) => [host.name, surveyHost(host)]));
+  const surveyOf = surveyingOnce();
   // A host that fails is reported where its survey is used.
-  const settled = Promise.allSettled(surveys.values());
-  const surveyOf: typeof surveyHost = (host) => surveys.get(host.name) ?? surveyHost(host);
+  const settled = Promise.allSettled(stored.hosts.map(surveyOf));
   const readingHosts = readCertificatesAndEtcd(stored, coverage);
   const away = stored.hosts[(await settled).findIndex(({ status }) => status === 'rejected')];
   const present = await coverage

@@ -1,6 +1,7 @@
 // Finds the hidden defects of a running cluster before a run. Changes nothing.
 import { Coverage } from '../cluster/inspection/coverage.ts';
 import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
+import { surveyHost } from '../cluster/survey/host-survey.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { applyRules } from '../judge/rules/index.ts';
 import type { Description } from '../model/description.ts';
@@ -9,12 +10,16 @@ import { ifRead } from '../model/snapshot.ts';
 import { withCluster } from './testbeds/find.ts';
 
 /** The description of the cluster with its present defects. @param note gets what could not be checked */
-export async function withDefects(testbed: Testbed, note: (text: string) => void): Promise<Description> {
+export async function withDefects(
+  testbed: Testbed,
+  note: (text: string) => void,
+  surveyOf = surveyHost,
+): Promise<Description> {
   const { topology } = testbed.descriptor;
   const coverage = new Coverage();
   const snapshot = await coverage.part('hidden defects', () =>
     // With all workers, because a fault may restart any of them.
-    withCluster(testbed, (cluster) => snapshotThroughHosts(cluster, coverage)),
+    withCluster(testbed, (cluster) => snapshotThroughHosts(cluster, coverage, { surveyOf })),
   );
   for (const { text, needsAccess } of coverage.gaps) if (!needsAccess) note(`not checked: ${text}`);
   const defects =

@@ -6,7 +6,7 @@ import type { Testbed } from '../hosts/provider.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
 import type { Application } from '../lab/application/application.ts';
 import { describeLoad } from '../measure/load/levels.ts';
-import { RecorderProcess } from '../measure/recorder/connection.ts';
+import { type RecorderOrder, RecorderProcess } from '../measure/recorder/connection.ts';
 import { dismantleLedger } from '../measure/workload/ledger.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { readEvents, sizeOf } from '../record/journal.ts';
@@ -14,7 +14,7 @@ import { makeRunFolder, newRunId, type RunFolder } from '../record/run-folder.ts
 import { serveRun } from '../report/live.ts';
 import type { Served } from '../report/serve.ts';
 import type { ScenarioContext } from '../scenario/context.ts';
-import { scenarioName } from '../scenario/files.ts';
+import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { needsConsent, requireConsent } from '../scenario/safety/policy.ts';
 import { asError, explainError, HoldfastError } from '../util/errors.ts';
 import { withDefaults, type Caller } from './caller.ts';
@@ -25,7 +25,6 @@ import { notedRuns } from './healing/noted-runs.ts';
 import { healEach, unhealedFaults } from './healing/recorded-faults.ts';
 import { applicationOf, install } from './labs/application.ts';
 import { withEngine } from './labs/prepare-images.ts';
-import { withServiceProbes } from './labs/service-probes.ts';
 import { startLoad } from './load.ts';
 import {
   type CompleteRequest,
@@ -42,7 +41,7 @@ import { countLabs, runOnLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
 import { clusterFor } from './testbeds/for-run.ts';
 import { ifUnused } from './testbeds/locks.ts';
-import { requireComingBack, surveyed, takeBaseline } from './testbeds/surveyed.ts';
+import { recorderOrder, requireComingBack, surveyed } from './testbeds/surveyed.ts';
 
 /**
  * Runs scenarios on an idle cluster, or on a new one that is removed afterwards.
@@ -110,10 +109,15 @@ async function act(context: RunContext, open: Open): Promise<void> {
     if (found.descriptor.runId === folder.id && !request.keep)
       context.atEnd({ name: 'removing the cluster', what: 'lab', work: () => provider.destroy(folder.id) });
     const lock = await lockFor(context, found);
-    if (found.descriptor.runId !== folder.id) await healDeadRuns(context, found, lock);
+    const isRecovering = found.descriptor.runId !== folder.id && (await healDeadRuns(context, found, lock));
     await lock.requireHeld();
     await install(found, context.application, context);
-    const testbed = await surveyed(context, found, provider);
+    const survey = await surveyed(context, found, provider);
+    const measured = await recorderOrder(context, survey.testbed, request);
+    const [testbed] = await Promise.all([
+      survey.inspected(),
+      isRecovering || startProbesEarly(request, recorder, measured),
+    ]);
     open.testbed = testbed;
     await requireComingBack(testbed, request);
     context.atEnd({
@@ -128,11 +132,23 @@ async function act(context: RunContext, open: Open): Promise<void> {
       });
     await healAtEnd(context, testbed);
     requireConsent(testbed.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
-    await performScenarios(context, testbed, { performer, recorder, lock });
+    await performScenarios(context, testbed, { performer, recorder, lock }, measured);
   } finally {
     await recorder.stop();
     performer.close();
   }
+}
+
+/** They start during the search for hidden defects, unless the user has yet to consent, or a load to begin. */
+async function startProbesEarly(
+  request: CompleteRequest,
+  recorder: RecorderProcess,
+  order: RecorderOrder,
+): Promise<void> {
+  const [first] = request.scenarios;
+  if (first === undefined || needsConsent(order.descriptor) || request.load !== undefined) return;
+  // The scenario asks for them again, and reports what fails.
+  await recorder.prepare(order, (await loadScenario(first)).probes).catch(() => undefined);
 }
 
 interface Owned {
@@ -173,20 +189,22 @@ async function lockFor({ request, folder, atEnd, stop }: RunContext, testbed: Te
   return lock;
 }
 
-/** Heals what killed runs left, so that this run does not measure it. */
+/** Heals what killed runs left, so that this run does not measure it. @returns whether there was anything */
 async function healDeadRuns(
   { phase, caller, signal, note }: RunContext,
   testbed: Testbed,
   lock: ClusterLock,
-): Promise<void> {
+): Promise<boolean> {
   // Another machine's run may have switched off all hosts of the lock.
   if (!lock.isHeld && (await notedRuns(testbed)).length === 0) await requireReachable(testbed);
   const healing = await phase('healing leftovers of earlier runs', (progress) =>
     healLeftovers({ testbed, progress, signal }),
   );
-  for (const text of describeHealing(healing)) note(text);
+  const done = describeHealing(healing);
+  for (const text of done) note(text);
   signal.throwIfAborted();
-  if (healing.problems.length === 0) return removeLoadRemains(testbed, caller.note);
+  if (healing.problems.length === 0)
+    return removeLoadRemains(testbed, caller.note).then(() => done.length > 0);
   throw (
     unreachableError(healing) ??
     new HoldfastError('the running cluster has unhealed faults of earlier runs', {
@@ -199,13 +217,11 @@ async function performScenarios(
   context: RunContext,
   testbed: Testbed,
   { performer, recorder, lock }: Owned,
+  measured: RecorderOrder,
 ): Promise<void> {
   const { folder, request, origin: clock } = context;
   const { journal } = folder;
-  const { durationMs, seed, safety, limits, probeImage: podImage } = request;
-  const ownProbes = await withServiceProbes(testbed, request.ownProbes);
-  const pace = await takeBaseline(context, testbed, request);
-  const measured = { pace, descriptor: testbed.descriptor, journal, clock, durationMs, ownProbes, podImage };
+  const { durationMs, seed, safety, limits } = request;
   const plan = planOf(request);
   let endLoad: (() => Promise<void>) | undefined;
   try {

@@ -3,10 +3,11 @@
 # Keys and passwords stay on the host.
 
 LEARNED='proto (bgp|bird|ospf|zebra|[0-9])'
+HOST_NAME=$(uname -n)
 
-fact() { (IFS=$(printf '\t') && printf '%s\n' "$*"); }
+# The hosts of a lab share a few cores, so frequent functions start few processes.
+fact() { printf %s "$1" && shift && { [ $# = 0 ] || printf '\t%s' "$@"; } && echo; }
 has() { command -v "$1" > /dev/null; }
-digest() { sha256sum | cut -c 1-12; }
 content() { sed -e 's/[[:space:]]*$//' -e '/^[[:space:]]*#/d' -e '/^$/d' "$@"; }
 property() { systemctl show -p "$2" "$1" | cut -d = -f 2-; }
 in_container() { [ -e /run/systemd/container ]; }
@@ -42,12 +43,17 @@ named_file() {
   file=$3$2
   [ -e "$file" ] || file=$2
   [ -e "$file" ] || fact file "$name" "$1" "$2" missing
-  [ -f "$file" ] && [ "$(stat -L -c %s "$file")" -lt 500000 ] || return 0
+  [ -f "$file" ] && size_and_time=$(stat -L -c '%s %Y' "$file") && [ "${size_and_time% *}" -lt 500000 ] || return 0
   state='read'
-  ! is_changed "$file" || state=changed
-  fact file "$name" "$1" "$2" $state "$(content "$file" | digest)" "$(content -e "s/$4//g" -e "s/$(uname -n)//g" "$file" | digest)" \
-    "$(sed -n '/^-----BEGIN CERTIFICATE-----/,/^-----END CERTIFICATE-----/p' "$file" | head -n 200 | tr '\n' '|')"
+  [ -z "$started" ] || [ "${size_and_time#* }" -le "$started" ] || state=changed
+  plain=$(content "$file" | sha256sum) && neutral=$plain
+  IFS= read -r first < "$file"
+  # Most are certificates and keys, which name no host and no other file.
+  case $first in -----BEGIN*) ;; *) neutral=$(content -e "s/$4//g" -e "s/$HOST_NAME//g" "$file" | sha256sum) ;; esac
+  fact file "$name" "$1" "$2" $state "$plain" "$neutral" \
+    "$(awk '/^-----BEGIN CERTIFICATE-----/, /^-----END CERTIFICATE-----/ { if (++lines <= 200) printf "%s|", $0 }' "$file")"
   [ ! -e "$2" ] || volatile "$2"
+  case $first in -----BEGIN*) return 0 ;; esac
   sed -nE 's/^ *(client-certificate|client-key|certificate-authority|clientCAFile|resolvConf|tlsCertFile|tlsPrivateKeyFile): *"?(\/[^" ]+)"? *$/\2/p' "$file" | while read -r inner; do
     volatile "$inner"
     [ -e "$inner" ] || [ -e "$root$inner" ] || fact refused "$name" "$inner" "$2 names it, but it does not exist"

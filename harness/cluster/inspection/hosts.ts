@@ -228,7 +228,12 @@ function bootCalls({ host, survey, topology }: Subject, settings: string): strin
 
 function filesIn(facts: readonly HostFact[]): readonly FileFacts[] {
   const files = facts.map(([, , flag = '', path = '', state, plain = '', neutral = '', pems = '']) => ({
-    ...{ flag, path, state: state as FileFacts['state'], fingerprints: [plain, neutral] },
+    ...{
+      flag,
+      path,
+      state: state as FileFacts['state'],
+      fingerprints: [plain, neutral].map((sum) => sum.slice(0, 12)),
+    },
     chain: certificatesIn(pems.replaceAll('|', '\n')),
   }));
   return files.map(({ chain, ...file }) => {

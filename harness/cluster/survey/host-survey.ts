@@ -162,6 +162,16 @@ systemctl is-system-running --quiet || true
 { ${IN_STAYING_POD} || [ "\${version:-0}" -ge ${SYSTEMD_MIN} ]; } && systemctl list-timers > /dev/null 2>&1 && echo yes
 true`;
 
+/** A `surveyHost` that asks each host only once. */
+export function surveyingOnce(): typeof surveyHost {
+  const surveys = new Map<string, Promise<HostSurvey>>();
+  return (host) => {
+    const survey = surveys.get(host.name) ?? surveyHost(host);
+    surveys.set(host.name, survey);
+    return survey;
+  };
+}
+
 export async function surveyHost(host: Host): Promise<HostSurvey> {
   const { stdout } = await host.run(['sh', '-s'], { stdin: SCRIPT, timeoutMs: 30_000 });
   const sections = sectionsOf(stdout);

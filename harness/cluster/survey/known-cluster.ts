@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
 import type { ClusterDescription } from '../../model/description.ts';
 import { explainError } from '../../util/errors.ts';
+import type { surveyHost } from './host-survey.ts';
 import { surveyCluster } from './survey.ts';
 
 const FILE = 'survey.json';
@@ -13,11 +14,11 @@ export interface KnownCluster {
   readonly problem?: string;
 }
 
-export async function knownCluster(testbed: Testbed): Promise<KnownCluster> {
+export async function knownCluster(testbed: Testbed, surveyOf?: typeof surveyHost): Promise<KnownCluster> {
   const { host, folder } = testbedNotes(testbed);
   const path = posix.join(folder, FILE);
   try {
-    const cluster = await surveyCluster(testbed);
+    const cluster = await surveyCluster(testbed, surveyOf);
     await host.upload(path, `${JSON.stringify(cluster)}\n`);
     return { cluster };
   } catch (thrown) {

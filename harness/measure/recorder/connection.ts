@@ -56,6 +56,12 @@ export class RecorderProcess {
     return (this.#socket ??= send(this.#child, order));
   }
 
+  /** Starts these probes before a scenario asks for them. */
+  async prepare(order: RecorderOrder, probes: ProbeSelection = {}): Promise<void> {
+    const connection = await connectRecorder(await this.socket(order));
+    await connection.prepare(probes).finally(() => connection.end());
+  }
+
   /** Resolves when no window is open, for example after the death of a scenario. */
   async settled(): Promise<void> {
     if (!this.#socket || !isRunning(this.#child)) return;

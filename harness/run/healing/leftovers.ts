@@ -168,6 +168,7 @@ function unreachable(names: readonly string[]): EnvironmentError {
 
 /** Runs the undos that are still stored on the host. */
 async function undoRest({ host, done, problems, undos }: HostWork): Promise<void> {
+  if (undos.length === 0) return;
   await undoAllOn(host).catch((thrown: unknown) => problems.push(explainError(thrown)));
   const left = await pendingUndosOn(host);
   done.push(...undos.filter((id) => !left.includes(id)).map((id) => `undid ${id}`));

@@ -1,47 +1,65 @@
 // What a run finds out about its cluster before the first scenario.
 import { availableParallelism } from 'node:os';
+import { surveyingOnce } from '../../cluster/survey/host-survey.ts';
 import { knownCluster } from '../../cluster/survey/known-cluster.ts';
 import type { Testbed, Provider } from '../../hosts/provider.ts';
 import { atPace, baselineLines, findPace, timerOn } from '../../measure/probes/baseline.ts';
 import { selectProbes } from '../../measure/probes/selection.ts';
+import type { RecorderOrder } from '../../measure/recorder/connection.ts';
+import type { ClusterDescription, TestbedDescriptor } from '../../model/description.ts';
 import { endpointUrl, releaseOf } from '../../model/facts.ts';
 import { FULL_PACE, isFullPace, type Pace } from '../../model/pace.ts';
 import { withDefects } from '../defects.ts';
 import type { Frame } from '../experiment.ts';
 import { coresFor } from '../labs/capacity.ts';
+import { withServiceProbes } from '../labs/service-probes.ts';
 import { type CompleteRequest, previewRequestOf } from '../options/complete-request.ts';
 import { requirePossible } from '../scenario-preview.ts';
 import { withCluster } from './find.ts';
 
 const EMULATED = { intervalMs: 250, timeoutMs: 1000 };
 
-/** The same testbed, with what is true of its cluster now. A lab that this run has built has no defects. */
+export interface Surveyed {
+  /** With how its cluster is built now. */
+  readonly testbed: Testbed;
+  /** The same with its hidden defects, which take seconds to find. A lab that this run has built has none. */
+  readonly inspected: () => Promise<Testbed>;
+}
+
 export async function surveyed(
   { note, journal, clock, folder, phase }: Frame,
   testbed: Testbed,
   provider: Provider,
-): Promise<Testbed> {
+): Promise<Surveyed> {
   const { descriptor } = testbed;
-  const isNew = descriptor.runId === folder.id;
-  const [{ cluster: built, problem }, inspected] = await Promise.all([
-    knownCluster(testbed),
-    isNew ? undefined : phase('looking for hidden defects', () => withDefects(testbed, note)),
-  ]);
+  const describing = (cluster: ClusterDescription): TestbedDescriptor => ({
+    ...descriptor,
+    topology: { ...descriptor.topology, cluster },
+  });
+  const surveyOf = surveyingOnce();
+  const { cluster: built, problem } = await knownCluster(testbed, surveyOf);
   if (problem !== undefined) {
     const instead = built.isPlanned ? 'its topology' : 'an earlier survey';
     note(`cannot survey the cluster, so limits depend on ${instead}: ${problem}`);
   }
-  if (built.isPlanned) return testbed;
-  const { defects, uncheckedHosts = [] } = inspected?.cluster ?? {};
-  for (const { what } of defects ?? []) note(`hidden defect: ${what}`);
-  const cluster = {
-    ...built,
-    ...(defects && { defects }),
-    ...(uncheckedHosts.length > 0 && { uncheckedHosts }),
+  if (built.isPlanned) return { testbed, inspected: () => Promise.resolve(testbed) };
+  const inspected = async (): Promise<Testbed> => {
+    const found =
+      descriptor.runId === folder.id
+        ? undefined
+        : await phase('looking for hidden defects', () => withDefects(testbed, note, surveyOf));
+    const { defects, uncheckedHosts = [] } = found?.cluster ?? {};
+    for (const { what } of defects ?? []) note(`hidden defect: ${what}`);
+    const cluster = {
+      ...built,
+      ...(defects && { defects }),
+      ...(uncheckedHosts.length > 0 && { uncheckedHosts }),
+    };
+    journal.append({ type: 'cluster.surveyed', atMs: clock.now(), cluster });
+    testbed.close?.();
+    return provider.attach(describing(cluster));
   };
-  journal.append({ type: 'cluster.surveyed', atMs: clock.now(), cluster });
-  testbed.close?.();
-  return provider.attach({ ...descriptor, topology: { ...descriptor.topology, cluster } });
+  return { testbed: { ...testbed, descriptor: describing(built) }, inspected };
 }
 
 /** @throws UsageError if a scenario restarts something that would not come back, and that is not allowed */
@@ -54,7 +72,7 @@ export async function requireComingBack(testbed: Testbed, request: CompleteReque
 }
 
 /** @returns the pace, unless it is the full one. Without an API, the first scenario says what is wrong. */
-export async function takeBaseline(
+async function takeBaseline(
   { journal, clock, note }: Frame,
   testbed: Testbed,
   request: CompleteRequest,
@@ -81,4 +99,25 @@ export async function takeBaseline(
   const series = [...selectProbes({ topology }), ...request.ownProbes].map((one) => atPace(one, pace));
   baselineLines(series, pace).forEach(note);
   return isFullPace(pace) ? undefined : pace;
+}
+
+/** What the recorder needs to measure this cluster. */
+export async function recorderOrder(
+  frame: Frame,
+  testbed: Testbed,
+  request: CompleteRequest,
+): Promise<RecorderOrder> {
+  const { durationMs, probeImage: podImage } = request;
+  const ownProbes = await withServiceProbes(testbed, request.ownProbes);
+  const pace = await takeBaseline(frame, testbed, request);
+  const { folder, origin: clock } = frame;
+  return {
+    pace,
+    descriptor: testbed.descriptor,
+    journal: folder.journal,
+    clock,
+    durationMs,
+    ownProbes,
+    podImage,
+  };
 }

@@ -1,6 +1,7 @@
 // Finds the running Docker Engine, or installs and starts one, which is stopped again after its last use.
 import { accessSync, constants, existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { returnLease, takeLease, withLock } from '../../../hosts/leases.ts';
@@ -31,11 +32,14 @@ function thisMachine(): EngineMachine {
 
 /** The running engine, from DOCKER_HOST or at one of the usual sockets. */
 export async function findEngine(signal?: AbortSignal): Promise<Docker | undefined> {
-  // Imported on demand: loading takes half a second, which `holdfast --help` should not pay for.
-  const { getContainerRuntimeClient } = await import('testcontainers');
   try {
     // If the engine of DOCKER_HOST does not respond, testcontainers would silently use a local one.
-    if (process.env.DOCKER_HOST) await pingNamedEngine(signal);
+    if (process.env.DOCKER_HOST) await pinged({}, signal);
+    const usual =
+      isUsualSetup() && (await pinged({ socketPath: DEFAULT_SOCKET }, signal).catch(() => false as const));
+    if (usual) return usual;
+    // It knows the other places, but takes a second to load and to ask the engine about itself.
+    const { getContainerRuntimeClient } = await import('testcontainers');
     const docker = (await getContainerRuntimeClient()).container.dockerode;
     // The client is cached, but the engine may have stopped in the meantime.
     await docker.ping();
@@ -45,13 +49,19 @@ export async function findEngine(signal?: AbortSignal): Promise<Docker | undefin
   }
 }
 
-async function pingNamedEngine(signal?: AbortSignal): Promise<void> {
+/** Whether testcontainers would try the default socket first. */
+function isUsualSetup(): boolean {
+  return !process.env.DOCKER_HOST && !existsSync(join(homedir(), '.testcontainers.properties'));
+}
+
+async function pinged(place: Docker.DockerOptions, signal?: AbortSignal): Promise<Docker> {
   const { default: Client } = await import('dockerode');
   const abortSignal = AbortSignal.any([AbortSignal.timeout(PING_TIMEOUT_MS), ...(signal ? [signal] : [])]);
-  const client = new Client();
+  const client = new Client(place);
   // The option is missing in the types.
   const ping: (options: { readonly abortSignal: AbortSignal }) => Promise<unknown> = client.ping.bind(client);
   await ping({ abortSignal });
+  return client;
 }
 
 /**
