@@ -1,10 +1,11 @@
-// What CentOS and its successors need besides the files of other hosts. Each is written only on hosts that have its folder.
+// Files for firewalld, NetworkManager and keepalived's RPM. A host gets each only if it has its folder.
 import type { Plan } from '../../model/topology/topology.ts';
 import { KEEPALIVED_OPTIONS } from './keepalived.ts';
 import { ROUTES_UNIT } from './pod-network.ts';
 
 export const FIREWALLD_ZONE = '/etc/firewalld/zones/holdfast.xml';
 export const DISPATCHER_SCRIPT = '/etc/NetworkManager/dispatcher.d/50-holdfast';
+/** The sources that holdfast has added to firewalld's zone `trusted`. */
 const NEWLY_TRUSTED = '/run/holdfast-trusted';
 /** The unit in keepalived's RPM reads it instead of /etc/default/keepalived. */
 export const KEEPALIVED_SYSCONFIG = '/etc/sysconfig/keepalived';

@@ -81,7 +81,7 @@ export async function unmetRequirements(
     version: needs?.kubernetesVersion ?? '',
     vip: plan.roles.includes('master') ? vip.address : '',
   };
-  return [...(await unfitSystem(host, needs, lacks)), ...(await problemsBy(host, 'look.sh', variables))];
+  return [...(await unfitSystem(host, needs, lacks)), ...(await linesFrom(host, 'look.sh', variables))];
 }
 
 /** Those of the requirements that concern its operating system. */
@@ -90,7 +90,7 @@ export function unfitSystem(
   needs: ClusterNeeds | undefined,
   lacks: string,
 ): Promise<readonly string[]> {
-  return problemsBy(host, 'system.sh', {
+  return linesFrom(host, 'system.sh', {
     // Without needs, holdfast installs v1.4.5, with curl.
     programs: `${PROGRAMS_OF_ANY_SYSTEM}${needs ? '' : ' curl'}`,
     lacks,
@@ -99,7 +99,8 @@ export function unfitSystem(
   });
 }
 
-async function problemsBy(host: Host, ...call: Parameters<typeof script>): Promise<readonly string[]> {
+/** Runs a script that only reads. */
+export async function linesFrom(host: Host, ...call: Parameters<typeof script>): Promise<readonly string[]> {
   const { stdout } = await host.run(['sh', '-s'], { stdin: await script(...call), timeoutMs: TIMEOUT_MS });
   return linesOf(stdout);
 }
@@ -160,6 +161,6 @@ export async function script(file: string, variables: Readonly<Record<string, st
   return `${lines.join('\n')}\n${await shell(file)}`;
 }
 
-export function linesOf(stdout: string): readonly string[] {
+function linesOf(stdout: string): readonly string[] {
   return stdout.split('\n').filter((line) => line !== '');
 }

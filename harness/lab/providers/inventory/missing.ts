@@ -1,12 +1,10 @@
 // Copies programs and container images to hosts that lack them.
 import type { Host } from '../../../hosts/host.ts';
 import type { HostFiles, Testbed, ProvisionOptions } from '../../../hosts/provider.ts';
-import { UsageError } from '../../../util/errors.ts';
-import { runSteps, type Step } from '../../../util/steps.ts';
-import { linesOf, script, unfitSystem } from './bare.ts';
+import type { Step } from '../../../util/steps.ts';
+import { linesFrom, script } from './bare.ts';
 import { OBSERVER_PROGRAMS, programsOf, USEFUL_PROGRAMS } from './programs.ts';
 
-const LOOK_TIMEOUT_MS = 60_000;
 /** Enough for a gigabyte at 5 Mbit/s. */
 const COPY_TIMEOUT_MS = 1_800_000;
 const MIB = 1024 * 1024;
@@ -34,13 +32,11 @@ export async function whatIsMissing(
   // holdfast installs v1.4.5 itself.
   if (!needs) return undefined;
   const plan = topology.hosts.find(({ name }) => name === host.name);
-  const stdin = await script('lacks.sh', {
+  const lacks = await linesFrom(host, 'lacks.sh', {
     needed: (plan ? programsOf(plan) : OBSERVER_PROGRAMS).join(' '),
     useful: plan ? USEFUL_PROGRAMS.join(' ') : '',
     images: plan ? needs.images.join(' ') : '',
   });
-  const { stdout } = await host.run(['sh', '-s'], { stdin, timeoutMs: LOOK_TIMEOUT_MS });
-  const lacks = linesOf(stdout);
   if (lacks.length === 0) return undefined;
   return { host, programs: lacks.filter((name) => name !== IMAGES), lacksImages: lacks.includes(IMAGES) };
 }
@@ -54,37 +50,6 @@ export async function openMissing(
   if (!needs || hosts.length === 0) return { steps: [], close: () => Promise.resolve() };
   const files = await needs.openFiles(receiver, { progress, signal });
   return { steps: hosts.map((one) => copyStep(one, files)), close: () => files.close() };
-}
-
-/** Copies what the machines of a new lab lack. */
-export async function addMissing(testbed: Testbed, options: ProvisionOptions): Promise<void> {
-  const add = async (hosts: readonly Host[], receiver: 'host' | 'observer'): Promise<void> => {
-    const looks = await Promise.all(hosts.map((host) => whatIsMissing(host, options)));
-    const lacking = looks.filter((one) => one !== undefined);
-    if (receiver === 'host') await requireFitBox(lacking, options);
-    const missing = await openMissing(lacking, receiver, options);
-    await runSteps(missing.steps, testbed, options).finally(missing.close);
-  };
-  await add(testbed.hosts, 'host');
-  // Nothing is copied to this machine.
-  if (!testbed.descriptor.topology.observer.local) await add([testbed.observer], 'observer');
-}
-
-/** @throws UsageError */
-async function requireFitBox(
-  lacking: readonly LackingHost[],
-  { topology, needs }: ProvisionOptions,
-): Promise<void> {
-  const [first] = lacking;
-  if (!first || !needs) return;
-  const problems = await unfitSystem(first.host, needs, missingParts(first));
-  if (problems.length === 0) return;
-  throw new UsageError(
-    `cannot create a cluster on the machines of ${topology.name}:\n${problems.join('\n')}`,
-    {
-      hint: 'choose another box with HOLDFAST_VAGRANT_BOX',
-    },
-  );
 }
 
 /** "programs and images" */

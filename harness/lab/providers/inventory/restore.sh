@@ -84,8 +84,11 @@ done < $here/settings
 if quietly systemctl is-active firewalld; then
   distrust() { sed 's/[^ ][^ ]*/--remove-source=&/g' | xargs -r firewall-cmd --quiet "--zone=$1" || problem "cannot remove sources from the zone $1"; }
   [ ! -e /run/holdfast-trusted ] || distrust trusted < /run/holdfast-trusted
+  sources=$(firewall-cmd --zone=holdfast --list-sources 2> /dev/null)
+  # 112 is INVALID_ZONE: the host has not booted since the zone was written.
+  case $? in 0 | 112) ;; *) problem 'cannot list the sources of the zone holdfast' ;; esac
   distrust holdfast << END
-$(firewall-cmd --zone=holdfast --list-sources 2> /dev/null)
+$sources
 END
 fi
 rm -f /run/holdfast-trusted

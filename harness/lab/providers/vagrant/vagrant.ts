@@ -14,7 +14,6 @@ import type { ProgressListener } from '../../../util/progress.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
 import { instancesToTry, shiftTopology } from '../containers/instances.ts';
 import { routedNetworks } from '../containers/lab-network.ts';
-import { addMissing } from '../inventory/missing.ts';
 import { LabNotes } from '../lab-notes.ts';
 import { chooseHypervisor, libvirtDriver, type Surroundings, thisMachine } from './available.ts';
 import { type Box, chooseBox } from './boxes.ts';
@@ -23,6 +22,7 @@ import { coarsenTimers, slownessOf, stretchedPlan } from './emulation.ts';
 import { bootStep } from './first-boot.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { machineLab, type MachineLab, SSH_CONFIG } from './machine-lab.ts';
+import { addMissing } from './other-box.ts';
 import { freeManagementNetwork, machinePlan, type MachinePlan } from './plan.ts';
 import { BOX_VARIABLE, vagrantSettings } from './settings.ts';
 
