@@ -153,15 +153,17 @@ export class KubeClient implements Api {
     const timeoutMs = stretched(this.#connection.timeoutMs ?? TIMEOUT_MS);
     const signal = AbortSignal.timeout(timeoutMs);
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+    const json = body && JSON.stringify(body);
     const headers = {
       'user-agent': USER_AGENT,
       ...this.identity.headers,
       accept,
-      ...(body && { 'content-type': type }),
+      // Node.js sends no length with DELETE, so the server would take the body for the next request.
+      ...(json && { 'content-type': type, 'content-length': Buffer.byteLength(json) }),
     };
     const whole = `${new URL(url).pathname.replace(/\/$/, '')}${path}`;
     const outgoing = request({ ...this.#server, agent: this.agent, method, path: whole, headers, signal });
-    outgoing.end(body && JSON.stringify(body));
+    outgoing.end(json);
     try {
       // A request that has no connection yet ignores its signal.
       outgoing.on('error', () => undefined);
