@@ -55,6 +55,8 @@ export const watch = converted(
 );
 /** Shows what a run would do on each host, without changing anything. */
 export const preview = onDemand(async () => (await import('./advise/preview.ts')).preview);
+/** Answers whether hosts of a running cluster may be taken down now. Needs only a kubeconfig. */
+export const lintWithout = onDemand(async () => (await import('./advise/without.ts')).lintWithout);
 /** Injects one fault into a running cluster, and heals it after its time. */
 export const inject = onDemand(async () => (await import('./run/inject.ts')).inject);
 /** Heals faults that crashed runs left behind. */
@@ -71,6 +73,8 @@ export type { ClusterChoice } from './run/testbeds/destroy.ts';
 export type { HealedLab } from './run/healing/heal.ts';
 export type { Injected } from './run/inject.ts';
 export type { MergeRequest } from './run/shards/merge.ts';
+export type { WithoutRequest } from './advise/without.ts';
+export type { WithoutReport } from './judge/without.ts';
 export type { RunPreview } from './advise/preview.ts';
 export type {
   ChangeRequest,

@@ -26,6 +26,7 @@ export default {
           ...pages('docs/', {
             tutorial: 'The first 15 minutes',
             defects: 'Would my cluster survive?',
+            without: 'May I take this host down?',
             lint: 'Check files',
             watch: 'What did that change cost?',
             attach: 'Break your own cluster',

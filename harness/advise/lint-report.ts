@@ -1,9 +1,12 @@
 // What lint says about a snapshot: its findings, which of them are accepted, and for a running cluster whether it would survive.
 import { type HostLoss, isExplained, type Survival, survivalOf } from '../judge/losses.ts';
+import { ON_ONE_NODE, onOneNode } from '../judge/rules/cluster/applications.ts';
 import { applyRules, RULES } from '../judge/rules/index.ts';
 import { downHosts } from '../model/down-hosts.ts';
 import { type Acceptance, bySeverity, isAcceptedBy, type LintFinding } from '../model/finding.ts';
-import type { DescribedSnapshot } from '../model/snapshot.ts';
+import type { ClusterPods } from '../model/pods.ts';
+import { type DescribedSnapshot, ifRead } from '../model/snapshot.ts';
+import { groupedBy } from '../util/grouped.ts';
 
 export interface LintReport extends Partial<Survival> {
   /** A cluster, a topology, or the files that were checked together. */
@@ -20,6 +23,8 @@ export interface LintReport extends Partial<Survival> {
   readonly needsAccess?: readonly string[];
   /** The ids of the rules that did not run for one of these reasons. */
   readonly skippedRules?: readonly string[];
+  /** For each node, the workloads that have no ready pod elsewhere; worst first. Absent if the pods were not read. */
+  readonly workloads?: readonly { readonly host: string; readonly stops: readonly string[] }[];
   /** Entries of `accept` in holdfast.yaml that match no finding of any subject. */
   readonly unmatchedAcceptances?: readonly Acceptance[];
 }
@@ -32,6 +37,7 @@ export interface ReportedFinding extends LintFinding {
 export function lintSnapshot(snapshot: DescribedSnapshot, accept: readonly Acceptance[] = []): LintReport {
   const applied = applyRules(snapshot);
   const down = downHosts(snapshot);
+  const pods = ifRead(snapshot.pods);
   // That a host which is down could not be read is no news.
   const gaps = applied.gaps.filter(({ host = '' }) => !down.includes(host));
   const texts = (needsAccess: boolean): string[] =>
@@ -39,12 +45,22 @@ export function lintSnapshot(snapshot: DescribedSnapshot, accept: readonly Accep
   return {
     subject: snapshot.design.name,
     ...survivalOf(snapshot, applied),
+    ...(pods && { workloads: stoppedByHost(pods) }),
     findings: reported(applied.findings, accept),
     checked: applied.checked.toSorted(),
     notChecked: [...new Set(texts(false))].sort(),
     needsAccess: [...new Set([...texts(true), ...applied.notChecked])].sort(),
     skippedRules: applied.skipped,
   };
+}
+
+function stoppedByHost(pods: ClusterPods): NonNullable<LintReport['workloads']> {
+  return [...groupedBy(onOneNode(pods), ({ node }) => node)]
+    .map(([host, own]) => ({
+      host,
+      stops: own.toSorted((one, other) => other.ready - one.ready).map(({ workload }) => workload.name),
+    }))
+    .sort((one, other) => other.stops.length - one.stops.length || one.host.localeCompare(other.host));
 }
 
 /** Identical findings become one, unless only some of them are accepted. */
@@ -73,7 +89,9 @@ export function withUnmatched(
   accept: readonly Acceptance[],
 ): readonly LintReport[] {
   const accepted = reports.flatMap(({ findings }) => findings.filter((one) => one.accepted !== undefined));
+  // Whether a workload would stop depends on the day and on the hosts that --without names.
   const isMatched = (entry: Acceptance): boolean =>
+    entry.id === ON_ONE_NODE ||
     accepted.some((one) =>
       [one.where, ...one.where.split(', ')].some((where) => isAcceptedBy({ ...one, where }, entry)),
     );

@@ -7,12 +7,8 @@ import { withDefaults, type Caller } from '../run/caller.ts';
 import { withDefects } from '../run/defects.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';
 import type { RunRequest } from '../run/options/options.ts';
-import {
-  type PreviewRequest,
-  previewScenario,
-  requireHosts,
-  type ScenarioPreview,
-} from '../run/scenario-preview.ts';
+import { requireHosts } from '../run/possible-scenarios.ts';
+import { type PreviewRequest, previewScenario, type ScenarioPreview } from '../run/scenario-preview.ts';
 import { presentOf } from '../run/present.ts';
 import { countLabs } from '../run/shards/parallel-labs.ts';
 import { findTestbeds, withCluster, withTestbed } from '../run/testbeds/find.ts';
@@ -79,7 +75,8 @@ function previewDesign(request: CompleteRequest, why: string): Promise<RunPrevie
   const roles = `taken from the topology, because ${why}`;
   const design = topology.cluster.isLab ? designOf(topology) : undefined;
   const refusals = [{ reason: `the state of ${topology.name} is unknown`, isOfState: true } as const];
-  const now = request.attached && { snapshot: unreadState('the cluster did not respond'), refusals };
+  const unread = 'the cluster did not respond';
+  const now = request.attached && { snapshot: unreadState(unread), pods: { unread }, refusals };
   return previewOn(
     request,
     { clusterRecord: { provider, topology }, who: rolesByDesign(topology), design, now },

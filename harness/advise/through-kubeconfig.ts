@@ -50,15 +50,21 @@ const WITH_HOSTS = 'needs the hosts; run holdfast attach, then holdfast lint --c
 const OF_HOSTS = 'the way to the API, keys, files, paths between hosts and reboots';
 
 /** @throws UsageError or EnvironmentError without a login */
-export async function snapshotThroughKubeconfig(choice: KubeconfigChoice): Promise<DescribedSnapshot> {
+export async function withKubeconfig<T>(
+  choice: KubeconfigChoice,
+  work: (read: () => Promise<DescribedSnapshot>, api: Api) => Promise<T>,
+): Promise<T> {
   const access = await openAccess(choice);
   const { url, serverName } = access.server;
   const client = new KubeClient({ ...access.config, url, serverName, sockets: 4 });
-  const coverage = new Coverage();
-  try {
+  const read = async (): Promise<DescribedSnapshot> => {
+    const coverage = new Coverage();
     const snapshot = await readThrough({ ...access, client }, coverage);
     const { checked, gaps } = coverage;
     return { access: 'kubeconfig', takenAtMs: Date.now(), endpoint: url, ...snapshot, checked, gaps };
+  };
+  try {
+    return await work(read, client);
   } finally {
     client.close();
     access.close();
@@ -77,7 +83,7 @@ async function readThrough(access: ApiAccess, coverage: Coverage): Promise<Descr
   const known = describeThroughApi(server, version);
   // Without an API, one reason is enough.
   if (greeting && isUnread(greeting))
-    return { design: known, certificates, apiservers: greeting, etcd: greeting };
+    return { design: known, certificates, apiservers: greeting, etcd: greeting, pods: greeting };
   const [basics, listed] = await Promise.all([
     readBasics(api, coverage),
     coverage.of('apiservers').read('each apiserver', () => listedApiservers(api), 'get endpoints in default'),
@@ -86,7 +92,7 @@ async function readThrough(access: ApiAccess, coverage: Coverage): Promise<Descr
   const [controlPlane, ofObjects, others, size] = await Promise.all([
     isManaged(objects) ? { isManaged: true as const } : readControlPlane(access, objects, coverage),
     readObjects(api, basics, coverage),
-    readWebhooksAndWorkloads(api, coverage),
+    readWebhooksAndWorkloads(api, coverage, basics.nodes),
     coverage
       .of('etcdStatus')
       .part("the size of etcd's database", () => readDatabaseSize(api), 'get /metrics'),

@@ -46,6 +46,7 @@ export async function snapshotOfTestbed(stored: Testbed): Promise<DescribedSnaps
         apiservers: found,
         holders: found,
         hosts: found,
+        pods: found,
         webhooks: found,
         dns: found,
         vrrp: found,

@@ -37,6 +37,9 @@ export interface Survival {
 /** Each is of no interest once an earlier one is lost. */
 const CHAIN = ['quorum', 'apiservers', 'takeover', 'api-write'];
 
+/** Any host can cost these. */
+export const OF_PODS = ['dns-pods', 'webhooks', 'hidden-defects'];
+
 const SUBJECTS: Readonly<Record<string, string>> = {
   quorum: "etcd's quorum",
   apiservers: 'the apiservers',
@@ -59,7 +62,10 @@ const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Whether these findings are the reason for all that the loss of the host costs. */
-export function isExplained({ loses }: HostLoss, findings: readonly { readonly id: string }[]): boolean {
+export function isExplained(
+  { loses }: Pick<HostLoss, 'loses'>,
+  findings: readonly { readonly id: string }[],
+): boolean {
   return loses.every(
     (capability) => EXPLAINED_BY[capability]?.some((id) => findings.some((one) => one.id === id)) ?? true,
   );
@@ -69,8 +75,7 @@ export function survivalOf(
   read: DescribedSnapshot,
   { findings, gaps }: Pick<Applied, 'findings' | 'gaps'>,
 ): Survival {
-  const defects = findings.filter((one): one is Defect => one.proof !== undefined);
-  const snapshot = { ...read, defects, gaps };
+  const snapshot = { ...read, defects: defectsAmong(findings), gaps };
   const wanted = capabilitiesOf(snapshot);
   // What a mistake does to a failover is not in the model.
   const mistakes = findings.filter(({ severity }) => severity === 'mistake').map(({ id }) => id);
@@ -119,13 +124,16 @@ export function survivalOf(
   };
 }
 
-function capabilitiesOf({ design, isManaged }: DescribedSnapshot): readonly string[] {
-  const ofPods = ['dns-pods', 'webhooks', 'hidden-defects'];
-  if (isManaged || hostsWithRole(design, 'master').length === 0) return ofPods;
+export function defectsAmong(findings: Applied['findings']): readonly Defect[] {
+  return findings.filter((one): one is Defect => one.proof !== undefined);
+}
+
+export function capabilitiesOf({ design, isManaged }: DescribedSnapshot): readonly string[] {
+  if (isManaged || hostsWithRole(design, 'master').length === 0) return OF_PODS;
   return [
     ...CHAIN.filter((name) => name !== 'api-write' || hasKnownTimers(design)),
     'controllers',
-    ...ofPods,
+    ...OF_PODS,
   ];
 }
 
@@ -160,11 +168,9 @@ function lossOf(
   predictions: readonly Prediction[],
   isOpen: boolean,
 ): HostLoss {
-  const all = predictions.filter(({ works }) => works === false);
-  const first = all.find(({ capability }) => CHAIN.includes(capability));
-  const lost = first ? [first] : all;
-  const costs = [...new Set(lost.flatMap((one) => costOf(one).split('; ')))];
-  const cost = costs.join('; ') || (isOpen ? unknownCost(predictions) : usualCost(predictions));
+  const lost = lostAmong(predictions);
+  const cost =
+    costsOf(predictions).join('; ') || (isOpen ? unknownCost(predictions) : usualCost(predictions));
   const afterBoot = (snapshot.defects ?? []).filter(
     ({ shows }) => shows?.when === 'boot' && shows.hosts.includes(host),
   );
@@ -180,6 +186,16 @@ function lossOf(
   };
 }
 
+function lostAmong(predictions: readonly Prediction[]): readonly Prediction[] {
+  const all = predictions.filter(({ works }) => works === false);
+  const first = all.find(({ capability }) => CHAIN.includes(capability));
+  return first ? [first] : all;
+}
+
+export function costsOf(predictions: readonly Prediction[]): readonly string[] {
+  return [...new Set(lostAmong(predictions).flatMap((one) => costOf(one).split('; ')))];
+}
+
 function costOf({ capability, because }: Prediction): string {
   return { quorum: 'etcd has no quorum', 'api-write': 'the API fails' }[capability] ?? because;
 }
@@ -189,7 +205,7 @@ function unknownCost(predictions: readonly Prediction[]): string {
   return hasQuorum ? 'etcd keeps its quorum; the rest is unknown' : 'unknown';
 }
 
-function usualCost(predictions: readonly Prediction[]): string {
+export function usualCost(predictions: readonly Prediction[]): string {
   const { transitionMs = 0 } = predictions.find(({ capability }) => capability === 'api-write') ?? {};
   return transitionMs > 0
     ? `up to ${readableTime(transitionMs)} without API`

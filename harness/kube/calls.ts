@@ -1,7 +1,7 @@
 // Requests to the API, as the typed calls of @kubernetes/client-node. Paths are written out only where the library has no call: for
 // what differs between releases, such as the leases of v1.4.5, and for what is no object, such as /readyz.
 import type * as k8s from '@kubernetes/client-node';
-import { type Page, readPages, withPage } from '../model/pages.ts';
+import { type Page, readPages, withPage, withQuery } from '../model/pages.ts';
 import { HoldfastError } from '../util/errors.ts';
 import type { Api, ApiAnswer } from './client.ts';
 
@@ -125,13 +125,27 @@ export function findAt<T>(api: Api, path: string): Promise<T | undefined> {
   return sendTo<T>(api, 'GET', path).catch(unless(404));
 }
 
-/** Like `listAll`. */
-export async function listAt<T>(api: Api, path: string): Promise<readonly T[]> {
-  const read = (token?: string): Promise<Page<T> | undefined> =>
-    sendTo<Page<T>>(api, 'GET', withPage(path, PAGE, token)).catch(unless(410));
-  return (await readPages<T>(path, async (token) => (await read(token)) ?? 'expired')).items;
+/** Like `listAll`. @param keep what is kept of each object, so that only one page is in memory */
+export async function listAt<T, Kept = T>(
+  api: Api,
+  path: string,
+  keep = (object: T): Kept => object as unknown as Kept,
+): Promise<readonly Kept[]> {
+  const { items } = await readPages<Kept>(path, async (token) => {
+    const page = await sendTo<Page<T>>(api, 'GET', withPage(path, PAGE, token)).catch(unless(410));
+    return page ? { ...page, items: (page.items ?? []).map((object) => keep(object)) } : 'expired';
+  });
+  return items;
 }
 
 export async function isListable(api: Api, path: string): Promise<boolean> {
   return (await api.request('GET', withPage(path, 1, undefined)).catch(() => undefined))?.status === 200;
+}
+
+/** Takes a second. Roles often allow only one of listing and watching. */
+export async function isWatchable(api: Api, path: string): Promise<boolean> {
+  const empty = withQuery(path, 'watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Dholdfast-none');
+  return (
+    (await isListable(api, path)) && (await api.request('GET', empty).catch(() => undefined))?.status === 200
+  );
 }

@@ -58,7 +58,7 @@ export interface Acceptance {
 }
 
 /** A finding at several places is accepted only if the entry covers all of them. */
-export function isAcceptedBy({ id, where }: LintFinding, entry: Acceptance): boolean {
+export function isAcceptedBy({ id, where }: Pick<LintFinding, 'id' | 'where'>, entry: Acceptance): boolean {
   if (id !== entry.id) return false;
   const covers = (place: string): boolean =>
     [entry.where, ...entry.where.split(', ')].some((pattern) =>

@@ -21,6 +21,8 @@ import type { InstallerFile } from './installer.ts';
 import type { K0sConfig } from './k0s.ts';
 import type { KubeVipManifest } from './kube-vip.ts';
 import type { LostFlag } from './kubeadm-flags.ts';
+import type { ClusterPods } from './pods.ts';
+import type { Section, Unread } from './section.ts';
 import type { KeepalivedFile, VrrpInstance } from './vrrp.ts';
 
 /** The part of a snapshot that a run records before each fault. */
@@ -56,6 +58,7 @@ export interface Sections extends ClusterState {
     readonly leases: readonly HeldLease[];
     readonly budgets: readonly DisruptionBudget[];
   }>;
+  readonly pods: Section<ClusterPods>;
   readonly hosts: Section<readonly InspectedHost[]>;
   readonly paths: Section<readonly NetworkPath[]>;
 }
@@ -74,6 +77,10 @@ export interface Snapshot extends Partial<Sections> {
   readonly isManaged?: true;
   /** Hosts on which no command could be run. */
   readonly unreachable?: readonly string[];
+  /** Only `lint --without` waits for them. */
+  readonly heartbeats?: Section<Heartbeats>;
+  /** Hosts that count as down, whatever the sections show. */
+  readonly assumedDown?: readonly string[];
   /** The host with the VIP, if `holders` does not show it. Default: the one that the design prefers. */
   readonly holder?: string | undefined;
   /** Default: any member. */
@@ -86,6 +93,14 @@ export interface Snapshot extends Partial<Sections> {
   /** What was read, in words. */
   readonly checked?: readonly string[];
   readonly gaps?: readonly Gap[];
+}
+
+/** Nodes, by whether they have renewed their lease since holdfast first read it. */
+export interface Heartbeats {
+  readonly alive: readonly string[];
+  /** Their renewal is overdue. */
+  readonly silent: readonly string[];
+  readonly awaited: readonly string[];
 }
 
 /** The hosts on which things run that can move. What is absent may be on any host that the design allows. */
@@ -128,12 +143,7 @@ export interface Gap {
   readonly host?: string;
 }
 
-/** Why something could not be read. It counts as neither working nor broken. */
-export interface Unread {
-  readonly unread: string;
-}
-
-export type Section<T> = T | Unread;
+export type { Section, Unread };
 
 /** The texts are clauses without a subject, such as "does not answer". */
 export type Health = 'healthy' | { readonly broken: string } | Unread;

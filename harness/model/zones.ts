@@ -1,13 +1,15 @@
 // Zones: groups of hosts that may fail together.
 import { groupedBy } from '../util/grouped.ts';
-import type { Description } from './description.ts';
+import type { HostPlan } from './description.ts';
 
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 /** Target, such as "zone:a" → the names of its hosts. */
 export function zoneTargets({
   hosts,
-}: Pick<Description, 'hosts'>): ReadonlyMap<`zone:${string}`, readonly string[]> {
+}: {
+  readonly hosts: readonly Pick<HostPlan, 'name' | 'zone'>[];
+}): ReadonlyMap<`zone:${string}`, readonly string[]> {
   const zones = groupedBy(
     hosts.filter(({ zone }) => zone !== undefined),
     ({ zone = '' }) => zone,

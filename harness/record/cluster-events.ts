@@ -1,6 +1,13 @@
 // What the API and etcd said about nodes, pods, leases and members.
 import type { Stamp } from '../util/clock.ts';
-import type { AnswersCompared, LeaseHeld, Workload, WrongAnswer } from './workloads.ts';
+import type {
+  AnswersCompared,
+  LeaseHeld,
+  PodsRead,
+  ReplicasWanted,
+  Workload,
+  WrongAnswer,
+} from './workloads.ts';
 
 export interface NodesSeen {
   readonly type: 'nodes';
@@ -98,5 +105,7 @@ export type ClusterEvent =
   | EtcdMember
   | EtcdHashes
   | LeaseHeld
+  | ReplicasWanted
+  | PodsRead
   | AnswersCompared
   | WrongAnswer;

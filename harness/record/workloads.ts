@@ -1,4 +1,5 @@
 // Events about the workloads of a cluster, and about the correctness of the API's answers. Part of the journal.
+import type { ClusterPods } from '../model/pods.ts';
 import type { Stamp } from '../util/clock.ts';
 
 /** Of a pod that is meant to keep running, and is no part of the control plane or of holdfast. */
@@ -25,6 +26,23 @@ export interface LeaseHeld extends Stamp {
   /** Its whole identity, which changes with each start. Absent if the lease was released. */
   readonly holder?: string | undefined;
   readonly durationS: number;
+}
+
+/** A Deployment or StatefulSet, at the start and after each change of its spec. Absent in older records. */
+export interface ReplicasWanted extends Stamp {
+  readonly type: 'replicas';
+  /** "Deployment shop/web" */
+  readonly workload: string;
+  /** 0 once it is deleted. */
+  readonly wanted: number;
+  readonly generation: number;
+}
+
+/** What the model needs to predict the loss of workloads: before a fault that may cost pods, and at the start of a watch. */
+export interface PodsRead {
+  readonly type: 'pods';
+  readonly atMs: number;
+  readonly pods: ClusterPods;
 }
 
 /** How many answers were compared with acknowledged writes since the last event of this type. */

@@ -207,10 +207,16 @@ async function previewOn(
     seed: 0,
     isUnjudged: true,
   };
-  const { faults, refused = [] } = await previewDefinition(one.fault.name, scenarioWith(one), on);
+  const { faults, refused = [], stops } = await previewDefinition(one.fault.name, scenarioWith(one), on);
   const [fault] = faults;
   if (fault && 'preview' in fault)
-    return { ...fault.preview, forMs, limitMs, refused: [...refused, ...fault.preview.refused] };
+    return {
+      ...fault.preview,
+      ...(stops && { stops }),
+      forMs,
+      limitMs,
+      refused: [...refused, ...fault.preview.refused],
+    };
   throw new HoldfastError(fault?.unresolved ?? `${one.fault.name} cannot be previewed`);
 }
 

@@ -1,6 +1,7 @@
 // What a preview finds out about a running cluster, so that it refuses what a run would refuse now.
 import { type Cluster, publicCluster } from '../cluster/cluster.ts';
 import { whoUses } from '../cluster/lock/cluster-lock.ts';
+import { readPods } from '../cluster/pods/read.ts';
 import { readState } from '../cluster/snapshot/state.ts';
 import { whyUnhealthy } from '../scenario/safeguard.ts';
 import { needsConsent } from '../scenario/safety/policy.ts';
@@ -9,8 +10,9 @@ import type { Present } from './scenario-preview.ts';
 /** Changes nothing. A run does not wait for a lab that is in use: it builds another one. */
 export async function presentOf(cluster: Cluster): Promise<Present> {
   const { testbed } = cluster;
-  const [snapshot, inUse, unhealthy] = await Promise.all([
+  const [snapshot, pods, inUse, unhealthy] = await Promise.all([
     readState(cluster),
+    readPods(cluster.patient),
     needsConsent(testbed.descriptor) ? whoUses(testbed) : undefined,
     whyUnhealthy(cluster),
   ]);
@@ -18,6 +20,7 @@ export async function presentOf(cluster: Cluster): Promise<Present> {
   return {
     cluster: publicCluster(cluster),
     snapshot,
+    pods,
     refusals: reason === undefined ? [] : [{ reason, isOfState: true }],
   };
 }

@@ -1,10 +1,18 @@
 // The preview of one scenario as text.
+import { ifRead } from '../model/snapshot.ts';
+import { named } from '../util/text.ts';
 import type { ScenarioPreview } from './scenario-preview.ts';
-import { faultHeadline, renderFaultPreview } from '../scenario/safety/preview.ts';
+import { faultHeadline, renderFaultPreview, stopsInWords } from '../scenario/safety/preview.ts';
 import { refusalText } from '../scenario/safety/refusals.ts';
 
 /** What the scenario would do in one line, such as "kill-process on 10-10-102-91.master". */
-export function summaryOf({ faults, refused: own = [], undecided, unavailable }: ScenarioPreview): string {
+export function summaryOf({
+  faults,
+  refused: own = [],
+  undecided,
+  unavailable,
+  stops,
+}: ScenarioPreview): string {
   if (unavailable !== undefined) return `unavailable: ${unavailable}`;
   const lines = faults.map((fault) => {
     if ('unresolved' in fault) return fault.unresolved;
@@ -13,6 +21,8 @@ export function summaryOf({ faults, refused: own = [], undecided, unavailable }:
     const targets = choices ? [`one of ${choices.join(', ')}`] : preview.targets;
     return `${faultHeadline(preview.fault, targets, preview.params)}${refused}`;
   });
+  const stopped = ifRead(stops) ?? [];
+  if (stopped.length > 0) lines.push(`may stop ${named(stopped)}`);
   lines.push(...own.map((one) => `REFUSED: ${refusalText(one)}`));
   return lines.join('; ') || (undecided === undefined ? 'no faults' : `faults unknown: ${undecided}`);
 }
@@ -24,6 +34,7 @@ export function renderScenarioPreview(preview: ScenarioPreview): string {
   if (unavailable !== undefined) return `${head}unavailable: ${unavailable}\n\n`;
   return [
     head,
+    ...(preview.stops ? [`applications that may stop: ${stopsInWords(preview.stops)}\n`] : []),
     ...otherChanges.map((change) => `other change: ${change}\n`),
     ...lastingChanges.map((change) => `cannot be undone: ${change}\n`),
     ...refused.map((one) => `would be REFUSED: ${refusalText(one)}\n`),

@@ -9,13 +9,9 @@ import { rolesByDesign } from '../scenario/by-design.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';
 import { scenario, type ScenarioDefinition } from '../scenario/definition.ts';
 import { readYamlScenario } from '../scenario/yaml-scenario.ts';
+import { requirePossible, selectPossible } from './possible-scenarios.ts';
 import { renderScenarioPreview, summaryOf } from './preview-text.ts';
-import {
-  previewDefinition,
-  requirePossible,
-  type ScenarioPreview,
-  selectPossible,
-} from './scenario-preview.ts';
+import { previewDefinition, type ScenarioPreview } from './scenario-preview.ts';
 
 const { topology: reference } = loadTopology();
 

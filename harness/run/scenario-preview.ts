@@ -6,13 +6,14 @@ import { completeParams } from '../faults/parameters.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import { missingRequirement } from '../model/facts.ts';
-import type { ClusterState } from '../model/snapshot.ts';
+import type { ClusterPods } from '../model/pods.ts';
+import type { ClusterState, Section } from '../model/snapshot.ts';
 import { type DeclaredFault, describeFault, describeTarget, withHosts } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { mayRepair, POSSIBLE_REPAIR } from '../scenario/flaw-repair.ts';
 import { obstaclesOf, poweredOff, powerError } from '../scenario/safeguard.ts';
-import { needsConsent, type ClusterRecord, type SafetyPolicy } from '../scenario/safety/policy.ts';
+import type { ClusterRecord, SafetyPolicy } from '../scenario/safety/policy.ts';
 import { type FaultPreview, previewOf } from '../scenario/safety/preview.ts';
 import {
   lastingRefusal,
@@ -21,7 +22,6 @@ import {
   plannedStep,
   type Refusal,
   refusalsOf,
-  refusalText,
 } from '../scenario/safety/refusals.ts';
 import {
   MissingHostError,
@@ -32,6 +32,7 @@ import {
 import { faultLimitMs } from '../scenario/time-limits.ts';
 import { asError, UsageError } from '../util/errors.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
+import { stoppedBy, together } from './stopped-workloads.ts';
 
 export interface PreviewRequest {
   readonly clusterRecord: ClusterRecord;
@@ -49,6 +50,7 @@ export interface PreviewRequest {
 /** What a preview has found on the running cluster. */
 export interface Present {
   readonly snapshot: ClusterState;
+  readonly pods?: Section<ClusterPods>;
   /** Against every scenario: the cluster is not healthy, or another run uses it. */
   readonly refusals: readonly Refusal[];
   /** Absent if it does not answer. */
@@ -82,6 +84,8 @@ export interface ScenarioPreview {
   /** Changes that cannot be undone. */
   readonly lastingChanges?: readonly string[];
   readonly losesApi?: true;
+  /** The workloads that may be left without a ready pod. Absent without a running cluster, or if it leaves all pods alone. */
+  readonly stops?: Section<readonly string[]>;
   /** Why these are refused with the flags given. */
   readonly refused?: readonly Refusal[];
   /** What clients may see in this scenario, beside the limits of the run. */
@@ -138,32 +142,37 @@ export async function previewDefinition(
     const others = located.flatMap((other) => (other === one || 'unresolved' in other ? [] : other.choices));
     return previewFault(one, others, definition, request);
   });
-  const ofSteps = await refusalsOfSteps(definition, { cluster: request.who, random }, request);
+  const ofSteps = await previewSteps(definition, { cluster: request.who, random }, request);
   const refused = uniqueRefusals([
     ...(request.now?.refusals ?? []),
-    ...ofSteps,
+    ...ofSteps.refusals,
     ...(refusal ? [refusal] : []),
   ]);
-  return { ...preview, ...(refused.length > 0 && { refused }), faults: await Promise.all(faults) };
+  const choices = located.map((one) => ('unresolved' in one ? [] : one.choices));
+  const cases = [...together(choices, definition.sameHost), ...ofSteps.planned.map((step) => [step])];
+  const stops = stoppedBy(cases, topology, request.now?.pods);
+  return { ...preview, ...stops, ...(refused.length > 0 && { refused }), faults: await Promise.all(faults) };
 }
 
-async function refusalsOfSteps(
+async function previewSteps(
   { steps, losesQuorum: isMeant, lastingChanges }: ScenarioDefinition,
   context: TargetContext,
   { clusterRecord, policy, now }: PreviewRequest,
-): Promise<readonly Refusal[]> {
-  if (!steps || !now?.cluster) return [];
+): Promise<{ readonly planned: readonly PlannedFault[]; readonly refusals: readonly Refusal[] }> {
+  const [planned, refusals] = [new Array<PlannedFault>(), new Array<Refusal>()];
+  if (!steps || !now?.cluster) return { planned, refusals };
   const { cluster, snapshot } = now;
   const [losesQuorum, hasLastingChanges] = [isMeant === true, lastingChanges !== undefined];
   const circumstances = { clusterRecord, policy, snapshot, losesQuorum, hasLastingChanges, standing: [] };
-  const refusals: Refusal[] = [];
   try {
-    for (const step of await steps({ cluster, hosts: (target) => resolveTargets(context, target) }))
+    for (const step of await steps({ cluster, hosts: (target) => resolveTargets(context, target) })) {
+      planned.push(plannedStep(step));
       refusals.push(...refusalsOf(plannedStep(step), circumstances), ...(await obstaclesOf(step)));
+    }
   } catch (thrown) {
     refusals.push({ reason: `its steps are unknown: ${asError(thrown).message}` });
   }
-  return refusals;
+  return { planned, refusals };
 }
 
 /** Resolves the targets of all declared faults. */
@@ -277,71 +286,8 @@ export async function requirePowerCommands(
 }
 
 /** One refusal for each flag, because the reasons differ only in the hosts; and one for each host that would be lost. */
-function uniqueRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
+export function uniqueRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
   return [
     ...new Map(refusals.map((refusal) => [refusal.host ?? refusal.flag ?? refusal.reason, refusal])).values(),
   ];
-}
-
-export interface Selection {
-  readonly possible: readonly string[];
-  /** For the user: how many fit, and why the others do not. The hosts may still lack what a fault needs. */
-  readonly notes: readonly string[];
-}
-
-/** Selects the scenarios that can run on an attached cluster with the flags given. */
-export async function selectPossible(names: readonly string[], request: PreviewRequest): Promise<Selection> {
-  const possible: string[] = [];
-  const excluded = new Map<string, string[]>();
-  for (const name of names) {
-    const why = whyImpossible(await previewScenario(name, request));
-    if (why === undefined) possible.push(name);
-    else excluded.set(why, [...(excluded.get(why) ?? []), name]);
-  }
-  const { name } = request.clusterRecord.topology;
-  return {
-    possible,
-    notes: [
-      `${possible.length} of ${names.length} scenarios fit the design of ${name} and your flags`,
-      ...[...excluded].map(([why, scenarios]) => `not possible: ${scenarios.join(', ')} (${why})`),
-    ],
-  };
-}
-
-/** undefined when the scenario can run with the flags given. */
-export function whyImpossible({ unavailable, faults, refused = [] }: ScenarioPreview): string | undefined {
-  const ofFaults = faults.flatMap((fault) =>
-    'preview' in fault ? fault.preview.refused.map(refusalText) : [fault.unresolved],
-  );
-  const reasons = [...refused.map(refusalText), ...ofFaults];
-  return unavailable ?? reasons[0];
-}
-
-/** @throws UsageError for unknown names, and on attached clusters for scenarios that need another flag */
-export async function requirePossible(names: readonly string[], request: PreviewRequest): Promise<void> {
-  const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
-  requireHosts(previews);
-  if (!needsConsent(request.clusterRecord)) return;
-  const missingFlags = previews.flatMap(({ scenario, faults, refused: own = [] }) => {
-    const refusals = [own, ...faults.map((fault) => ('preview' in fault ? fault.preview.refused : []))];
-    const allowedByFlags = refusals.filter((refused) => refused.every(({ flag }) => flag !== undefined));
-    const reasons = uniqueRefusals(allowedByFlags.flat()).map(refusalText);
-    return reasons.length > 0 ? [`${scenario}: ${reasons.join('; ')}`] : [];
-  });
-  if (missingFlags.length === 0) return;
-  throw new UsageError(
-    `some scenarios are not allowed on ${request.clusterRecord.topology.name}:\n${missingFlags.join('\n')}`,
-    { hint: 'add these flags or leave out these scenarios; no changes were made' },
-  );
-}
-
-/** @throws UsageError if nothing would run, because every scenario names a host that the cluster lacks */
-export function requireHosts(previews: readonly ScenarioPreview[]): void {
-  const missing = previews.map(({ faults }) =>
-    faults.flatMap((one) => ('isMissing' in one ? one.unresolved : [])),
-  );
-  if (missing.length > 0 && missing.every((reasons) => reasons.length > 0))
-    throw new UsageError(missing.flat().join('\n'), {
-      hint: 'name another host, or a role that holdfast list shows',
-    });
 }

@@ -1,6 +1,7 @@
 // Measures what clients of any cluster see while others change it: a run without faults, which needs only the API.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { recordPods } from '../cluster/pods/read.ts';
 import { pasteableCommand } from '../hosts/host.ts';
 import { parseLimit, requireMeasured } from '../judge/limits.ts';
 import { openAccess } from '../kube/login/access.ts';
@@ -55,10 +56,9 @@ export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Pro
       ...cluster.definitions,
       ...[...inside.definitions, ...ownProbes].map((one) => atPace(one, cluster.pace)),
     ];
-    const seesAllPods = cluster.clusterWatch !== undefined && cluster.clusterWatch.pods === undefined;
     requireMeasured(request.limits ?? [], [
       ...subjectsIn([...definitions, ...inside.inPods]),
-      ...(seesAllPods ? [BYSTANDERS] : []),
+      ...(seesAllPods(cluster) ? [BYSTANDERS] : []),
     ]);
     const subject = { choice: request, access, cluster, inside, definitions };
     try {
@@ -71,6 +71,10 @@ export async function watch(request: WatchRequest = {}, hooks: Caller = {}): Pro
   } finally {
     access.close();
   }
+}
+
+function seesAllPods({ clusterWatch }: WatchSubject['cluster']): boolean {
+  return clusterWatch !== undefined && clusterWatch.pods === undefined;
 }
 
 interface Context {
@@ -141,6 +145,7 @@ async function measure(context: Context, journal: JournalWriter, clock: WakingCl
     changedByOthers: true,
   });
   for (const text of notes) journal.append({ type: 'note', atMs: clock.now(), text });
+  if (seesAllPods(subject.cluster)) await recordPods(subject.access.client, journal, clock);
   try {
     const probing = await startWatchProbing(subject, journal, clock);
     const lost = (): Pick<Ended, 'lost'> =>

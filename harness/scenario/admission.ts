@@ -1,9 +1,11 @@
 // Decides just before a fault or a step of maintenance whether the cluster can take it now, and keeps track of those in force.
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireLock } from '../cluster/lock/cluster-lock.ts';
+import { recordPods } from '../cluster/pods/read.ts';
 import { readState } from '../cluster/snapshot/state.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { hostsAway } from '../judge/expectations/damage.ts';
+import { effectOnPods } from '../judge/expectations/pods/nodes.ts';
 import { type ClusterState, unreadState } from '../model/snapshot.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
@@ -59,6 +61,7 @@ export class Admission {
     const [kind, target] = [intended.kind, intended.targets.join(',')];
     try {
       requireConsent(descriptor, policy, `${kind} on ${intended.targets.join(', ')}`);
+      await this.#recordPods(id, intended);
       await this.#requireAffordable(id, intended);
       const checkedMs = this.#clock.now();
       await tryWayBack(this.#others(id));
@@ -75,6 +78,13 @@ export class Admission {
 
   end(id: string): void {
     this.#standing.delete(id);
+  }
+
+  /** Under another fault the API may be away, and the pods are known from before that one. */
+  async #recordPods(id: string, intended: PlannedFault): Promise<void> {
+    const { cluster, isUnjudged } = this.#safety;
+    if (cluster && !isUnjudged && effectOnPods(intended) && this.#others(id).length === 0)
+      await recordPods(cluster.patient, this.#recorder, this.#clock);
   }
 
   async #requireAffordable(id: string, intended: PlannedFault): Promise<void> {

@@ -1,6 +1,6 @@
 // Draws scenarios until the preview on the running cluster allows them.
 import { rmSync } from 'node:fs';
-import { whyImpossible } from '../../harness/run/scenario-preview.ts';
+import { whyImpossible } from '../../harness/run/possible-scenarios.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
 import { seededRandom, seedFor } from '../../harness/util/random.ts';
 import { type RunningCluster, topologyOf } from './cluster.ts';

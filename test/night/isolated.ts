@@ -1,4 +1,4 @@
-// Runs a project of vitest with real programs. Its tests get namespaces of their own, so that no packet, file or process of theirs reaches this machine.
+// Runs a project of vitest, or a program, with real programs of Kubernetes. They get namespaces of their own, so that no packet, file or process of theirs reaches this machine.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import Docker from 'dockerode';
@@ -12,7 +12,8 @@ import { planImages, plannedImage } from '../../harness/lab/images/plan.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { imageLogFolder, prepareImages, withEngine } from '../../harness/run/labs/prepare-images.ts';
 import { phaseInLines, silentProgress } from '../../harness/util/progress.ts';
-import { vitest } from '../runner/part.ts';
+import { program, vitest } from '../runner/part.ts';
+import { ensurePackages } from '../support/debian-packages.ts';
 import { runProgram } from '../support/program.ts';
 import { programPath } from './programs.ts';
 
@@ -31,6 +32,7 @@ exec "$@"`;
 await runProgram(async ({ signal }) => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-remedies-'));
   try {
+    await ensurePackages(['curl', 'openssl', 'iproute2', 'time']);
     await withEngine(async () => {
       await prepareImages(DEFAULT_PROFILE, phaseInLines(console.error), signal);
       const options = {
@@ -41,7 +43,7 @@ await runProgram(async ({ signal }) => {
       };
       await ensureNamed(options, ['kubernetes']);
       const plan = await planImages(imageSpecs(DEFAULT_PROFILE));
-      for (const name of ['kube-apiserver', 'kube-controller-manager', 'kubectl'])
+      for (const name of ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl'])
         await copyFromImage(options.docker, plannedImage(plan, 'kubernetes').tag, name, join(folder, name));
       await copyFromImage(
         options.docker,
@@ -55,13 +57,14 @@ await runProgram(async ({ signal }) => {
       HOLDFAST_TEST_PROGRAMS: folder,
       HOLDFAST_TEST_KUBE_VIP: programPath('kube-vip'),
     };
+    const [subject = '', ...more] = process.argv.slice(2);
     const words = [
       ...ISOLATED,
       'sh',
       '-c',
       PREPARE,
       'sh',
-      ...vitest(process.argv[2] ?? '', ...process.argv.slice(3)),
+      ...(subject.endsWith('.ts') ? program : vitest)(subject, ...more),
     ];
     const [exitCode] = await once(
       spawn('unshare', words, { env, signal, killSignal: 'SIGKILL', stdio: 'inherit' }),

@@ -1,9 +1,7 @@
 // npx tsx test/snapshots/record.ts <name> --cluster <name> | --kubeconfig <file> [--context <name>]
 // Records what lint reads of a running cluster, as fixtures/snapshots/<name>.json.gz.
 import { parseArgs } from 'node:util';
-import { snapshotThroughKubeconfig } from '../../harness/advise/through-kubeconfig.ts';
-import { snapshotOfTestbed } from '../../harness/advise/through-testbed.ts';
-import { findTestbeds, pickCluster, withTestbed } from '../../harness/run/testbeds/find.ts';
+import { withRunning } from '../../harness/advise/running.ts';
 import { UsageError } from '../../harness/util/errors.ts';
 import { runProgram } from '../support/program.ts';
 import { storeSnapshot } from './stored.ts';
@@ -16,11 +14,6 @@ await runProgram(async () => {
   });
   const [name] = positionals;
   if (name === undefined) throw new UsageError('expected the name of the snapshot');
-  const { cluster, kubeconfig, context } = values;
-  const snapshot =
-    cluster === undefined
-      ? await snapshotThroughKubeconfig({ kubeconfig, context })
-      : await withTestbed(pickCluster(await findTestbeds(console.error), cluster), snapshotOfTestbed);
-  storeSnapshot(name, snapshot);
+  storeSnapshot(name, await withRunning(values, console.error, (read) => read()));
   return 0;
 });

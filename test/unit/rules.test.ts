@@ -23,10 +23,12 @@ const ROLES = `# What holdfast lint and holdfast watch need (docs/defects.md). B
 
 /** Without --writes and --from-nodes. */
 const OF_WATCH: readonly Permission[] = [
-  ...['nodes', 'pods', 'services', 'coordination.k8s.io/leases'].map((on) => ({
-    verbs: ['list', 'watch'],
-    on,
-  })),
+  ...['nodes', 'pods', 'services', 'coordination.k8s.io/leases', 'apps/deployments', 'apps/statefulsets'].map(
+    (on) => ({
+      verbs: ['list', 'watch'],
+      on,
+    }),
+  ),
   { verbs: ['get'], on: 'services' },
   { verbs: ['get'], on: 'discovery.k8s.io/endpointslices', names: ['kubernetes'] },
 ];

@@ -3,15 +3,15 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { lint } from '../../advise/lint-files.ts';
-import { hasFailed, type LintReport, lintSnapshot, withUnmatched } from '../../advise/lint-report.ts';
+import { hasFailed, lintSnapshot, withUnmatched } from '../../advise/lint-report.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
 import type { DescribedSnapshot } from '../../model/snapshot.ts';
 import { loadAcceptances } from '../../run/options/accepted-findings.ts';
-import { findTestbeds, pickCluster, withTestbed } from '../../run/testbeds/find.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';
 import { noteUnless, print, type ProgressFlags } from '../terminal/outputs.ts';
 import { lintJunit, renderLint } from '../views/lint.ts';
+import { renderWithout, withoutJunit } from '../views/without.ts';
 
 const HELP = `
 Files are recognised by their content, also in a folder. Pass the files of all hosts together to check them against each other. The
@@ -19,6 +19,9 @@ output says what was read, and what was not (docs/lint.md).
 
 For a running cluster, the first line has one of three answers: it would survive the loss of any one host, it would not, or holdfast
 cannot tell. --kubeconfig and --context use the API alone; --cluster also reads the hosts. Neither changes anything.
+
+--without answers whether these hosts may go down now, for the control plane and for all workloads. Its exit code is 0 for yes, 1 for
+no, and 2 if holdfast cannot tell (docs/without.md).
 
 holdfast list rules explains every id. To accept a finding, list it under "accept" in holdfast.yaml (docs/settings.md).
 
@@ -34,10 +37,13 @@ Examples:
   holdfast lint k0sctl.yaml
   holdfast lint cluster/                                 check the files in a folder
   holdfast lint --cluster prod                           check a running cluster, see holdfast attach
-  holdfast lint --context prod                           the same with a kubeconfig alone, as far as it goes`;
+  holdfast lint --context prod                           the same with a kubeconfig alone, as far as it goes
+  holdfast lint --context prod --without worker-3        may this host be taken down?
+  holdfast lint --context prod --without zone:a`;
 
 interface LintFlags extends ProgressFlags, KubeconfigChoice {
   readonly cluster?: string;
+  readonly without?: readonly string[];
   readonly junit?: string;
   readonly settings?: string;
 }
@@ -51,54 +57,68 @@ export function defineCommand(command: Command): void {
     .option(CLUSTER_FLAG, 'check the running cluster with this name or run ID')
     .option('--context <name>', 'check the running cluster of this context of the kubeconfig')
     .option('--kubeconfig <file>', 'kubeconfig (default: as kubectl: KUBECONFIG, or ~/.kube/config)')
+    .option(
+      '--without <hosts>',
+      'hosts that are to be taken down, separated by commas, or zone:<name>',
+      (text: string, before?: readonly string[]) => [...(before ?? []), ...text.split(',')],
+    )
     .option('--settings <file>', 'file with accepted findings (default: holdfast.yaml, if it exists)')
     .addOption(jsonFlag('print JSON: one list of findings for each subject'))
     .option('--junit <file>', 'file for the results as JUnit XML')
     .addHelpText('after', HELP)
-    .action(async (subjects: readonly string[], flags: LintFlags) => {
-      const accept = loadAcceptances(flags.settings);
-      const running = await snapshotOfRunning(subjects, flags);
-      const reports = withUnmatched(
-        running
-          ? [lintSnapshot(running, accept)]
-          : lint(subjects.length > 0 ? subjects : ['reference'], accept),
-        accept,
-      );
-      print(flags.output, reports, renderLint(reports));
-      if (flags.junit !== undefined) writeJunit(flags.junit, reports);
-      if (reports.some(hasFailed)) {
-        process.exitCode = EXIT_CODES.fail;
-      } else if (reports.some(({ notChecked, unrelated }) => (running ? notChecked.length > 0 : unrelated))) {
-        process.exitCode = EXIT_CODES.inconclusive;
-      }
+    .action((subjects: readonly string[], flags: LintFlags) =>
+      flags.without ? answer(subjects, flags, flags.without) : check(subjects, flags),
+    );
+}
+
+async function check(subjects: readonly string[], flags: LintFlags): Promise<void> {
+  const accept = loadAcceptances(flags.settings);
+  const running = await snapshotOfRunning(subjects, flags);
+  const reports = withUnmatched(
+    running ? [lintSnapshot(running, accept)] : lint(subjects.length > 0 ? subjects : ['reference'], accept),
+    accept,
+  );
+  print(flags.output, reports, renderLint(reports));
+  if (flags.junit !== undefined) writeJunit(flags.junit, lintJunit(reports));
+  if (reports.some(hasFailed)) {
+    process.exitCode = EXIT_CODES.fail;
+  } else if (reports.some(({ notChecked, unrelated }) => (running ? notChecked.length > 0 : unrelated))) {
+    process.exitCode = EXIT_CODES.inconclusive;
+  }
+}
+
+async function answer(
+  subjects: readonly string[],
+  flags: LintFlags,
+  without: readonly string[],
+): Promise<void> {
+  if (subjects.length > 0)
+    throw new UsageError(`--without is about a running cluster, not about ${subjects.join(' ')}`, {
+      hint: 'separate hosts by commas, and choose the cluster with --context or --cluster',
     });
+  const { lintWithout } = await import('../../advise/without.ts');
+  const report = await lintWithout({ ...flags, without }, { note: noteUnless(flags.quiet) });
+  print(flags.output, report, renderWithout(report));
+  if (flags.junit !== undefined) writeJunit(flags.junit, withoutJunit(report));
+  const { pass, fail, inconclusive } = EXIT_CODES;
+  process.exitCode = { yes: pass, no: fail, 'cannot tell': inconclusive }[report.answer];
 }
 
 /** Imports the Kubernetes client on demand, because it is slow to load. */
 async function snapshotOfRunning(
   subjects: readonly string[],
-  { cluster, context, kubeconfig, quiet }: LintFlags,
+  flags: LintFlags,
 ): Promise<DescribedSnapshot | undefined> {
-  const hasKubeconfig = context !== undefined || kubeconfig !== undefined;
-  if (cluster === undefined && !hasKubeconfig) return undefined;
-  if (subjects.length > 0 || (cluster !== undefined && hasKubeconfig)) {
-    throw new UsageError('a running cluster is checked by itself', {
-      hint: 'pass either files, or --cluster, or --context and --kubeconfig',
-    });
-  }
-  if (cluster === undefined) {
-    const { snapshotThroughKubeconfig } = await import('../../advise/through-kubeconfig.ts');
-    return snapshotThroughKubeconfig({ context, kubeconfig });
-  }
-  const found = pickCluster(await findTestbeds(noteUnless(quiet)), cluster);
-  const { snapshotOfTestbed } = await import('../../advise/through-testbed.ts');
-  return withTestbed(found, snapshotOfTestbed);
+  if ((flags.cluster ?? flags.context ?? flags.kubeconfig) === undefined) return undefined;
+  const { mixedSubjects, withRunning } = await import('../../advise/running.ts');
+  if (subjects.length > 0) throw mixedSubjects();
+  return withRunning(flags, noteUnless(flags.quiet), (read) => read());
 }
 
-function writeJunit(path: string, reports: readonly LintReport[]): void {
+function writeJunit(path: string, xml: string): void {
   try {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, lintJunit(reports));
+    writeFileSync(path, xml);
   } catch (cause) {
     throw new UsageError(`--junit: cannot write ${path}`, {
       cause,

@@ -1,8 +1,9 @@
 // holdfast run --dry-run: previews scenarios on the running cluster, or from the topology if there is none.
 import type { RunDuration } from '../../advise/duration.ts';
 import type { RunPreview } from '../../advise/preview.ts';
+import { ifRead, isUnread } from '../../model/snapshot.ts';
+import { whyImpossible } from '../../run/possible-scenarios.ts';
 import { renderScenarioPreview, summaryOf } from '../../run/preview-text.ts';
-import { whyImpossible } from '../../run/scenario-preview.ts';
 import { formatDuration } from '../../util/text.ts';
 import { runJson } from '../terminal/former-keys.ts';
 import { aligned, type OutputFormat, print } from '../terminal/outputs.ts';
@@ -61,6 +62,7 @@ function factsOf(
     ['duration', durationText(preview.duration)],
     ['hosts', unique(hosts).join(', ')],
     ['at worst', worstText(preview)],
+    ['may stop', stopsText(scenarios)],
     ['undone', longestMs === 0 ? '' : `by the scenario, or by ${undoer} after ${formatDuration(longestMs)}`],
     ['other changes', changing.length > 0 ? `in ${namesIn(changing.map(({ scenario }) => scenario))}` : ''],
     ['not undone', [...new Set(lasting)].join('; ')],
@@ -90,6 +92,14 @@ function worstText({ worst, scenarios }: RunPreview): string {
     ...(worst ? [`${outageText(worst.outage)} (${worst.scenario})`] : []),
     ...(unknown.length > 0 ? [`unknown in ${namesIn(unknown.map(({ scenario }) => scenario))}`] : []),
   ].join('; ');
+}
+
+function stopsText(scenarios: RunPreview['scenarios']): string {
+  const all = scenarios.flatMap(({ stops }) => (stops ? [stops] : []));
+  const unread = all.find(isUnread);
+  if (unread) return `any application: ${unread.unread}`;
+  const names = unique(all.flatMap((stops) => ifRead(stops) ?? []));
+  return all.length === 0 ? '' : namesIn(names) || 'no application';
 }
 
 function namesOf({ scenarios }: RunPreview): string {

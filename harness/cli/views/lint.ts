@@ -5,7 +5,7 @@ import type { Acceptance, Defect } from '../../model/finding.ts';
 import { type PlainCase, plainJunitXml } from '../../report/reporters/junit.ts';
 import { printable } from '../../util/escape.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import { count } from '../../util/text.ts';
+import { count, named } from '../../util/text.ts';
 
 const HEADINGS = {
   broken: 'Broken now',
@@ -16,6 +16,7 @@ const HEADINGS = {
 } as const;
 /** In `attach` and the preview. */
 const MOST_SHOWN = 5;
+const WORST_HOSTS = 3;
 
 export function renderLint(reports: readonly LintReport[]): string {
   const unmatched = reports.flatMap(({ unmatchedAcceptances = [] }) => unmatchedAcceptances);
@@ -51,7 +52,7 @@ function renderReport(report: LintReport): string {
     return own.length === 0 ? '' : `\n${heading}\n${own.join('')}`;
   });
   if (!hosts) return `${headlineOfFiles(report)}\n${coverage}${groups.join('')}`;
-  const lines = linesBelowHeadline(report).map((line) => `  ${line}\n`);
+  const lines = [...linesBelowHeadline(report), ...workloadLines(report)].map((line) => `  ${line}\n`);
   return `${headlineOf(report)}\n${lines.join('')}${groups.join('')}\n${coverage}`;
 }
 
@@ -113,6 +114,17 @@ function linesBelowHeadline({
     ),
     ...(answer === 'cannot tell' ? unknown.map((text) => `Unknown: ${text}`) : []),
     `This answer is about ${list(about)}. It is not about ${list(left)}.`,
+  ];
+}
+
+function workloadLines({ workloads = [] }: LintReport): readonly string[] {
+  const [worst] = workloads;
+  if (!worst) return [];
+  const others = workloads.length - WORST_HOSTS;
+  return [
+    `Workloads that would stop serving (holdfast lint --without ${worst.host} tells for how long):`,
+    ...workloads.slice(0, WORST_HOSTS).map(({ host, stops }) => `  without ${host}: ${named(stops)}`),
+    ...(others > 0 ? [`  and others without ${count(others, 'more host')}`] : []),
   ];
 }
 

@@ -1,6 +1,7 @@
-// Selectors of labels and nodes, evaluated as Kubernetes does.
+// Finds the workloads whose selectors tie them to one node.
 import type * as k8s from '@kubernetes/client-node';
 import type { TiedWorkload } from '../../model/inspection.ts';
+import { accepts } from '../../model/selectors.ts';
 
 export interface Workload {
   readonly kind: string;
@@ -9,43 +10,12 @@ export interface Workload {
   readonly pod: k8s.V1PodSpec | undefined;
 }
 
-/** An empty selector matches everything. */
-export function matches(
-  selector: k8s.V1LabelSelector | undefined,
-  labels: Readonly<Record<string, string>>,
+function mayRunOn(
+  { nodeName, nodeSelector, affinity }: k8s.V1PodSpec,
+  { metadata = {} }: k8s.V1Node,
 ): boolean {
-  return (
-    Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value) &&
-    (selector?.matchExpressions ?? []).every((one) => isMet(one, labels[one.key]))
-  );
-}
-
-export function mayRunOn(
-  { nodeName, nodeSelector = {}, affinity }: k8s.V1PodSpec,
-  { metadata }: k8s.V1Node,
-): boolean {
-  const { name, labels = {} } = metadata ?? {};
-  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-  const fits = ({ matchExpressions = [], matchFields = [] }: k8s.V1NodeSelectorTerm): boolean =>
-    matches({ matchExpressions }, labels) && matchFields.every((one) => isMet(one, name));
-  return (
-    (nodeName ?? name) === name &&
-    matches({ matchLabels: nodeSelector }, labels) &&
-    (terms?.some(fits) ?? true)
-  );
-}
-
-function isMet({ operator, values = [] }: k8s.V1NodeSelectorRequirement, value: string | undefined): boolean {
-  const isListed = value !== undefined && values.includes(value);
-  const results: Record<string, boolean> = {
-    In: isListed,
-    NotIn: !isListed,
-    Exists: value !== undefined,
-    DoesNotExist: value === undefined,
-    Gt: Number(value) > Number(values[0]),
-    Lt: Number(value) < Number(values[0]),
-  };
-  return results[operator] ?? true;
+  const nodeTerms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  return accepts({ nodeName, nodeSelector, nodeTerms }, metadata);
 }
 
 /** Those that only one node may run. A single replica outside of kube-system is often tied on purpose, to a disk or a device. */

@@ -3,7 +3,8 @@ import type * as k8s from '@kubernetes/client-node';
 import { call, listAll, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import type { RequiredWebhook, Webhooks } from '../../model/inspection.ts';
-import { matches } from './selectors.ts';
+import type { PodWebhook } from '../../model/pods.ts';
+import { matches } from '../../model/selectors.ts';
 
 export type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
 
@@ -32,6 +33,30 @@ export async function readWebhooks(api: Api): Promise<Webhooks> {
     : [];
   const required = await Promise.all(all.map((one) => requiredWebhook(api, one, namespaces)));
   return { total: all.length, required: required.filter((one) => one !== undefined) };
+}
+
+/** Those in the cluster without which it rejects new pods. Old releases have none. */
+export async function readPodWebhooks(api: Api): Promise<readonly PodWebhook[]> {
+  const all = ((await listWebhooks(api).catch(unless(404))) ?? []).map(({ webhook }) => webhook);
+  const needed = all.filter((one) => one.failurePolicy !== 'Ignore' && takesPods(one));
+  if (needed.length === 0) return [];
+  const namespaces = await listAll(api, ({ core }, page) => core.listNamespace(page)).catch(unless(403));
+  const found = needed.map(async ({ name, clientConfig: { service }, ...webhook }) => {
+    if (!service || (await backendOf(api, service)).service === undefined) return [];
+    const ready = (await endpointsOf(api, service))?.filter(({ conditions }) => conditions?.ready !== false);
+    return {
+      name,
+      namespaces: namespaces?.flatMap(({ metadata: { name: one = '', labels = {} } = {} }) =>
+        matches(webhook.namespaceSelector, labels) ? one : [],
+      ),
+      selector: webhook.objectSelector,
+      isConditional: (webhook.matchConditions ?? []).length > 0,
+      backends: ready && [
+        ...new Set(ready.map(({ targetRef }) => `${service.namespace}/${targetRef?.name ?? ''}`)),
+      ],
+    };
+  });
+  return (await Promise.all(found)).flat();
 }
 
 /** @param namespaces undefined: unknown */

@@ -3,6 +3,7 @@ import type * as k8s from '@kubernetes/client-node';
 import { listAt, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import { ALL_LEASES, isWorkloadLease, type RenewedObject } from '../../model/heartbeats.ts';
+import type { PodBudget } from '../../model/pods.ts';
 import type { Sections, Unread } from '../../model/snapshot.ts';
 
 interface Lease {
@@ -10,6 +11,7 @@ interface Lease {
   readonly spec?: RenewedObject['spec'];
 }
 
+const BUDGETS = '/apis/policy/v1/poddisruptionbudgets';
 /** Older ones have no holder any more. */
 const RENEWED_MS = 600_000;
 
@@ -38,7 +40,7 @@ export async function readLeasesAndBudgets(api: Api): Promise<Exclude<Sections['
   // Old releases have neither.
   const [leases = [], budgets = []] = await Promise.all([
     listAt<Lease>(api, ALL_LEASES).catch(unless(404)),
-    listAt<k8s.V1PodDisruptionBudget>(api, '/apis/policy/v1/poddisruptionbudgets').catch(unless(404)),
+    listAt<k8s.V1PodDisruptionBudget>(api, BUDGETS).catch(unless(404)),
   ]);
   const held = leases.flatMap(({ metadata, spec = {} }) => {
     const { holderIdentity, renewTime = '', leaseDurationSeconds: durationS } = spec;
@@ -59,4 +61,15 @@ export async function readLeasesAndBudgets(api: Api): Promise<Exclude<Sections['
     };
   });
   return { leases: held, budgets: known };
+}
+
+/** An operator's budget is how it steers a drain, and says nothing about what its workload needs. */
+export async function readPodBudgets(api: Api): Promise<readonly PodBudget[]> {
+  const budgets = (await listAt<k8s.V1PodDisruptionBudget>(api, BUDGETS).catch(unless(404))) ?? [];
+  return budgets.flatMap((budget) => {
+    const { metadata: { namespace = '', name = '' } = {}, spec: { selector } = {}, status } = budget;
+    return selector && status && operatorOf(budget) === undefined
+      ? { namespace, name, selector, desiredHealthy: status.desiredHealthy }
+      : [];
+  });
 }

@@ -13,6 +13,7 @@ import { apiUsers, dnsPods, mirroredPrograms, readWorkloads } from '../inspectio
 import { tiedWorkloads } from '../inspection/selectors.ts';
 import { readWebhooks } from '../inspection/webhooks.ts';
 import { readLeasesAndBudgets } from '../inspection/workloads.ts';
+import { readPods } from '../pods/read.ts';
 import { isReady } from '../state/readiness.ts';
 
 const FLANNEL_ADDRESS = 'flannel.alpha.coreos.com/public-ip';
@@ -78,14 +79,16 @@ export async function readAnswers(
 export async function readWebhooksAndWorkloads(
   api: Api,
   coverage: Coverage,
-): Promise<Pick<Sections, 'webhooks' | 'workloads'>> {
-  const [webhooks, workloads] = await Promise.all([
+  nodes?: Basics['nodes'],
+): Promise<Pick<Sections, 'pods' | 'webhooks' | 'workloads'>> {
+  const [pods, webhooks, workloads] = await Promise.all([
+    readPods(api, coverage, nodes),
     coverage.of('webhooks').read('webhooks', () => readWebhooks(api), 'list webhook configurations'),
     coverage
       .of('workloads')
       .read('workloads', () => readLeasesAndBudgets(api), 'list leases and poddisruptionbudgets'),
   ]);
-  return { webhooks, workloads };
+  return { pods, webhooks, workloads };
 }
 
 function factsOf({ metadata, spec, status }: k8s.V1Node): NodeFacts {

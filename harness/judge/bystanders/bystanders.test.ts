@@ -4,8 +4,10 @@ import { goodRun, HOLDER } from '../../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../../fixtures/runs/record-of.ts';
 import type { JournalEvent, PodState, ScenarioRecord } from '../../record/events.ts';
 import { limitsKept } from '../checks/limits-kept.ts';
+import { injectedFaults } from '../scenario-view.ts';
 import { apiOutages } from './applications.ts';
-import { bystandersOf, bystanderText } from './bystanders.ts';
+import { bystandersOf, bystanderText, workloadLossesOf } from './bystanders.ts';
+import { lossText } from './losses.ts';
 
 const GOOD = recordOf(goodRun());
 /** Seconds after the return of the API. */
@@ -88,4 +90,65 @@ test.each<[string, string, JournalEvent[]]>([
   ['0s', 'inconclusive', [{ type: 'cluster.watch', atMs: at(1), host: HOLDER, change: 'closed' }]],
 ])('a limit of %s: %s', (limit, verdict, events) => {
   expect(limitsKept.judge(recordWith(events, `bystanders outage ${limit}`)).verdict).toBe(verdict);
+});
+
+const replicas = (seconds: number, wanted: number, generation = 1): JournalEvent => ({
+  type: 'replicas',
+  atMs: at(seconds),
+  workload: 'StatefulSet ops/db',
+  wanted,
+  generation,
+});
+const second = (seconds: number, more: Partial<PodState> = {}): JournalEvent =>
+  pod(seconds, { pod: 'ops/db-1', ...more });
+const TWO = [replicas(START, 2), pod(START), second(START)];
+const ONE_ROLLED = [second(1, { deleted: 'gone' }), second(3, { revision: 'new' })];
+const DRAINED = [
+  replicas(START, 1),
+  pod(START),
+  { type: 'node', atMs: at(0), node: 'w', ready: 'True', cordoned: true } as const,
+  pod(1, { deleted: 'gone', disruption: 'EvictionByEvictionAPI' }),
+];
+
+test.each<[string, JournalEvent[]]>([
+  [
+    'scaling down and up',
+    [...TWO, second(1, { deleted: 'gone' }), replicas(1.1, 1, 2), replicas(3, 2, 3), second(4)],
+  ],
+  ['a clean rollout', [...TWO, replicas(0.5, 2, 2), ...ONE_ROLLED]],
+  [
+    'a deleted workload',
+    [...TWO, replicas(1, 0), pod(1, { deleted: 'gone' }), second(1, { deleted: 'gone' })],
+  ],
+])('%s is no outage', (_, events) => {
+  expect([bystandersOf(recordWith(events)), workloadLossesOf(recordWith(events))]).toEqual([[], []]);
+});
+
+test.each<[RegExp, JournalEvent[]]>([
+  [/db had 1 of 2 pods for 2.0 s$/, [...TWO, ...ONE_ROLLED]],
+  [/db had 1 of 2 pods for .*, until the end$/, [...TWO, second(1, { deleted: 'gone' })]],
+  [
+    /db had no ready pod for 1.0 s and fewer than 2 pods for 4.0 s$/,
+    [...TWO, pod(1, { ready: false }), second(2, { ready: false }), pod(3), second(5)],
+  ],
+  [/db had no ready pod for .*, until the end$/, DRAINED],
+])('reports that %s', (text, events) => {
+  expect(workloadLossesOf(recordWith(events)).map(lossText)).toEqual([expect.stringMatching(text)]);
+});
+
+test('a rollout that no change of the workload explains is a harm', () => {
+  expect(bystandersOf(recordWith([...TWO, ...ONE_ROLLED]))).toMatchObject([{ harms: ['replaced'] }]);
+});
+
+test('a pod on a host without power is lost from the fault until it has restarted', () => {
+  const [loss] = workloadLossesOf(
+    recordWith([pod(START, { node: HOLDER }), pod(9, { node: HOLDER, restarts: 1 })]),
+  );
+  expect(loss?.downMs).toBeCloseTo(at(9) - (injectedFaults(GOOD)[0]?.beganMs ?? NaN));
+});
+
+test('in a watch, a drain that stops a workload breaks the limit', () => {
+  const record = recordWith(DRAINED, 'bystanders outage 0s');
+  const watched = { ...record, started: { ...record.started, changedByOthers: true as const } };
+  expect([record, watched].map((one) => limitsKept.judge(one).verdict)).toEqual(['pass', 'fail']);
 });

@@ -5,7 +5,9 @@ import { readableTime } from '../../util/text.ts';
 import { eventsOfType, faultCourses, injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { apiOutages } from './applications.ts';
 import { DELETED, type Harm, harmsIn, NEW_REVISION } from './harms.ts';
-import { type Bystander, HARMS } from './schema.ts';
+import { shortagesOf } from './losses.ts';
+import { withPredictions } from './predicted.ts';
+import { type Bystander, HARMS, type MeasuredLoss } from './schema.ts';
 
 /** A node counts as lost, and kubelet reports what happened meanwhile, up to this much later. */
 const REPORTED_MS = 60_000;
@@ -14,16 +16,11 @@ const SETTLED_MS = 5_000;
 /** Scenarios roll, scale and delete these on purpose. */
 const OWN = /^(Deployment default\/logapi|\w+ kube-system\/kube-dns)$/;
 
-/** Worst first. undefined if no workload was watched. */
-export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | undefined {
+/** Since the first fault, without the pods that were restarting before, and those that scenarios replace on purpose. */
+function harmsOf(record: ScenarioRecord): readonly Harm[] {
   const { events, run } = record;
-  if (
-    !eventsOfType(events, 'pod').some(({ owner }) => owner) &&
-    eventsOfType(events, 'lease.held').length === 0
-  )
-    return undefined;
   const all = harmsIn(events);
-  const beganMs = faultCourses(record)[0]?.beganMs ?? -Infinity;
+  const beganMs = firstFaultMs(record);
   const restarting = new Set(
     all.flatMap(({ what, atMs, pod }) => (pod && what === 'restarted' && atMs < beganMs ? pod : [])),
   );
@@ -31,18 +28,43 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
     pod !== undefined && (restarting.has(pod) || Date.parse(pod.loopedAt ?? '') < Date.parse(run.startedAt));
   const isMeant = ({ workload, why }: Harm): boolean =>
     run.topology.cluster.hasWorkload && OWN.test(workload) && (why === DELETED || why === NEW_REVISION);
-  const broken = brokenNodes(record);
-  const isAimedAt = ({ node, atMs }: Harm): boolean =>
-    broken.some((one) => one.node === node && one.fromMs <= atMs && atMs <= one.toMs);
+  return all.filter((harm) => harm.atMs >= beganMs && !wasRestarting(harm) && !isMeant(harm));
+}
 
-  const harms = all.filter(
-    (harm) =>
-      harm.atMs >= beganMs &&
-      !wasRestarting(harm) &&
-      !isMeant(harm) &&
-      !isAimedAt(harm) &&
-      !followsTarget(harm, record),
-  );
+function firstFaultMs(record: ScenarioRecord): number {
+  return faultCourses(record)[0]?.beganMs ?? -Infinity;
+}
+
+/** Of all workloads, also those on broken hosts. Worst first. */
+export function workloadLossesOf(record: ScenarioRecord): readonly MeasuredLoss[] {
+  return withPredictions(record, shortagesOf(record, harmsOf(record), firstFaultMs(record)));
+}
+
+/** Worst first. undefined if no workload was watched. */
+export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | undefined {
+  const { events, started } = record;
+  if (
+    !eventsOfType(events, 'pod').some(({ owner }) => owner) &&
+    eventsOfType(events, 'lease.held').length === 0
+  )
+    return undefined;
+  const all = harmsOf(record);
+  const broken = brokenNodes(record);
+  // A drain should keep every workload serving. In a run, it is a fault and aims at them.
+  const stopped = started.changedByOthers
+    ? shortagesOf(record, all, -Infinity).flatMap(({ workload, fewestReady }) =>
+        fewestReady === 0 ? workload : [],
+      )
+    : [];
+  const isAimedAt = ({ workload, node, atMs }: Harm): boolean =>
+    broken.some(
+      (one) =>
+        one.node === node &&
+        one.fromMs <= atMs &&
+        atMs <= one.toMs &&
+        !(one.isDrain && stopped.includes(workload)),
+    );
+  const harms = all.filter((harm) => !isAimedAt(harm) && !followsTarget(harm, record));
   return [...groupedBy(harms, ({ workload }) => workload)]
     .flatMap(([workload, own]) =>
       own
@@ -102,6 +124,7 @@ interface Broken {
   readonly node: string;
   readonly fromMs: number;
   readonly toMs: number;
+  readonly isDrain?: boolean;
 }
 
 /** The loss of a program of the control plane, or a restart of kubelet, must leave the pods of its host alone. */
@@ -132,7 +155,7 @@ function brokenNodes(record: ScenarioRecord): readonly Broken[] {
         // Beside a fault, another node that is not Ready is a consequence.
         const isLost = deleted ?? (faults.length === 0 && ready !== 'True');
         return [
-          ...(cordoned ? [{ node, fromMs: atMs, toMs: untilMs + SETTLED_MS }] : []),
+          ...(cordoned ? [{ node, fromMs: atMs, toMs: untilMs + SETTLED_MS, isDrain: true }] : []),
           ...(isLost || hasBooted
             ? [{ node, fromMs: atMs - REPORTED_MS, toMs: (isLost ? untilMs : atMs) + REPORTED_MS }]
             : []),

@@ -5,6 +5,7 @@ import type { LeaseHeld } from '../../record/workloads.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { HARMS } from './schema.ts';
+import { REORDERED_MS, Wanted } from './wanted.ts';
 
 export interface Harm {
   readonly workload: string;
@@ -18,7 +19,7 @@ export interface Harm {
 }
 
 /** The states of one pod. */
-type Life = readonly [PodState, ...PodState[]];
+export type Life = readonly [PodState, ...PodState[]];
 
 /** A pod that starts further from the end of another one does not replace it. */
 const REPLACEMENT_MS = 300_000;
@@ -33,16 +34,19 @@ const DISRUPTIONS: Readonly<Record<string, string>> = {
 };
 
 export function harmsIn(events: readonly JournalEvent[]): readonly Harm[] {
-  const lives = livesIn(eventsOfType(events, 'pod').filter(({ owner }) => owner !== undefined));
+  const [lives, wanted] = [livesIn(events), new Wanted(events)];
   const leases = groupedBy(eventsOfType(events, 'lease.held'), ({ lease }) => lease);
   return [
     ...lives.flatMap(interruptions),
-    ...[...groupedBy(lives, ([first]) => workloadName(first)).values()].flatMap(replacements),
+    ...[...groupedBy(lives, ([first]) => workloadName(first)).values()].flatMap((own) =>
+      replacements(own, wanted),
+    ),
     ...[...leases.values()].flatMap((holders) => lostLeases(holders, lives)),
   ];
 }
 
-function livesIn(states: readonly PodState[]): readonly Life[] {
+export function livesIn(events: readonly JournalEvent[]): readonly Life[] {
+  const states = eventsOfType(events, 'pod').filter(({ owner }) => owner !== undefined);
   const lives: Life[] = [];
   const present = new Map<string, [PodState, ...PodState[]]>();
   for (const state of states) {
@@ -56,7 +60,7 @@ function livesIn(states: readonly PodState[]): readonly Life[] {
 }
 
 /** "Deployment shop/checkout" */
-function workloadName({ pod, owner = '' }: PodState): string {
+export function workloadName({ pod, owner = '' }: PodState): string {
   return owner.replace('/', ` ${pod.slice(0, pod.indexOf('/'))}/`);
 }
 
@@ -84,8 +88,8 @@ function interruptions(life: Life): Harm[] {
   });
 }
 
-/** Of one workload. A pod that ends without a successor or a disruption was scaled down. */
-function replacements(lives: readonly Life[]): Harm[] {
+/** The pods of one workload that have ended, other than by scaling or a clean rollout. */
+function replacements(lives: readonly Life[], wanted: Wanted): Harm[] {
   const taken = new Set<Life>();
   const ends = lives.flatMap((life) => {
     const end = life.find(({ deleted }) => deleted);
@@ -103,11 +107,12 @@ function replacements(lives: readonly Life[]): Harm[] {
         );
       });
       const disruption = life.at(-1)?.disruption;
-      if (!next && disruption === undefined) return [];
-      if (next) taken.add(next);
+      const isPlanned = disruption === undefined && wasPlanned({ life, next, atMs }, lives, wanted);
+      if (next && (!isPlanned || next[0].revision !== revision)) taken.add(next);
+      if (isPlanned) return [];
       const why =
         disruption === undefined
-          ? next?.[0].revision === revision
+          ? !next || next[0].revision === revision
             ? DELETED
             : NEW_REVISION
           : (DISRUPTIONS[disruption] ?? disruption);
@@ -120,6 +125,32 @@ function replacements(lives: readonly Life[]): Harm[] {
         backMs: readyMs && Math.max(atMs, readyMs),
       } as const;
     });
+}
+
+interface Ending {
+  readonly life: Life;
+  readonly next: Life | undefined;
+  readonly atMs: number;
+}
+
+/** A rollout is clean if its owner began it, a pod served all the time, and the new pod became ready. */
+function wasPlanned({ life, next, atMs }: Ending, lives: readonly Life[], wanted: Wanted): boolean {
+  const workload = workloadName(life[0]);
+  const others = lives.flatMap((other) =>
+    other === life ? [] : (other.findLast((one) => one.atMs <= atMs) ?? []),
+  );
+  const left = others.filter(({ deleted }) => !deleted);
+  const isRollout = next !== undefined && next[0].revision !== life[0].revision;
+  const firstMs = lives[0]?.[0].atMs ?? 0;
+  const wasRolling = lives.some(
+    ([one]) => one.atMs < firstMs + REORDERED_MS && one.revision === next?.[0].revision,
+  );
+  // An upgrade of Kubernetes has rolled out workloads that their owners had not touched.
+  if (isRollout && !wasRolling && wanted.isUntouched(workload, atMs)) return false;
+  const needed = wanted.at(workload, atMs);
+  // If the replicas are not recorded, a pod without a successor counts as scaled down.
+  if (needed === undefined ? !next : left.length >= needed) return true;
+  return isRollout && left.some(({ ready }) => ready) && next.some(({ ready }) => ready);
 }
 
 /** A holder that releases its lease has not lost it, and some leases are locks that change hands all the time. */

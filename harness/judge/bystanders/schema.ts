@@ -30,7 +30,39 @@ const application = z
   })
   .readonly();
 
+const measuredLoss = z
+  .object({
+    workload: z.string().describe('such as "StatefulSet shop/db"'),
+    startedAtMs: z.number(),
+    wanted: z.int().describe('its ready pods before, or fewer if it wanted fewer'),
+    fewestReady: z.int(),
+    downMs: z.number().nonnegative().describe('without a ready pod'),
+    belowMs: z.number().nonnegative().describe('with fewer ready pods than wanted'),
+    isBack: z.boolean().describe('false if the record ends before'),
+    predicted: z
+      .object({
+        text: z.string(),
+        withinMs: z
+          .number()
+          .optional()
+          .describe('the limit for downMs, or for belowMs if a pod was to be left; absent without one'),
+      })
+      .readonly()
+      .optional()
+      .describe(
+        'for a node that stays away; absent if no node was lost or drained, or the pods were not read',
+      ),
+  })
+  .readonly();
+
 export const workloadResults = {
+  workloads: z
+    .array(measuredLoss)
+    .readonly()
+    .optional()
+    .describe(
+      'the worst shortage of pods of each workload, also on broken hosts, worst first; absent without any',
+    ),
   bystanders: z
     .array(bystander)
     .readonly()
@@ -45,3 +77,4 @@ export const workloadResults = {
 
 export type Bystander = z.infer<typeof bystander>;
 export type Application = z.infer<typeof application>;
+export type MeasuredLoss = z.infer<typeof measuredLoss>;

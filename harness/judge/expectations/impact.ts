@@ -6,6 +6,8 @@ import { measuredCapabilities } from './capabilities.ts';
 import { type ControlPlane, controlPlaneOf, type Outcome } from './control-plane.ts';
 import { type Damage, damageOf, possibleDamages } from './damage.ts';
 import { withLimitsAtWorst } from './lost-at-worst.ts';
+import { nodeLossIn, recoveryIn } from './pods/nodes.ts';
+import { type NodeLoss, type WorkloadLoss, workloadLosses } from './pods/workloads.ts';
 import { combined, type Prediction } from './prediction.ts';
 import { type Present, presentDamage, withUnlistedMembers } from './present-damage.ts';
 import { etcdQuorum } from './quorum.ts';
@@ -51,6 +53,51 @@ export function impact(
       ...(left && { left }),
     };
   });
+}
+
+/**
+ * What the same failure costs the workloads, for as long as it lasts. Worst first.
+ * @returns undefined if the pods were not read
+ */
+export function impactOnWorkloads(
+  snapshot: DescribedSnapshot,
+  effects: readonly FaultEffect[],
+): readonly WorkloadLoss[] | undefined {
+  const pods = ifRead(snapshot.pods);
+  if (!pods) return undefined;
+  const plane = lastingPlane(snapshot, effects);
+  return workloadLosses(pods, nodeLossIn(snapshot, plane), recoveryIn(snapshot, plane));
+}
+
+/** The nodes whose pods stop serving. */
+export function nodeLossOf(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): NodeLoss {
+  return nodeLossIn(snapshot, lastingPlane(snapshot, effects));
+}
+
+/** A program that its supervisor restarts is back before its node is missed. A host that reboots is not. */
+function lastingPlane(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): ControlPlane {
+  const present = presentDamage(snapshot, 'working');
+  const faults = effects.map(({ processesDown = [], ...effect }) =>
+    withUnlistedMembers(
+      { ...effect, processesDown: processesDown.filter(({ comesBack }) => !comesBack) },
+      present.voters,
+      snapshot.design,
+    ),
+  );
+  const damage = damageOf([...faults, present.damage]);
+  return planeIn(snapshot, present, damage, damage.with({ cuts: present.cuts }));
+}
+
+function planeIn(
+  snapshot: DescribedSnapshot,
+  { voters }: Present,
+  damage: Damage,
+  ofMembers = damage,
+): ControlPlane {
+  const { design, etcdLeader, placement } = snapshot;
+  const quorum = etcdQuorum(voters, ofMembers, etcdLeader);
+  const plane = controlPlaneOf(design, ifRead(snapshot.vrrp) ?? [], damage, holderOf(snapshot), quorum);
+  return { ...plane, etcdLeader, placement };
 }
 
 /** Whether the effects take a member from etcd, or a path between its members. */
@@ -141,20 +188,13 @@ function situationsOf(
   present: Present,
   effects: readonly FaultEffect[],
 ): readonly Situation[] {
-  const { design, etcdLeader, placement } = snapshot;
-  const instances = ifRead(snapshot.vrrp) ?? [];
-  const holder = holderOf(snapshot);
-  const planeOf = (damage: Damage, ofMembers = damage): ControlPlane => ({
-    ...controlPlaneOf(design, instances, damage, holder, etcdQuorum(present.voters, ofMembers, etcdLeader)),
-    etcdLeader,
-    placement,
-  });
+  const { design } = snapshot;
   const faults = effects.map((effect) => withUnlistedMembers(effect, present.voters, design));
   return possibleDamages(faults).map((damage) => {
-    const alone = planeOf(damage);
+    const alone = planeIn(snapshot, present, damage);
     if (!isDamaged(present)) return { snapshot, present, plane: alone, failed: () => alone };
     const all = damage.with(present.damage);
-    const plane = planeOf(all, all.with({ cuts: present.cuts }));
+    const plane = planeIn(snapshot, present, all, all.with({ cuts: present.cuts }));
     return { snapshot, present, plane, failed: () => alone };
   });
 }

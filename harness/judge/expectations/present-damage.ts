@@ -43,7 +43,7 @@ export function presentDamage(snapshot: DescribedSnapshot, assumed: Assumption, 
     hostsWithRole(design, 'master').map(({ name }) => ({ host: name, health: healthOfAll(apiservers) }));
   const keeper = design.cluster.vip.by === 'kube-vip' ? 'kube-vip' : 'keepalived';
   const damage: FaultEffect = {
-    hostsDown: downHosts(snapshot),
+    hostsDown: [...downHosts(snapshot), ...(snapshot.assumedDown ?? [])],
     processesDown: [
       ...stopped(
         'etcd',

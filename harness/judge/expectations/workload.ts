@@ -65,7 +65,7 @@ export function serviceOn(node: string, client: string, plane: ControlPlane): Ou
 }
 
 /** Whether its kubelet may stop reporting, or report that it has no runtime. */
-function mayBecomeNotReady(node: string, plane: ControlPlane): boolean {
+export function mayBecomeNotReady(node: string, plane: ControlPlane): boolean {
   return !PROGRAMS.every((program) => plane.damage.runsProcess(node, program)) || !reachesApi(node, plane);
 }
 

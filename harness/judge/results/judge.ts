@@ -4,7 +4,7 @@ import type { RunFrame, RunRecord, ScenarioRecord } from '../../record/events.ts
 import { asError } from '../../util/errors.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import { applicationsOf } from '../bystanders/applications.ts';
-import { bystandersOf } from '../bystanders/bystanders.ts';
+import { bystandersOf, workloadLossesOf } from '../bystanders/bystanders.ts';
 import { causesOf, explainedFailures } from '../causes/index.ts';
 import { enoughSamples } from '../checks/enough-samples.ts';
 import { checkNames, CHECKS } from '../checks/index.ts';
@@ -127,9 +127,16 @@ function promisedIn(
   };
 }
 
-function workloadsIn(record: ScenarioRecord): Pick<ScenarioResult, 'bystanders' | 'applications'> {
+function workloadsIn(
+  record: ScenarioRecord,
+): Pick<ScenarioResult, 'bystanders' | 'applications' | 'workloads'> {
   const [bystanders, applications] = [bystandersOf(record), applicationsOf(record)];
-  return { ...(bystanders && { bystanders }), ...(applications.length > 0 && { applications }) };
+  const workloads = workloadLossesOf(record);
+  return {
+    ...(bystanders && { bystanders }),
+    ...(workloads.length > 0 && { workloads }),
+    ...(applications.length > 0 && { applications }),
+  };
 }
 
 function timestamp(run: ScenarioRecord['run'], atMs: number): string {

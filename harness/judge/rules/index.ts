@@ -4,6 +4,7 @@ import { BACKEND_RULES } from './balancer/backends.ts';
 import { HEALTH_CHECK_RULES } from './balancer/health-checks.ts';
 import { NEIGHBOUR_RULES } from './balancer/neighbours.ts';
 import { REFUSAL_RULES } from './balancer/refused.ts';
+import { APPLICATION_RULES } from './cluster/applications.ts';
 import { BROKEN_RULES } from './cluster/broken.ts';
 import { CERTIFICATE_RULES } from './cluster/certificates.ts';
 import { DNS_RULES } from './cluster/dns.ts';
@@ -46,6 +47,7 @@ const SETS: readonly AnyRuleSet[] = [
   ETCD_VERSION_RULES,
   WEBHOOK_RULES,
   WORKLOAD_RULES,
+  APPLICATION_RULES,
   KUBE_VIP_RULES,
   LEASE_RULES,
   ROUTE_RULES,

@@ -73,6 +73,14 @@ export const SECTIONS: Readonly<
   certificates: { from: RUNNING },
   etcdStatus: { from: RUNNING, rights: [...list('pods'), get('/metrics')] },
   workloads: { from: RUNNING, rights: list('coordination.k8s.io/leases', 'policy/poddisruptionbudgets') },
+  pods: {
+    from: RUNNING,
+    rights: [
+      ...OF_WEBHOOKS,
+      ...list('nodes', 'pods', 'persistentvolumes', 'apps/deployments', 'apps/statefulsets'),
+      ...list('policy/poddisruptionbudgets'),
+    ],
+  },
   hosts: { from: ['hosts'] },
   paths: { from: ['hosts'] },
 };

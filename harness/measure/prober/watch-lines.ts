@@ -18,11 +18,13 @@ export interface WatchedObject {
     readonly uid?: string;
     readonly namespace?: string;
     readonly resourceVersion?: string;
+    readonly generation?: number;
     readonly deletionTimestamp?: string;
     readonly labels?: Readonly<Record<string, string>>;
   };
   readonly spec?: NonNullable<RenewedObject['spec']> & {
     readonly nodeName?: string;
+    readonly replicas?: number;
     readonly unschedulable?: boolean;
     readonly containers?: readonly { readonly image?: string }[];
   };
@@ -65,7 +67,12 @@ export function slim(object: WatchedObject): WatchedObject {
   const { metadata, spec, status } = object;
   // Elections have no status, and in old releases they are annotations.
   if (!status) return { metadata, ...(spec && { spec }) };
-  const { name, uid, namespace, resourceVersion, deletionTimestamp, annotations } = metadata;
+  const { name, uid, namespace, resourceVersion, generation, deletionTimestamp, annotations } = metadata;
+  if (spec?.replicas !== undefined)
+    return {
+      metadata: defined({ name, namespace, resourceVersion, generation }),
+      spec: { replicas: spec.replicas },
+    };
   const conditions = status.conditions?.filter(({ type }) => type === 'Ready');
   const { kubeletVersion, bootID } = status.nodeInfo ?? {};
   const isStatic = annotations?.[MIRROR] !== undefined;

@@ -13,7 +13,7 @@ import type {
   Sample,
   WatchChanged,
 } from '../../record/events.ts';
-import type { AnswersCompared, LeaseHeld, WrongAnswer } from '../../record/workloads.ts';
+import type { AnswersCompared, LeaseHeld, ReplicasWanted, WrongAnswer } from '../../record/workloads.ts';
 import type { Stamp } from '../../util/clock.ts';
 
 /** The labels of each record of the write ledger. */
@@ -98,6 +98,8 @@ export interface ClusterWatchConfig {
   readonly pods?: string;
   /** Watch the leases of workloads too. */
   readonly withLeases?: boolean;
+  /** Watch Deployments and StatefulSets too. */
+  readonly withReplicas?: boolean;
   /** Compare the answers of these servers and of the endpoint with writes. */
   readonly answers?: AnswersConfig | undefined;
   /** Record the version of each apiserver that the watch connects to. */
@@ -125,6 +127,7 @@ export type SeenEvent = Unstamped<
   | LeaseSeen
   | EtcdMember
   | LeaseHeld
+  | ReplicasWanted
   | AnswersCompared
   | WrongAnswer
 >;

@@ -1,12 +1,13 @@
 // What the API alone tells of a cluster, and which series can measure it with the rights of the user.
 import type { VersionInfo } from '@kubernetes/client-node';
-import { call, isListable, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
+import { call, isListable, isWatchable, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import type { ApiAccess } from '../../kube/login/access.ts';
 import type { ApiServer } from '../../kube/login/kubeconfig.ts';
 import type { Description, HostPlan } from '../../model/description.ts';
 import { inUrl, releaseOf } from '../../model/facts.ts';
 import { ALL_LEASES } from '../../model/heartbeats.ts';
+import { SCALED } from '../../model/owners.ts';
 import { type Pace, type PaceRequest } from '../../model/pace.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
@@ -230,6 +231,7 @@ async function clusterWatchFor(
 ): Promise<{ readonly clusterWatch: ClusterWatchConfig | undefined; readonly note?: string }> {
   const { elections } = releaseOf(topology);
   const paths = ['/api/v1/nodes', SYSTEM_PODS, elections];
+  const watchable = Promise.all(Object.values(SCALED).map((path) => isWatchable(client, path)));
   const [seesAll, withLeases = false, ...answers] = await Promise.all(
     ['/api/v1/pods', ALL_LEASES, ...paths].map((path) => isListable(client, path)),
   );
@@ -246,6 +248,7 @@ async function clusterWatchFor(
       url: `https://${inUrl(address)}:${topology.cluster.apiPort}`,
     }));
 
+  const withReplicas = !(await watchable).includes(false);
   const servers = [...direct, { host: new URL(url).host, url, serverName }];
   return {
     clusterWatch: {
@@ -253,8 +256,12 @@ async function clusterWatchFor(
       elections,
       ...(!seesAll && { pods: SYSTEM_PODS }),
       withLeases,
+      withReplicas,
       withVersion: true,
     },
+    ...(!withReplicas && {
+      note: 'scaling may be reported as an outage: telling them apart needs the right to list and watch deployments and statefulsets',
+    }),
     ...(!(seesAll && withLeases) && {
       note: 'not all bystanders are recorded: that needs the right to list and watch pods and leases in all namespaces',
     }),

@@ -10,6 +10,7 @@ import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import { electionsOf, releaseOf, serverNameOf } from '../../model/facts.ts';
 import { ALL_LEASES } from '../../model/heartbeats.ts';
+import { SCALED } from '../../model/owners.ts';
 import type { Pace } from '../../model/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
@@ -248,6 +249,7 @@ async function observerOptions({ testbed, cluster, windows, pace }: MeasuredClus
       timeoutMs: pace?.timeoutMs,
       elections: electionsOf(cluster.topology),
       withLeases: await isListable(cluster, ALL_LEASES),
+      withReplicas: await isListable(cluster, SCALED.StatefulSet),
       hostnames: await cluster.hostsByHostname(),
     },
   };

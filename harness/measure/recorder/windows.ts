@@ -112,6 +112,8 @@ function stateOf(event: JournalEvent): readonly [subject: string, isOver: boolea
     case 'lease':
     case 'lease.held':
       return [`lease ${event.lease}`, false];
+    case 'replicas':
+      return [`replicas ${event.workload}`, false];
     case 'etcd.member':
     case 'clock.measured':
       return [`${event.type} ${event.host}`, false];

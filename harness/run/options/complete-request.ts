@@ -27,7 +27,8 @@ import { loadLimit, requireConsent, type SafetyPolicy } from '../../scenario/saf
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
 import { type Construction, constructionFrom } from '../labs/construction.ts';
-import { type PreviewRequest, requirePossible, selectPossible } from '../scenario-preview.ts';
+import { requirePossible, selectPossible } from '../possible-scenarios.ts';
+import { type PreviewRequest } from '../scenario-preview.ts';
 import { scenariosOfShard } from '../shards/shards.ts';
 import { attachedCluster } from '../testbeds/find.ts';
 import { REPORTS, RUN_OPTIONS, type RunRequest, SAFETY_OPTIONS } from './options.ts';

@@ -14,7 +14,7 @@ import type { Frame } from '../experiment.ts';
 import { coresFor } from '../labs/capacity.ts';
 import { withServiceProbes } from '../labs/service-probes.ts';
 import { type CompleteRequest, previewRequestOf } from '../options/complete-request.ts';
-import { requirePossible } from '../scenario-preview.ts';
+import { requirePossible } from '../possible-scenarios.ts';
 import { withCluster } from './find.ts';
 
 const EMULATED = { intervalMs: 250, timeoutMs: 1000 };

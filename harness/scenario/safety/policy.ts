@@ -62,7 +62,7 @@ export function abortConditions(
  */
 export function requireConsent(clusterRecord: ClusterRecord, { yesBreak }: SafetyPolicy, what: string): void {
   const { name } = clusterRecord.topology;
-  const hint = `Add --yes-break ${name} to allow this. --dry-run shows what would be done on each host and how it is undone`;
+  const hint = `Add --yes-break ${name} to allow this. --dry-run shows what would be done on each host, how it is undone, and which applications may stop`;
   const isMeant =
     yesBreak === name || (clusterRecord.topology.cluster.isLab && currentName(yesBreak ?? '') === name);
   if (yesBreak !== undefined && !isMeant) {

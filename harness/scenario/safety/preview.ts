@@ -1,5 +1,6 @@
 // Describes what a fault would do on each host, for --dry-run.
 import type { Fault, FaultParams, FaultPlan, HostAction } from '../../faults/fault.ts';
+import { isUnread, type Section } from '../../model/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { plannedFault, type Refusal, refusalText } from './refusals.ts';
@@ -15,6 +16,8 @@ export interface FaultPreview {
   readonly hosts: readonly HostAction[];
   /** Whether `hosts` contains scripts that the hosts run, or only descriptions. */
   readonly onHosts: boolean;
+  /** In the preview of `inject`: the workloads that would be left without a ready pod. */
+  readonly stops?: Section<readonly string[]>;
   /** Reasons why it would be refused. */
   readonly refused: readonly Refusal[];
 }
@@ -47,5 +50,10 @@ export function renderFaultPreview(preview: FaultPreview): string {
     return `${who}:\n${text(inject)}\n  to undo it:\n${text(undo)}\n`;
   });
   const reasons = refused.map((one) => `would be REFUSED: ${refusalText(one)}\n`);
-  return [head, ...reasons, ...actions].join('\n');
+  const stops = preview.stops ? [`applications that would stop: ${stopsInWords(preview.stops)}\n`] : [];
+  return [head, ...stops, ...reasons, ...actions].join('\n');
+}
+
+export function stopsInWords(stops: Section<readonly string[]>): string {
+  return isUnread(stops) ? `unknown (${stops.unread})` : stops.join(', ') || 'none';
 }

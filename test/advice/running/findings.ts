@@ -172,6 +172,7 @@ export const NOT_HERE = {
   'node-not-ready': 'as host-down',
   'dns-down': 'it advises no change',
   'webhook-on-one-node': 'as dns-on-one-node',
+  'workload-on-one-node': 'as dns-on-one-node',
   'pod-network-uses-vip': 'no cluster of the tests runs flannel',
   'pinned-kubeconfig': 'the part `defects` lints with a kubeconfig that has the VIP',
 };

@@ -1,15 +1,16 @@
 // Keeps the last known state of nodes, pods and leader elections, and finds changes.
 import { isDeepStrictEqual } from 'node:util';
 import { electionIn, isWorkloadLease } from '../../../model/heartbeats.ts';
+import { isOwnNamespace } from '../../../model/owners.ts';
 import type { PodState } from '../../../record/events.ts';
 import type { SeenEvent } from '../../probes/protocol.ts';
 import { isNewPod } from '../../workload/new-pod.ts';
 import { MIRROR, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
 import { workloadOf } from './workload-state.ts';
 
-export type Kind = 'node' | 'pod' | 'lease' | 'lease.held';
+export type Kind = 'node' | 'pod' | 'lease' | 'lease.held' | 'Deployment' | 'StatefulSet';
 
-type Seen = Extract<SeenEvent, { type: Kind }>;
+type Seen = Extract<SeenEvent, { type: Kind | 'replicas' }>;
 
 /** The leases for leader election of the control plane. */
 const ELECTIONS: ReadonlySet<string> = new Set(['kube-controller-manager', 'kube-scheduler']);
@@ -26,6 +27,8 @@ export class ClusterState {
     pod: new Map(),
     lease: new Map(),
     'lease.held': new Map(),
+    Deployment: new Map(),
+    StatefulSet: new Map(),
   };
   readonly #hostnames: Readonly<Record<string, string>>;
 
@@ -77,6 +80,7 @@ export class ClusterState {
     const known = this.#known[kind].get(name);
     this.#known[kind].delete(name);
     if (known?.seen.type === 'node') return [{ ...known.seen, ready: 'Unknown', deleted: true }];
+    if (known?.seen.type === 'replicas') return [{ ...known.seen, wanted: 0 }];
     return known?.seen.type === 'pod' ? [{ ...known.seen, ready: false, deleted: 'gone' }] : [];
   }
 }
@@ -141,6 +145,13 @@ function seenOf(
     };
   }
   if (kind === 'lease.held') return heldLease(object);
+  if (kind !== 'lease') {
+    const { generation = 0 } = metadata;
+    const workload = `${kind} ${nameOf(object)}`;
+    return isOwnNamespace(namespace)
+      ? undefined
+      : { type: 'replicas', workload, wanted: spec?.replicas ?? 0, generation };
+  }
   if (!ELECTIONS.has(name)) return undefined;
   const { hostname, transitions, durationS } = electionIn(object);
   return {

@@ -2,6 +2,7 @@
 // that one fails, but never through the VIP, which is under test.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ALL_LEASES } from '../../../model/heartbeats.ts';
+import { SCALED } from '../../../model/owners.ts';
 import { type List, type Page, readPages, withPage, withQuery } from '../../../model/pages.ts';
 import { WATCH_STOPPED } from '../../../record/workloads.ts';
 import { type BackOff, backOffMs } from '../../../util/back-off.ts';
@@ -14,7 +15,6 @@ import type { TlsMaterial } from '../transport/tls-material.ts';
 import { slim, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
 import { ClusterState, type Kind } from './cluster-state.ts';
 
-const KINDS = ['node', 'pod', 'lease', 'lease.held'] as const;
 /** Finished pods can outnumber the others, and pods that wait for a node are not ready anywhere. */
 const RUNNING_PODS = '/api/v1/pods?fieldSelector=status.phase%3DRunning';
 /** Some megabytes: a node takes up to 30 kB. */
@@ -86,6 +86,7 @@ export class ClusterWatcher {
   readonly #tls: TlsMaterial;
   readonly #say: Say;
   readonly #paths: Readonly<Record<Kind, string>>;
+  readonly #kinds: readonly Kind[];
   readonly #timing: ClusterWatchTiming;
   readonly #state: ClusterState;
   readonly #stopping = new AbortController();
@@ -104,7 +105,13 @@ export class ClusterWatcher {
       pod: config.pods ?? RUNNING_PODS,
       lease: config.elections,
       'lease.held': ALL_LEASES,
+      ...SCALED,
     };
+    this.#kinds = [
+      ...(config.withReplicas ? (['Deployment', 'StatefulSet'] as const) : []),
+      ...(['node', 'pod', 'lease'] as const),
+      ...(config.withLeases ? (['lease.held'] as const) : []),
+    ];
     this.#state = new ClusterState(config.hostnames);
     this.#tls = tls;
     this.#say = say;
@@ -148,12 +155,12 @@ export class ClusterWatcher {
   async #watch(server: Server, session: H2Session): Promise<number | undefined> {
     try {
       // Leases first: their short list shows whether the server can read from etcd.
-      const lease = await this.#list(session, 'lease');
-      const node = await this.#listUnknown(session, 'node');
-      const pod = await this.#listUnknown(session, 'pod');
-      const held = this.#config.withLeases ? await this.#listUnknown(session, 'lease.held') : undefined;
+      const lists: Partial<Record<Kind, ObjectList | undefined>> = {
+        lease: await this.#list(session, 'lease'),
+      };
+      for (const kind of this.#kinds) lists[kind] ??= await this.#listUnknown(session, kind);
       const version = this.#config.withVersion && (await this.#versionOf(session));
-      this.#opened(server, session, { node, pod, lease, 'lease.held': held }, version);
+      this.#opened(server, session, lists, version);
     } catch (thrown) {
       session.end(asError(thrown).message);
       this.#failures.push(`${server.host}: ${await session.ended}`);
@@ -189,8 +196,7 @@ export class ClusterWatcher {
     const found = version === undefined ? {} : { version };
     this.#say({ type: 'cluster.watch', host: server.host, change: 'opened', detail, ...found });
     this.#lastLeaseNs = process.hrtime.bigint();
-    for (const kind of KINDS) {
-      if (kind === 'lease.held' && !this.#config.withLeases) continue;
+    for (const kind of this.#kinds) {
       const list = lists[kind];
       if (list) {
         for (const seen of this.#state.replace(kind, list.items)) this.#say(seen);

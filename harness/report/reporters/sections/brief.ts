@@ -24,7 +24,7 @@ export function briefOf(report: RunReport): readonly Block[] {
     paragraph(
       ...(untried.length > 0 ? [`Known weakness, not tried: no API after ${untried.join(' or ')}.`] : []),
     ),
-    bystanderFacts(result.scenarios.filter(counts)),
+    bystanderFacts(result.scenarios.filter(counts), result.scenarios.length === 1),
     ...howItEnded(report),
     ...whatWentWrong(result),
     paragraph(...sinceLastTime(nightOf(result), report.earlier).texts),

@@ -1,6 +1,7 @@
-// Who else got hurt, and how long applications lasted without the API.
+// What workloads lost, who else got hurt, and how long applications lasted without the API.
 import { applicationText } from '../../../judge/bystanders/applications.ts';
 import { bystanderText, worstFirst } from '../../../judge/bystanders/bystanders.ts';
+import { lossText, worstLossFirst } from '../../../judge/bystanders/losses.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { type Block, facts } from './blocks.ts';
@@ -8,19 +9,34 @@ import { nameOf } from '../digest.ts';
 
 const SHOWN_MAX = 5;
 
-/** Each workload once, with its worst scenario. result.json has all. */
-export function bystanderFacts(results: readonly ScenarioResult[]): Block {
+/**
+ * Each workload once, with its worst scenario. result.json has all.
+ * @param isWhole also with the workloads that lost pods, but kept serving
+ */
+export function bystanderFacts(results: readonly ScenarioResult[], isWhole = true): Block {
   const where = (result: ScenarioResult): string => (results.length > 1 ? ` in ${nameOf(result)}` : '');
-  const all = results
-    .flatMap((result) => (result.bystanders ?? []).map((one) => ({ ...one, result })))
-    .sort(worstFirst);
-  const lines = [...groupedBy(all, ({ workload }) => workload).values()].flatMap(([worst, ...others]) =>
-    worst
-      ? `${bystanderText(worst)}${where(worst.result)}${others.length > 0 ? ` and ${others.length} more` : ''}`
-      : [],
+  const worstOfEach = <One extends { readonly workload: string }>(
+    of: (result: ScenarioResult) => readonly One[] | undefined,
+    order: (one: One, other: One) => number,
+    text: (one: One) => string,
+  ): string[] => {
+    const all = results
+      .flatMap((result) => (of(result) ?? []).map((one) => ({ ...one, result })))
+      .sort(order);
+    const found = [...groupedBy(all, ({ workload }) => workload).values()].flatMap(([worst, ...others]) =>
+      worst
+        ? `${text(worst)}${where(worst.result)}${others.length > 0 ? ` and ${others.length} more` : ''}`
+        : [],
+    );
+    const rest = found.length - SHOWN_MAX;
+    return rest > 0 ? [...found.slice(0, SHOWN_MAX), `and ${rest} more, in result.json`] : found;
+  };
+  const lost = worstOfEach(
+    ({ workloads }) => workloads?.filter(({ fewestReady }) => isWhole || fewestReady === 0),
+    worstLossFirst,
+    lossText,
   );
-  if (lines.length > SHOWN_MAX)
-    lines.splice(SHOWN_MAX, Infinity, `and ${lines.length - SHOWN_MAX} more, in result.json`);
+  const lines = worstOfEach(({ bystanders }) => bystanders, worstFirst, bystanderText);
   if (lines.length === 0 && results.some(({ bystanders }) => bystanders)) lines.push('none got hurt');
   return facts(
     [
@@ -29,6 +45,7 @@ export function bystanderFacts(results: readonly ScenarioResult[]): Block {
         (result.applications ?? []).map((one) => applicationText(one) + where(result)),
       ),
     ],
+    ['Workloads', ...lost],
     ['Bystanders', ...lines],
   );
 }

@@ -1,0 +1,38 @@
+// Connects lint to a running cluster: through its hosts, or with a kubeconfig alone.
+import { Cluster } from '../cluster/cluster.ts';
+import type { Api } from '../kube/client.ts';
+import type { KubeconfigChoice } from '../kube/login/kubeconfig-choice.ts';
+import type { DescribedSnapshot } from '../model/snapshot.ts';
+import { findTestbeds, pickCluster, withTestbed } from '../run/testbeds/find.ts';
+import { UsageError } from '../util/errors.ts';
+import { withKubeconfig } from './through-kubeconfig.ts';
+import { snapshotOfTestbed } from './through-testbed.ts';
+
+export interface RunningCluster extends KubeconfigChoice {
+  /** Name or run ID of a lab or an attached cluster. Default: the cluster of the kubeconfig. */
+  readonly cluster?: string | undefined;
+}
+
+/** @param work gets no API if holdfast cannot log in on the hosts */
+export async function withRunning<T>(
+  { cluster, context, kubeconfig }: RunningCluster,
+  note: (text: string) => void,
+  work: (read: () => Promise<DescribedSnapshot>, api: Api | undefined) => Promise<T>,
+): Promise<T> {
+  if (cluster === undefined) return withKubeconfig({ context, kubeconfig }, work);
+  if (context !== undefined || kubeconfig !== undefined) throw mixedSubjects();
+  return withTestbed(pickCluster(await findTestbeds(note), cluster), async (testbed) => {
+    const connected = await Cluster.attach(testbed).catch(() => undefined);
+    try {
+      return await work(() => snapshotOfTestbed(testbed), connected?.patient);
+    } finally {
+      connected?.close();
+    }
+  });
+}
+
+export function mixedSubjects(): UsageError {
+  return new UsageError('a running cluster is checked by itself', {
+    hint: 'pass either files, or --cluster, or --context and --kubeconfig',
+  });
+}

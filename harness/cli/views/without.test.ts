@@ -1,0 +1,213 @@
+// Pods and heartbeats, added to the snapshot of a healthy cluster with three control-plane nodes and three workers.
+import { expect, test } from 'vitest';
+import { storedSnapshot } from '../../../test/snapshots/stored.ts';
+import { renderWithout } from './without.ts';
+import { specOf } from '../../cluster/pods/spec.ts';
+import {
+  type ClusterPods,
+  type PodFacts,
+  type PodNode,
+  type PodSpec,
+  UNREACHABLE,
+  type WorkloadFacts,
+} from '../../model/pods.ts';
+import type { DescribedSnapshot } from '../../model/snapshot.ts';
+import { applyRules } from '../../judge/rules/index.ts';
+import { answerWithout, awaitsHeartbeats, type Question } from '../../judge/without.ts';
+
+const NAMES = ['cp-a', 'cp-b', 'cp-c', 'w-1', 'w-2', 'w-3'];
+const HOST = 'kubernetes.io/hostname';
+const node = (name: string): PodNode => ({
+  name,
+  labels: { [HOST]: name },
+  taints: name.startsWith('cp') ? [{ key: 'control-plane', effect: 'NoSchedule' }] : [],
+  allocatable: { cpu: 4000, pods: 110 },
+  isReady: true,
+  isCordoned: false,
+});
+
+interface App extends Partial<PodSpec>, Pick<PodFacts, 'volumes'> {
+  readonly on: string;
+  readonly kind?: string;
+}
+
+function podsOf(apps: Readonly<Record<string, App>>, more: Partial<ClusterPods> = {}): ClusterPods {
+  const tolerations = [{ key: UNREACHABLE, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }];
+  const specs = Object.entries(apps).map(([app, own]) => ({
+    ...specOf({ metadata: { namespace: 'shop', labels: { app } }, spec: { containers: [], tolerations } }),
+    ...own,
+  }));
+  const workloads = Object.entries(apps).map(
+    ([app, { on, kind = 'Deployment', volumes }], spec): WorkloadFacts => ({
+      kind,
+      name: `shop/${app}`,
+      pods: on.split(' ').map((host, index) => ({
+        name: `${app}-${index}`,
+        node: host,
+        isReady: true,
+        spec,
+        ...(volumes && { volumes }),
+      })),
+    }),
+  );
+  return { nodes: NAMES.map(node), workloads, specs, webhooks: [], budgets: [], ...more };
+}
+
+function asked(
+  hosts: string,
+  more: Partial<DescribedSnapshot>,
+  stored = 'control-healthy',
+): readonly [DescribedSnapshot, Question] {
+  const snapshot = {
+    ...storedSnapshot(`clusters/${stored}`),
+    pods: podsOf({}),
+    heartbeats: { alive: NAMES, silent: [], awaited: [] },
+    ...more,
+  };
+  return [snapshot, { hosts: hosts.split(' '), applied: applyRules(snapshot), accept: [] }];
+}
+
+const textOf = (...question: Parameters<typeof asked>): string =>
+  renderWithout(answerWithout(...asked(...question))).replaceAll(/\s+/g, ' ');
+const term = (app: string) => ({
+  selector: { matchLabels: { app } },
+  namespaces: ['shop'],
+  topologyKey: HOST,
+});
+const LOCAL = [{ nodeTerms: [{ matchExpressions: [{ key: HOST, operator: 'In', values: ['w-3'] }] }] }];
+const SPREAD = { ...term('a'), maxSkew: 1, minDomains: 1, honoursSelectors: true, honoursTaints: false };
+const big = (on: string, priority = 0): App => ({ on, requests: { cpu: 3500 }, priority });
+
+test.each<[string, Record<string, App>]>([
+  [
+    'No: without w-3, 1 workload stops serving. The control plane is not affected. shop/a down for about 6 min both pods run there → drain it first, and spread',
+    { a: { on: 'w-3 w-3' } },
+  ],
+  ['down until it returns its volume is local', { a: { on: 'w-3', kind: 'StatefulSet', volumes: LOCAL } }],
+  [
+    'down until it returns a StatefulSet does not replace a pod on a dead node → drain it first',
+    { a: { on: 'w-3', kind: 'StatefulSet' } },
+  ],
+  [
+    'its volume stays attached to the dead node → drain it first',
+    { a: { on: 'w-3', volumes: [{ isExclusive: true }] } },
+  ],
+  ['down until it returns no controller replaces it', { a: { on: 'w-3', kind: 'Pod' } }],
+  ['down until it returns no other node has room for it', { a: big('w-3'), b: big('w-1'), c: big('w-2') }],
+  ['down for about 90 s', { a: { on: 'w-3', tolerations: [] } }],
+  [
+    'it tolerates a dead node for ever',
+    { a: { on: 'w-3', tolerations: [{ key: UNREACHABLE, operator: 'Exists' }] } },
+  ],
+  [
+    'down; cannot tell for how long it uses the scheduler volcano',
+    { a: { on: 'w-3', unsupported: 'it uses the scheduler volcano' } },
+  ],
+  ['cannot tell for how long it competes', { a: big('w-3'), b: big('w-3'), c: big('w-1') }],
+  [
+    'Yes: without w-3, no workload stops serving. The control plane is not affected. 1 workload keeps serving',
+    { a: { on: 'w-1 w-3' }, agent: { on: 'w-1 w-2 w-3', kind: 'DaemonSet' } },
+  ],
+  [
+    '2 of 3 pods until it returns an anti-affinity rules out',
+    { a: { on: 'w-1 w-2 w-3', antiAffinity: [term('a')] } },
+  ],
+  [
+    '2 of 3 pods until it returns its spread constraint rules out',
+    { a: { on: 'w-1 w-2 w-3', spread: [SPREAD] } },
+  ],
+  ['Unknown: shop/a may preempt other workloads', { a: big('w-3 w-1', 1000), b: big('w-2') }],
+])('%s', (text, apps) => {
+  expect(textOf('w-3', { pods: podsOf(apps) })).toContain(text);
+});
+
+test('a lost webhook delays the pods that it admits, and blocks them if it must admit its own', () => {
+  const webhook = { name: 'policy', namespaces: ['shop'], isConditional: false, backends: ['shop/hook-0'] };
+  const lossOf = (selector = {}) => {
+    const pods = podsOf(
+      { hook: { on: 'w-3' }, web: { on: 'w-1 w-3' } },
+      { webhooks: [{ ...webhook, selector }] },
+    );
+    return answerWithout(...asked('w-3', { pods })).workloads;
+  };
+  const [hook, web] = lossOf({ matchLabels: { app: 'web' } });
+  expect(web?.withinMs).toBeGreaterThan(hook?.withinMs ?? Infinity);
+  expect(lossOf()).toMatchObject([
+    { returns: false },
+    { returns: false, because: expect.stringContaining('policy') as string },
+  ]);
+});
+
+test('a disruption budget says how many pods a workload needs', () => {
+  const budgets = [
+    { namespace: 'shop', name: 'a', selector: { matchLabels: { app: 'a' } }, desiredHealthy: 2 },
+  ];
+  expect(textOf('w-3', { pods: podsOf({ a: { on: 'w-1 w-3' } }, { budgets }) })).toMatch(
+    /^No.*falls below a disruption budget/,
+  );
+  expect(textOf('w-3', { pods: podsOf({ a: { on: 'w-1 w-2 w-3' } }, { budgets }) })).toMatch(/^Yes/);
+});
+
+test('an accepted workload stays in the list, and does not decide', () => {
+  const [snapshot, question] = asked('w-3', { pods: podsOf({ a: { on: 'w-3' } }) });
+  const accept = [{ id: 'workload-on-one-node', where: 'shop/a', reason: 'a cache' }];
+  expect(answerWithout(snapshot, { ...question, accept })).toMatchObject({
+    answer: 'yes',
+    workloads: [{ accepted: 'a cache' }],
+  });
+});
+
+test.each([
+  ['w-3', 'w-1', 'cannot tell', 'no'],
+  ['cp-a', 'cp-b', 'cannot tell', 'no'],
+  ['w-3', 'cp-b', 'yes', 'yes'],
+])('without %s, a Ready %s that sends no heartbeat makes it %s, and then %s', (host, other, first, then) => {
+  const alive = NAMES.filter((name) => name !== other);
+  const pods = podsOf({ a: { on: 'w-1 w-3' }, unrelated: { on: other } });
+  const early = asked(host, { pods, heartbeats: { alive, silent: [], awaited: [other] } });
+  const late = asked(host, { pods, heartbeats: { alive, silent: [other], awaited: [] } });
+  expect([answerWithout(...early).answer, answerWithout(...late).answer]).toEqual([first, then]);
+  expect([awaitsHeartbeats(...early), awaitsHeartbeats(...late)]).toEqual([first !== 'yes', false]);
+});
+
+test('another control-plane node that is cordoned matters for the control plane alone', () => {
+  const pods = podsOf({}, { nodes: NAMES.map((name) => ({ ...node(name), isCordoned: name === 'cp-b' })) });
+  expect(['cp-a', 'cp-b', 'w-3'].map((host) => answerWithout(...asked(host, { pods })).answer)).toEqual([
+    'cannot tell',
+    'yes',
+    'yes',
+  ]);
+});
+
+test.each([
+  ['kubeadm-node-down', 'cp-a', 'no'],
+  ['kubeadm-node-down', 'w-3', 'yes'],
+  ['control-pinned-plugin', 'cp-a', 'no'],
+  ['control-pinned-plugin', 'cp-b', 'yes'],
+  ['dns-dead', 'w-3', 'yes'],
+  ['dns-on-one-node', 'w-1', 'no'],
+  ['webhook-one-replica', 'w-3', 'no'],
+  ['webhook-dead', 'cp-a', 'yes'],
+  ['laptop', 'w-3', 'yes'],
+  ['laptop', 'cp-a', 'cannot tell'],
+  ['managed', 'w-3', 'yes'],
+])('%s without %s: %s', (stored, host, answer) => {
+  expect(answerWithout(...asked(host, {}, stored)).answer).toBe(answer);
+});
+
+test.each<Partial<DescribedSnapshot>>([
+  { pods: { unread: 'needs the right to list pods' } },
+  { pods: podsOf({ a: { on: 'w-1 w-3' } }, { budgets: { unread: 'needs the right to list budgets' } }) },
+  { pods: podsOf({ a: { on: 'w-1 w-3' } }), heartbeats: { unread: 'needs the right to list leases' } },
+])('what could not be read is never a yes', (more) => {
+  expect(textOf('w-3', more)).toMatch(/^Cannot tell.*Unknown: needs the right/);
+});
+
+test('only several pods on one node are a finding', () => {
+  const [snapshot] = asked('w-3', {
+    pods: podsOf({ a: { on: 'w-3 w-3' }, b: { on: 'w-3' }, c: { on: 'w-1 w-3' } }),
+  });
+  expect(
+    applyRules(snapshot).findings.flatMap(({ id, where }) => (id === 'workload-on-one-node' ? where : [])),
+  ).toEqual(['shop/a']);
+});

@@ -1,0 +1,44 @@
+// What ties the volumes of pods to nodes.
+import type * as k8s from '@kubernetes/client-node';
+import { listAt } from '../../kube/calls.ts';
+import type { Api } from '../../kube/client.ts';
+import type { Volume } from '../../model/pods.ts';
+import type { NodeTerm } from '../../model/selectors.ts';
+import { ZONE_LABEL } from '../../model/zones.ts';
+
+/** By <namespace>/<name> of their claims. */
+export async function readVolumes(
+  api: Api,
+  nodes: readonly k8s.V1Node[],
+): Promise<ReadonlyMap<string, Volume>> {
+  const attached = new Set(
+    nodes.flatMap(({ status }) => status?.volumesAttached ?? []).map(({ name }) => name),
+  );
+  const claimed = await listAt(api, '/api/v1/persistentvolumes', (volume: k8s.V1PersistentVolume) => {
+    const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
+    const found: Volume = {
+      nodeTerms: termsOf(volume),
+      ...(isExclusive(volume, attached) && { isExclusive: true }),
+    };
+    return volume.status?.phase === 'Released' ? [] : [[`${namespace}/${name}`, found] as const];
+  });
+  return new Map(claimed.flat());
+}
+
+/** Older volumes of clouds have their zones in a label, joined by two underscores. */
+function termsOf({ metadata, spec }: k8s.V1PersistentVolume): readonly NodeTerm[] | undefined {
+  const zones =
+    metadata?.labels?.[ZONE_LABEL] ?? metadata?.labels?.['failure-domain.beta.kubernetes.io/zone'];
+  const byLabel = zones
+    ? [{ matchExpressions: [{ key: ZONE_LABEL, operator: 'In', values: zones.split('__') }] }]
+    : undefined;
+  return spec?.nodeAffinity?.required?.nodeSelectorTerms ?? byLabel;
+}
+
+/** Kubernetes detaches a volume only when its pod has ended, which a dead node never reports. */
+function isExclusive({ spec }: k8s.V1PersistentVolume, attached: ReadonlySet<string>): boolean {
+  const { accessModes = [], csi, nfs, cephfs, hostPath, local } = spec ?? {};
+  if (accessModes.includes('ReadWriteOncePod')) return true;
+  if (accessModes.some((mode) => mode.endsWith('Many')) || (nfs ?? cephfs ?? hostPath ?? local)) return false;
+  return !csi || attached.has(`kubernetes.io/csi/${csi.driver}^${csi.volumeHandle}`);
+}

@@ -1,0 +1,108 @@
+// What the model predicted for the workloads that lost pods, from the pods that were recorded before.
+import { type ClusterPods, CORDONED, type PodNode, type WorkloadFacts } from '../../model/pods.ts';
+import type { FaultEffect, PodState, ScenarioRecord } from '../../record/events.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { impactOnWorkloads } from '../expectations/impact.ts';
+import { mayCostPods } from '../expectations/pods/nodes.ts';
+import { costInWords } from '../expectations/pods/words.ts';
+import type { WorkloadLoss } from '../expectations/pods/workloads.ts';
+import { eventsOfType, injectedFaults } from '../scenario-view.ts';
+import { workloadName } from './harms.ts';
+import type { Shortage } from './losses.ts';
+import type { MeasuredLoss } from './schema.ts';
+import { REORDERED_MS } from './wanted.ts';
+
+/** Each takes up to a second on a large cluster. */
+const MAX_CAUSES = 20;
+
+interface Cause {
+  readonly atMs: number;
+  readonly effects: readonly FaultEffect[];
+  readonly isDrain: boolean;
+}
+
+export function withPredictions(
+  record: ScenarioRecord,
+  shortages: readonly Shortage[],
+): readonly MeasuredLoss[] {
+  const known = new Map<string, readonly WorkloadLoss[]>();
+  return shortages.map(({ node, ...measured }) => {
+    const cause = causeOf(record, node, measured.startedAtMs);
+    const key = JSON.stringify(cause);
+    if (cause && !known.has(key) && known.size < MAX_CAUSES) known.set(key, lossesBy(record, cause));
+    const loss = known.get(key)?.find(({ kind, name }) => `${kind} ${name}` === measured.workload);
+    return loss && cause ? { ...measured, predicted: predictionOf(loss, cause) } : measured;
+  });
+}
+
+function predictionOf(loss: WorkloadLoss, { isDrain }: Cause): MeasuredLoss['predicted'] {
+  const withinMs = isDrain ? loss.drainedWithinMs : loss.withinMs;
+  // A pod that a dead node would keep may move after a drain, but not the other way round.
+  const returns = withinMs === undefined ? loss.returns && undefined : true;
+  const text = costInWords({ ...loss, returns, withinMs: withinMs ?? 0 }, 'the node is back');
+  return { text, ...(withinMs !== undefined && { withinMs }) };
+}
+
+/** The faults in force, or else what happened to the node. */
+function causeOf(record: ScenarioRecord, node: string, startedMs: number): Cause | undefined {
+  const faults = injectedFaults(record).filter(
+    ({ effect, beganMs, healed }) =>
+      effect && mayCostPods(effect) && beganMs <= startedMs && startedMs <= (healed?.atMs ?? Infinity),
+  );
+  const [first] = faults;
+  if (first)
+    return { atMs: first.beganMs, effects: faults.flatMap(({ effect }) => effect ?? []), isDrain: false };
+  const states = eventsOfType(record.events, 'node').filter(
+    (one) => one.node === node && one.atMs <= startedMs + REORDERED_MS,
+  );
+  const change = states[states.findLastIndex(({ ready, cordoned }) => ready === 'True' && !cordoned) + 1];
+  const isDrain = states.at(-1)?.ready === 'True';
+  return change && { atMs: Math.min(change.atMs, startedMs), effects: [{ hostsDown: [node] }], isDrain };
+}
+
+function lossesBy(record: ScenarioRecord, { atMs, effects }: Cause): readonly WorkloadLoss[] {
+  const read = eventsOfType(record.events, 'pods').findLast((one) => one.atMs <= atMs);
+  if (!read) return [];
+  const pods = movedOn(read.pods, record, atMs - REORDERED_MS, read.atMs);
+  return impactOnWorkloads({ design: record.run.topology, pods }, effects) ?? [];
+}
+
+/** A watch reads the pods once. A new pod is taken to be like the others of its workload. */
+function movedOn(pods: ClusterPods, { events }: ScenarioRecord, toMs: number, fromMs: number): ClusterPods {
+  const isBetween = ({ atMs }: { readonly atMs: number }): boolean => fromMs < atMs && atMs < toMs;
+  const nodes = new Map(
+    eventsOfType(events, 'node')
+      .filter(isBetween)
+      .map((one) => [one.node, one]),
+  );
+  const latest = new Map(
+    eventsOfType(events, 'pod')
+      .filter(isBetween)
+      .map((one) => [one.pod, one]),
+  );
+  const byWorkload = groupedBy([...latest.values()], workloadName);
+  return {
+    ...pods,
+    nodes: pods.nodes.map((node) => {
+      const state = nodes.get(node.name);
+      return state ? withState(node, state.ready === 'True', state.cordoned === true) : node;
+    }),
+    workloads: pods.workloads.map((one) => withPods(one, byWorkload.get(`${one.kind} ${one.name}`) ?? [])),
+  };
+}
+
+function withState(node: PodNode, isReady: boolean, isCordoned: boolean): PodNode {
+  const own = node.taints.filter(({ key }) => !key.startsWith('node.kubernetes.io/'));
+  return { ...node, isReady, isCordoned, taints: isCordoned ? [...own, CORDONED] : own };
+}
+
+function withPods(workload: WorkloadFacts, states: readonly PodState[]): WorkloadFacts {
+  const pods = new Map(workload.pods.map((pod) => [pod.name, pod]));
+  for (const { pod, node, ready: isReady, deleted } of states) {
+    const name = pod.slice(pod.indexOf('/') + 1);
+    const { spec, volumes } = pods.get(name) ?? workload.pods[0] ?? { spec: 0 };
+    if (deleted) pods.delete(name);
+    else pods.set(name, { name, node, isReady, spec, ...(volumes && { volumes }) });
+  }
+  return { ...workload, pods: [...pods.values()] };
+}

@@ -1,0 +1,47 @@
+// Which workload a pod belongs to.
+
+export interface OwnedPod {
+  readonly metadata: {
+    readonly name?: string;
+    readonly namespace?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+    readonly ownerReferences?: readonly {
+      readonly kind: string;
+      readonly name: string;
+      readonly controller?: boolean;
+    }[];
+  };
+  readonly spec?: { readonly nodeName?: string; readonly restartPolicy?: string };
+}
+
+/** Other checks judge these. */
+const CONTROL_PLANE =
+  /^(kube-apiserver|kube-controller-manager|(openshift-)?kube-scheduler|etcd(-manager-\w+)?|kube-vip(-ds)?|keepalived)$/;
+
+/** The collections whose objects say how many pods they want. */
+export const SCALED = { Deployment: '/apis/apps/v1/deployments', StatefulSet: '/apis/apps/v1/statefulsets' };
+
+export function isOwnNamespace(namespace: string): boolean {
+  return /^holdfast($|-(watch|load|access))/.test(namespace);
+}
+
+/** Whether it is meant to keep running, and is no part of the control plane or of holdfast. */
+export function isApplication(pod: OwnedPod): boolean {
+  const { namespace = '' } = pod.metadata;
+  if (pod.spec?.restartPolicy !== 'Always' || isOwnNamespace(namespace)) return false;
+  const [kind, name] = ownerOf(pod);
+  return !(/^(kube-system$|openshift-)/.test(namespace) && kind !== 'Deployment' && CONTROL_PLANE.test(name));
+}
+
+export function ownerOf({
+  metadata: { name = '', labels, ownerReferences },
+  spec,
+}: OwnedPod): readonly [kind: string, name: string] {
+  const owner = ownerReferences?.find(({ controller }) => controller);
+  // kubelet appends the name of its node to static pods.
+  if (!owner || owner.kind === 'Node') return ['Pod', name.replace(`-${spec?.nodeName ?? '/'}`, '')];
+  const hash = `-${labels?.['pod-template-hash'] ?? '/'}`;
+  return owner.kind === 'ReplicaSet' && owner.name.endsWith(hash)
+    ? ['Deployment', owner.name.slice(0, -hash.length)]
+    : [owner.kind, owner.name];
+}

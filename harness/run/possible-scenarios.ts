@@ -1,0 +1,73 @@
+// Which scenarios can run on a cluster with the flags given, by their previews.
+import { needsConsent } from '../scenario/safety/policy.ts';
+import { refusalText } from '../scenario/safety/refusals.ts';
+import { UsageError } from '../util/errors.ts';
+import {
+  type PreviewRequest,
+  previewScenario,
+  type ScenarioPreview,
+  uniqueRefusals,
+} from './scenario-preview.ts';
+
+export interface Selection {
+  readonly possible: readonly string[];
+  /** For the user: how many fit, and why the others do not. The hosts may still lack what a fault needs. */
+  readonly notes: readonly string[];
+}
+
+/** Selects the scenarios that can run on an attached cluster with the flags given. */
+export async function selectPossible(names: readonly string[], request: PreviewRequest): Promise<Selection> {
+  const possible: string[] = [];
+  const excluded = new Map<string, string[]>();
+  for (const name of names) {
+    const why = whyImpossible(await previewScenario(name, request));
+    if (why === undefined) possible.push(name);
+    else excluded.set(why, [...(excluded.get(why) ?? []), name]);
+  }
+  const { name } = request.clusterRecord.topology;
+  return {
+    possible,
+    notes: [
+      `${possible.length} of ${names.length} scenarios fit the design of ${name} and your flags`,
+      ...[...excluded].map(([why, scenarios]) => `not possible: ${scenarios.join(', ')} (${why})`),
+    ],
+  };
+}
+
+/** undefined when the scenario can run with the flags given. */
+export function whyImpossible({ unavailable, faults, refused = [] }: ScenarioPreview): string | undefined {
+  const ofFaults = faults.flatMap((fault) =>
+    'preview' in fault ? fault.preview.refused.map(refusalText) : [fault.unresolved],
+  );
+  const reasons = [...refused.map(refusalText), ...ofFaults];
+  return unavailable ?? reasons[0];
+}
+
+/** @throws UsageError for unknown names, and on attached clusters for scenarios that need another flag */
+export async function requirePossible(names: readonly string[], request: PreviewRequest): Promise<void> {
+  const previews = await Promise.all(names.map((name) => previewScenario(name, request)));
+  requireHosts(previews);
+  if (!needsConsent(request.clusterRecord)) return;
+  const missingFlags = previews.flatMap(({ scenario, faults, refused: own = [] }) => {
+    const refusals = [own, ...faults.map((fault) => ('preview' in fault ? fault.preview.refused : []))];
+    const allowedByFlags = refusals.filter((refused) => refused.every(({ flag }) => flag !== undefined));
+    const reasons = uniqueRefusals(allowedByFlags.flat()).map(refusalText);
+    return reasons.length > 0 ? [`${scenario}: ${reasons.join('; ')}`] : [];
+  });
+  if (missingFlags.length === 0) return;
+  throw new UsageError(
+    `some scenarios are not allowed on ${request.clusterRecord.topology.name}:\n${missingFlags.join('\n')}`,
+    { hint: 'add these flags or leave out these scenarios; no changes were made' },
+  );
+}
+
+/** @throws UsageError if nothing would run, because every scenario names a host that the cluster lacks */
+export function requireHosts(previews: readonly ScenarioPreview[]): void {
+  const missing = previews.map(({ faults }) =>
+    faults.flatMap((one) => ('isMissing' in one ? one.unresolved : [])),
+  );
+  if (missing.length > 0 && missing.every((reasons) => reasons.length > 0))
+    throw new UsageError(missing.flat().join('\n'), {
+      hint: 'name another host, or a role that holdfast list shows',
+    });
+}

@@ -1,0 +1,43 @@
+// The applications that faults would stop, for the preview.
+import { nodeLossOf } from '../judge/expectations/impact.ts';
+import { effectOnPods } from '../judge/expectations/pods/nodes.ts';
+import { exposedWorkloads } from '../judge/expectations/pods/workloads.ts';
+import type { Description } from '../model/description.ts';
+import type { ClusterPods } from '../model/pods.ts';
+import { isUnread, type Section } from '../model/snapshot.ts';
+import type { PlannedFault } from '../scenario/safety/refusals.ts';
+
+/**
+ * @param cases each has the faults that may be in force together
+ * @returns <namespace>/<name> of the workloads that have no ready pod left in one of the cases
+ */
+export function stoppedBy(
+  cases: readonly (readonly PlannedFault[])[],
+  design: Description,
+  pods: Section<ClusterPods> | undefined,
+): { readonly stops?: Section<readonly string[]> } {
+  const harmful = cases
+    .map((faults) => faults.flatMap((one) => effectOnPods(one) ?? []))
+    .filter(({ length }) => length > 0);
+  if (!pods || harmful.length === 0) return {};
+  if (isUnread(pods)) return { stops: pods };
+  const exposed = harmful.flatMap((effects) => exposedWorkloads(pods, nodeLossOf({ design, pods }, effects)));
+  return { stops: [...new Set(exposed.flatMap(({ name, left }) => (left === 0 ? name : [])))].sort() };
+}
+
+/** Each choice alone, and with one of another fault, because a scenario can inject a fault while another one is in force. */
+export function together(
+  choices: readonly (readonly PlannedFault[])[],
+  sameHost = false,
+): readonly (readonly PlannedFault[])[] {
+  return choices.flatMap((own, index) =>
+    own.flatMap((one) => [
+      [one],
+      ...choices
+        .slice(index + 1)
+        .flat()
+        .filter(({ targets }) => !sameHost || targets.join() === one.targets.join())
+        .map((other) => [one, other]),
+    ]),
+  );
+}
