@@ -17,7 +17,7 @@ export function renderWithout(report: WithoutReport): string {
     ...aligned(shown.slice(0, MAX_ROWS).map((one) => rowOf(one, hosts.length))),
     ...(shown.length > MAX_ROWS ? [`and ${shown.length - MAX_ROWS} more; --json has all`] : []),
     ...(others.length > 0 ? [othersInWords(others.length, shown.length > 0)] : []),
-    ...(workloads.some(({ left, drainedWithinMs }) => left > 0 && drainedWithinMs !== undefined)
+    ...(workloads.some(({ left, drained }) => left > 0 && drained.returns)
       ? ['Without a drain, some of their requests fail for up to a minute.']
       : []),
     ...(down.length > 0 ? [`Counted as down: ${named(down)}, which ${are} not reporting.`] : []),

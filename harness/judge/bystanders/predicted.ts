@@ -36,11 +36,10 @@ export function withPredictions(
 }
 
 function predictionOf(loss: WorkloadLoss, { isDrain }: Cause): MeasuredLoss['predicted'] {
-  const withinMs = isDrain ? loss.drainedWithinMs : loss.withinMs;
-  // A pod that a dead node would keep may move after a drain, but not the other way round.
-  const returns = withinMs === undefined ? loss.returns && undefined : true;
-  const text = costInWords({ ...loss, returns, withinMs: withinMs ?? 0 }, 'the node is back');
-  return { text, ...(withinMs !== undefined && { withinMs }) };
+  const { ready, left } = loss;
+  const { returns, withinMs } = isDrain ? loss.drained : loss;
+  const time = withinMs !== undefined && { withinMs };
+  return { text: costInWords({ ready, left, returns, ...time }, 'the node is back'), ...time };
 }
 
 /** The faults in force, or else what happened to the node. */

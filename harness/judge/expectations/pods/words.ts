@@ -8,7 +8,10 @@ function aboutTime(ms: number): string {
 }
 
 /** "down for about 6 min". @param until ends the sentence "down until" */
-export function costInWords({ ready, left, returns, withinMs = 0 }: WorkloadLoss, until: string): string {
+export function costInWords(
+  { ready, left, returns, withinMs = 0 }: Pick<WorkloadLoss, 'ready' | 'left' | 'returns' | 'withinMs'>,
+  until: string,
+): string {
   const state = left === 0 ? 'down' : `${left} of ${count(ready, 'pod')}`;
   if (returns === undefined) return `${state}; cannot tell for how long`;
   return `${state} ${returns ? `for ${aboutTime(withinMs)}` : `until ${until}`}`;
@@ -21,7 +24,7 @@ export function reasonInWords({ ready, left, because, budget }: WorkloadLoss): s
 }
 
 /** Empty if a drain would not help. */
-export function adviceInWords({ ready, left, drainedWithinMs }: WorkloadLoss, hosts: number): string {
-  if (drainedWithinMs === undefined) return '';
+export function adviceInWords({ ready, left, drained }: WorkloadLoss, hosts: number): string {
+  if (!drained.returns) return '';
   return `drain ${hosts === 1 ? 'it' : 'them'} first${left === 0 && ready > 1 ? ', and spread the pods' : ''}`;
 }

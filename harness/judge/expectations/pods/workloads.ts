@@ -26,8 +26,8 @@ export interface WorkloadLoss {
   readonly withinMs?: number;
   /** Why it does not return, or why that is unknown. */
   readonly because?: string;
-  /** The same time if the nodes are drained first. Absent if it would not return then, or may not. */
-  readonly drainedWithinMs?: number;
+  /** The same if the nodes are drained first. */
+  readonly drained: Pick<WorkloadLoss, 'returns' | 'withinMs'>;
   /** A disruption budget that needs more pods than are left: "shop/db needs 2". */
   readonly budget?: string;
   /** Its new pods may preempt those of other workloads. */
@@ -126,7 +126,7 @@ export function workloadLosses(
         returns: found.returns,
         ...(found.returns && { withinMs: recovery.noticeMs + found.readyMs }),
         ...(because !== undefined && { because }),
-        ...(ifDrained.returns && { drainedWithinMs: ifDrained.readyMs }),
+        drained: { returns: ifDrained.returns, ...(ifDrained.returns && { withinMs: ifDrained.readyMs }) },
         ...(found.preempts && { preempts: true }),
       };
     })
