@@ -143,9 +143,11 @@ export async function isListable(api: Api, path: string): Promise<boolean> {
 }
 
 /** Takes a second. Roles often allow only one of listing and watching. */
-export async function isWatchable(api: Api, path: string): Promise<boolean> {
-  const empty = withQuery(path, 'watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Dholdfast-none');
-  return (
-    (await isListable(api, path)) && (await api.request('GET', empty).catch(() => undefined))?.status === 200
-  );
+export async function areWatchable(api: Api, paths: readonly string[]): Promise<boolean> {
+  const trials = paths.map(async (path) => {
+    const empty = withQuery(path, 'watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Dholdfast-none');
+    const watch = (): Promise<ApiAnswer | undefined> => api.request('GET', empty).catch(() => undefined);
+    return (await isListable(api, path)) && (await watch())?.status === 200;
+  });
+  return !(await Promise.all(trials)).includes(false);
 }

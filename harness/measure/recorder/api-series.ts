@@ -1,6 +1,6 @@
 // What the API alone tells of a cluster, and which series can measure it with the rights of the user.
 import type { VersionInfo } from '@kubernetes/client-node';
-import { call, isListable, isWatchable, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
+import { call, isListable, areWatchable, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import type { ApiAccess } from '../../kube/login/access.ts';
 import type { ApiServer } from '../../kube/login/kubeconfig.ts';
@@ -231,7 +231,7 @@ async function clusterWatchFor(
 ): Promise<{ readonly clusterWatch: ClusterWatchConfig | undefined; readonly note?: string }> {
   const { elections } = releaseOf(topology);
   const paths = ['/api/v1/nodes', SYSTEM_PODS, elections];
-  const watchable = Promise.all(Object.values(SCALED).map((path) => isWatchable(client, path)));
+  const watchable = areWatchable(client, Object.values(SCALED));
   const [seesAll, withLeases = false, ...answers] = await Promise.all(
     ['/api/v1/pods', ALL_LEASES, ...paths].map((path) => isListable(client, path)),
   );
@@ -248,7 +248,7 @@ async function clusterWatchFor(
       url: `https://${inUrl(address)}:${topology.cluster.apiPort}`,
     }));
 
-  const withReplicas = !(await watchable).includes(false);
+  const withReplicas = await watchable;
   const servers = [...direct, { host: new URL(url).host, url, serverName }];
   return {
     clusterWatch: {

@@ -5,7 +5,7 @@ import { compareEtcdMembers } from '../../cluster/state/etcd-hashes.ts';
 import { readEtcdCredentials, unreachableMembers } from '../../cluster/state/etcd-members.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { isListable } from '../../kube/calls.ts';
+import { areWatchable, isListable } from '../../kube/calls.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import { electionsOf, releaseOf, serverNameOf } from '../../model/facts.ts';
@@ -249,7 +249,9 @@ async function observerOptions({ testbed, cluster, windows, pace }: MeasuredClus
       timeoutMs: pace?.timeoutMs,
       elections: electionsOf(cluster.topology),
       withLeases: await isListable(cluster, ALL_LEASES),
-      withReplicas: await isListable(cluster, SCALED.StatefulSet),
+      withReplicas: await (cluster.topology.cluster.isLab
+        ? isListable(cluster, SCALED.StatefulSet)
+        : areWatchable(cluster, Object.values(SCALED))),
       hostnames: await cluster.hostsByHostname(),
     },
   };
