@@ -13,18 +13,23 @@ export interface RunningCluster extends KubeconfigChoice {
   readonly cluster?: string | undefined;
 }
 
-/** @param work gets no API if holdfast cannot log in on the hosts */
+/** @param work `connect` gives no API if holdfast cannot log in on the hosts */
 export async function withRunning<T>(
   { cluster, context, kubeconfig }: RunningCluster,
   note: (text: string) => void,
-  work: (read: () => Promise<DescribedSnapshot>, api: Api | undefined) => Promise<T>,
+  work: (read: () => Promise<DescribedSnapshot>, connect: () => Promise<Api | undefined>) => Promise<T>,
 ): Promise<T> {
-  if (cluster === undefined) return withKubeconfig({ context, kubeconfig }, work);
+  if (cluster === undefined)
+    return withKubeconfig({ context, kubeconfig }, (read, api) => work(read, () => Promise.resolve(api)));
   if (context !== undefined || kubeconfig !== undefined) throw mixedSubjects();
   return withTestbed(pickCluster(await findTestbeds(note), cluster), async (testbed) => {
-    const connected = await Cluster.attach(testbed).catch(() => undefined);
+    let connected: Cluster | undefined;
+    const connect = async (): Promise<Api | undefined> => {
+      connected = await Cluster.attach(testbed).catch(() => undefined);
+      return connected?.patient;
+    };
     try {
-      return await work(() => snapshotOfTestbed(testbed), connected?.patient);
+      return await work(() => snapshotOfTestbed(testbed), connect);
     } finally {
       connected?.close();
     }

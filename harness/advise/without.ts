@@ -2,7 +2,6 @@
 import { listenForHeartbeats } from '../cluster/pods/heartbeats.ts';
 import { applyRules } from '../judge/rules/index.ts';
 import { answerWithout, awaitsHeartbeats, type WithoutReport } from '../judge/without.ts';
-import type { Api } from '../kube/client.ts';
 import { type DescribedSnapshot, ifRead } from '../model/snapshot.ts';
 import { zoneTargets } from '../model/zones.ts';
 import { type Caller, withDefaults } from '../run/caller.ts';
@@ -31,7 +30,8 @@ export async function lintWithout(request: WithoutRequest, hooks: Caller = {}): 
       hint: 'for example --without worker-1,worker-2 or --without zone:a',
     });
   const accept = loadAcceptances(request.settings);
-  return withRunning(request, note, async (read: () => Promise<DescribedSnapshot>, api: Api | undefined) => {
+  return withRunning(request, note, async (read, connect) => {
+    const api = await connect();
     const [heartbeatsNow, found] = await Promise.all([api && listenForHeartbeats(api), read()]);
     const question = { hosts: hostsNamed(names, found), applied: applyRules(found), accept };
     for (;;) {

@@ -42,6 +42,8 @@ export interface WorkloadFacts {
   readonly isIgnored?: true;
   /** Its template names a node. */
   readonly nodeName?: string | undefined;
+  /** Why it is unknown whether its template names a node. */
+  readonly unreadTemplate?: string;
   readonly pods: readonly PodFacts[];
 }
 

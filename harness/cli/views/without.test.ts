@@ -121,6 +121,12 @@ test.each<[string, Record<string, App>]>([
   expect(textOf('w-3', { pods: podsOf(apps) })).toContain(text);
 });
 
+test('a template that could not be read may bind the pods to their node', () => {
+  const pods = podsOf({ a: { on: 'w-3' } });
+  const workloads = pods.workloads.map((one) => ({ ...one, unreadTemplate: 'no right' }));
+  expect(textOf('w-3', { pods: { ...pods, workloads } })).toContain('cannot tell for how long no right');
+});
+
 test('a lost webhook delays the pods that it admits, and blocks them if it must admit its own', () => {
   const webhook = { name: 'policy', namespaces: ['shop'], isConditional: false, backends: ['shop/hook-0'] };
   const lossOf = (selector = {}) => {

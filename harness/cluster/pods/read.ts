@@ -58,9 +58,9 @@ async function podsOn(api: Api, nodes: readonly k8s.V1Node[]): Promise<ClusterPo
     return indexes.get(key) ?? 0;
   };
   const parts = new Coverage();
-  const [pods, named, volumes, webhooks, budgets] = await Promise.all([
+  const [pods, templates, volumes, webhooks, budgets] = await Promise.all([
     listAt(api, UNFINISHED, (pod: k8s.V1Pod) => listed(pod, indexOf(specOf(pod)))),
-    nodesInTemplates(api),
+    readTemplates(api),
     parts.read('volumes', () => readVolumes(api, nodes), 'list persistentvolumes'),
     parts.read('webhooks', () => readPodWebhooks(api), 'list webhook configurations'),
     parts.read('disruption budgets', () => readPodBudgets(api), 'list poddisruptionbudgets'),
@@ -71,12 +71,12 @@ async function podsOn(api: Api, nodes: readonly k8s.V1Node[]): Promise<ClusterPo
     );
     return own.length === 0 ? pod : { ...pod, volumes: own };
   };
-  const workloads = [...groupedBy(pods, ({ kind, name }) => `${kind} ${name}`)].flatMap(([key, same]) =>
+  const workloads = [...groupedBy(pods, ({ kind, name }) => `${kind} ${name}`).values()].flatMap((same) =>
     same.slice(0, 1).map(({ kind, name, isIgnored }): WorkloadFacts => ({
       kind,
       name,
       ...(isIgnored && { isIgnored }),
-      nodeName: named.get(key),
+      ...templates(kind, name),
       pods: same.map(withVolumes),
     })),
   );
@@ -97,15 +97,23 @@ function listed(pod: k8s.V1Pod, spec: number): ListedPod {
   };
 }
 
-/** "Deployment shop/db" → the node that its template names. A pod does not show whether the scheduler chose its node. */
-async function nodesInTemplates(api: Api): Promise<ReadonlyMap<string, string | undefined>> {
-  const lists = Object.entries(SCALED).map(([kind, path]) =>
-    listAt(api, path, ({ metadata, spec }: k8s.V1Deployment) => {
+type Template = Pick<WorkloadFacts, 'nodeName' | 'unreadTemplate'>;
+
+/** A pod does not show whether the scheduler chose its node, or its template did. */
+async function readTemplates(api: Api): Promise<(kind: string, name: string) => Template> {
+  const lists = Object.entries(SCALED).map(async ([kind, path]) => {
+    const listing = listAt(api, path, ({ metadata, spec }: k8s.V1Deployment) => {
       const { namespace = '', name = '' } = metadata ?? {};
-      return [`${kind} ${namespace}/${name}`, spec?.template.spec?.nodeName] as const;
-    }).catch(unless(403, 404)),
-  );
-  return new Map((await Promise.all(lists)).flatMap((some) => some ?? []));
+      return [`${namespace}/${name}`, spec?.template.spec?.nodeName] as const;
+    });
+    const nodes = await listing.catch(unless(403, 404));
+    return [kind, nodes && new Map(nodes)] as const;
+  });
+  const byKind = new Map(await Promise.all(lists));
+  return (kind, name) =>
+    byKind.has(kind) && !byKind.get(kind)
+      ? { unreadTemplate: `this account may not list ${kind}s, whose template may name a node` }
+      : { nodeName: byKind.get(kind)?.get(name) };
 }
 
 function podNode({ metadata, spec, status }: k8s.V1Node): PodNode {

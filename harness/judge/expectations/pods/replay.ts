@@ -189,6 +189,7 @@ class Replay {
     const mayStay = typeof this.#ruins.nodesFor(one, 'affinity') !== 'string';
     return (
       controllerDoubt(workload) ??
+      workload.unreadTemplate ??
       spec.unsupported ??
       volumes.find(({ unread }) => unread)?.unread ??
       (mayStay ? 'it tolerates so much that it may be scheduled to the same node again' : undefined)
