@@ -1,4 +1,4 @@
-# Runs the suite nightly each night. Copy to .github/workflows/nightly.yml, and replace OWNER with the owner of the holdfast repository.
+# Runs the suite "nightly" every night. Copy this file to .github/workflows/nightly.yml, and replace OWNER with the owner of the holdfast repository.
 name: holdfast nightly
 on:
   schedule: [{ cron: '17 2 * * *' }]

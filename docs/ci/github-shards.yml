@@ -1,6 +1,9 @@
-# Runs the suite nightly on four machines at the same time, and makes one report. Copy to .github/workflows, and replace OWNER.
+# Runs the suite "nightly" every night, on four machines at the same time, and merges their reports.
+# Copy this file to .github/workflows, and replace OWNER with the owner of the holdfast repository.
 name: holdfast on four machines
-on: workflow_dispatch
+on:
+  schedule: [{ cron: '17 2 * * *' }]
+  workflow_dispatch:
 
 jobs:
   shards:

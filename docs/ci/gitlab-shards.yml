@@ -1,4 +1,5 @@
-# Runs the suite nightly on four machines at the same time, and makes one report. Copy to .gitlab-ci.yml, and replace OWNER.
+# Runs the suite "nightly" on four machines at the same time, and merges their reports.
+# Copy this file to .gitlab-ci.yml, replace OWNER with the owner of the holdfast repository, and create a pipeline schedule.
 shards:
   parallel: 4
   timeout: 2h

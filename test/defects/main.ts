@@ -1,5 +1,5 @@
 // The part `defects` of the night; by itself: npx tsx test/defects/main.ts [name[,name]…] [--write]. Tries each defect of the catalogue on the test
-// cluster. --write puts its row into docs/defects.md. Exit code 1 unless each is named, caught, and given as the cause.
+// cluster. --write puts its row into results.md. Exit code 1 unless each is named, caught, and given as the cause.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -14,7 +14,7 @@ import { problemsIn } from '../support/verdicts.ts';
 import { CATALOGUE, ROUNDS } from './catalogue.ts';
 import { addExtensions, type DefectTrial, tryDefects, withKubeconfig } from './trial.ts';
 
-const PAGE = fileURLToPath(new URL('../../docs/defects.md', import.meta.url));
+const PAGE = fileURLToPath(new URL('results.md', import.meta.url));
 const HEAD = [
   '| defect | named beforehand | needs | caught by a run | right cause |',
   '| --- | --- | --- | --- | --- |',

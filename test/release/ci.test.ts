@@ -76,9 +76,14 @@ describe('the GitLab component', () => {
 });
 
 test('the command of the Kubernetes Job runs the shard of its index', () => {
-  const job = parse(readFileSync(join(CHECKOUT, 'docs/ci/kubernetes-nightly.yml'), 'utf8')) as {
-    spec: { completions: number; template: { spec: { containers: { args: string[] }[] } } };
+  const cronJob = parse(readFileSync(join(CHECKOUT, 'docs/ci/kubernetes-nightly.yml'), 'utf8')) as {
+    spec: {
+      jobTemplate: {
+        spec: { completions: number; template: { spec: { containers: { args: string[] }[] } } };
+      };
+    };
   };
+  const job = cronJob.spec.jobTemplate;
   const [script = ''] = job.spec.template.spec.containers.flatMap(({ args }) => args);
   const entrypoint = join(folder, 'entrypoint');
   writeFileSync(entrypoint, `#!/bin/sh\nexec node ${CHECKOUT}/bin/holdfast.mjs "$@" --dry-run\n`);
@@ -86,6 +91,7 @@ test('the command of the Kubernetes Job runs the shard of its index', () => {
   const said = (index: number): Ended =>
     bash(script, folder, {
       PATH: `${folder}:${process.env.PATH ?? ''}`,
+      JOB_NAME: 'holdfast-1',
       JOB_COMPLETION_INDEX: String(index),
     });
   const { completions } = job.spec;

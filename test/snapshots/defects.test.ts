@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { lintSnapshot } from '../../harness/advise/lint-report.ts';
 import { CATALOGUE, ROUNDS } from '../defects/catalogue.ts';
-import { ROOT } from '../support/manual.ts';
+import { ROOT, textOfPage } from '../support/manual.ts';
 import { storedSnapshot } from './stored.ts';
 
-const MANUAL = readFileSync(join(ROOT, 'docs/defects.md'), 'utf8').split('\n');
+const RESULTS = readFileSync(join(ROOT, 'test/defects/results.md'), 'utf8').split('\n');
 const reportOf = (round: string, access: string) =>
   lintSnapshot(storedSnapshot(`defects/${round}.${access}`));
 
@@ -27,7 +27,7 @@ test.each(ROUNDS.flatMap((round) => round.map((name) => [name, round[0] ?? '']))
   '%s is named',
   (name, round) => {
     const { what = '', finding: [id, text] = [], orAs, scenario } = CATALOGUE[name] ?? {};
-    const isInApi = MANUAL.find((row) => row.startsWith(`| ${what} `))?.includes('| kubeconfig') === true;
+    const isInApi = RESULTS.find((row) => row.startsWith(`| ${what} `))?.includes('| kubeconfig') === true;
     const report = reportOf(round, 'hosts');
     const found = report.findings.find(
       (one) => [id, orAs].includes(one.id) && one.severity !== 'note' && text?.test(one.what),
@@ -41,3 +41,24 @@ test.each(ROUNDS.flatMap((round) => round.map((name) => [name, round[0] ?? '']))
     if (scenario !== undefined) expect(report.answer).toBe('would not survive');
   },
 );
+
+test('the manual has the totals of the results', () => {
+  const rows = Object.values(CATALOGUE).map(({ what }) =>
+    (RESULTS.find((row) => row.startsWith(`| ${what} `)) ?? '').split('|').map((cell) => cell.trim()),
+  );
+  const totals = {
+    'defects in the catalogue': rows,
+    'found by `lint --cluster`': rows.filter(([, , named]) => named?.startsWith('`')),
+    'also found with only a kubeconfig': rows.filter(([, , , needs]) => needs === 'kubeconfig'),
+    'a scenario fails, and its report names the defect': rows.filter(
+      ([, , , , verdict, isRight]) => verdict === 'fail' && isRight === 'yes',
+    ),
+    'holdfast refuses the scenario, and names the defect': rows.filter(
+      ([, , , , verdict, isRight]) => verdict === 'refused' && isRight === 'yes',
+    ),
+    'no scenario is run': rows.filter(([, , , , verdict]) => verdict === '–'),
+  };
+  const page = textOfPage('docs/defects.md').replaceAll(/ +/g, ' ');
+  for (const [label, { length }] of Object.entries(totals))
+    expect(page).toContain(`| ${label} | ${length} |`);
+});

@@ -9,10 +9,37 @@ import { ROOT } from '../support/manual.ts';
 
 const PAGE = `# Rules
 
-Every finding of \`holdfast lint\` has one of these ids. \`holdfast list rules\` prints the same list. To keep a finding from failing your job, [accept it](settings.md#accepted-findings).
+This page explains the id of every finding of \`holdfast lint\`. The id is the first word of a finding, and the affected place follows in brackets:
 
-- A **mistake** does not work as intended. A **weakness** works until something fails. A **note** does not change the exit code. The table has the highest severity of each rule.
-- A rule needs one of the listed inputs: [**files**](lint.md), a [**kubeconfig**](defects.md) (\`--context\`), or the **hosts** (\`--cluster\`).
+\`\`\`
+  dns-on-one-node  (worker-1)
+    the DNS of the cluster runs on worker-1 alone:
+    …
+\`\`\`
+
+Search this page for the id, or look it up in a terminal:
+
+\`\`\`sh
+holdfast list rules | grep -A 3 dns-on-one-node
+\`\`\`
+
+The tables give a general remedy. The finding itself has the remedy for your cluster, in the line that begins with \`→\`. If you decide to live with a finding, [accept it](findings.md#accept-a-finding), and it no longer fails your job.
+
+The column **severity** has the highest severity of the rule. A single finding can have a lower severity.
+
+| severity | meaning | exit code of \`lint\` |
+| - | - | - |
+| mistake | Something does not work as intended. | 1 |
+| weakness | The cluster works now, but a failure would cost availability. | 1 |
+| note | The finding is for your information. | 0 |
+
+The column **needs** lists the inputs with which the rule can run. Any one of the listed inputs is enough.
+
+| input | what \`lint\` reads | example |
+| - | - | - |
+| files | [configuration files](lint.md) or a topology | \`holdfast lint keepalived.conf\` |
+| kubeconfig | the API of [a running cluster](defects.md) | \`holdfast lint --context prod\` |
+| hosts | the API and the hosts of [an attached cluster](attach.md) or a lab | \`holdfast lint --cluster prod\` |
 `;
 
 const ROLES = `# What holdfast lint and holdfast watch need (docs/defects.md). Bind the first role, or both.
