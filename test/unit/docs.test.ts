@@ -1,18 +1,9 @@
-// What can be named is in the documentation, and nothing is there that cannot.
+// The example reports in docs/example are current and complete. test/unit/reference generates the reference pages.
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { EXAMPLE, NIGHT, textsIn, writeReportsOf } from '../../fixtures/example/example.ts';
-import { scenarioNames } from '../../harness/scenario/files.ts';
-import { FAULTS } from '../../harness/faults/index.ts';
-import { SUITES } from '../../scenarios/suites.ts';
-
-test('docs/faults.md has a row for each fault', () => {
-  const text = readFileSync(new URL('../../docs/faults.md', import.meta.url), 'utf8');
-  const rows = [...text.matchAll(/^\| `([^`]+)` +\|/gm)].map(([, name]) => name);
-  expect(rows.toSorted()).toEqual(FAULTS.map(({ name }) => name).toSorted());
-});
 
 test('docs/example is what the reporters write today', { timeout: 120_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-example-'));
@@ -35,12 +26,4 @@ test('the example report links to files that exist', () => {
   const links = [...readFileSync(page, 'utf8').matchAll(/href="([^"#:]+)"/g)].map(([, link = '']) => link);
   expect(links).not.toEqual([]);
   expect(links.filter((link) => !existsSync(new URL(link, page)))).toEqual([]);
-});
-
-test('docs/scenarios.md names every scenario and suite', () => {
-  const text = readFileSync(new URL('../../docs/scenarios.md', import.meta.url), 'utf8');
-  const missing = [...scenarioNames(), ...Object.keys(SUITES)].filter(
-    (name) => !text.includes(`\`${name}\``),
-  );
-  expect(missing).toEqual([]);
 });
