@@ -3,7 +3,7 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'While the etcd leader is defragmented, requests may be slow, but the API is away for no longer than etcd waits for a request, and no ' +
+    'While the etcd leader is defragmented, requests may be slow, but no API outage lasts longer than the request timeout of etcd, and no ' +
     'acknowledged write is lost.',
   faults: { defragmentation: { fault: 'etcd-defragment', target: 'etcd-leader' } },
   // The design promises nothing if the quorum needs this member.

@@ -6,7 +6,7 @@ const WANTED = 6;
 
 export default scenario({
   hypothesis:
-    'While an admission webhook that must answer is silent, no pod of a lost worker is replaced. When it is gone, all of them are.',
+    'While a required admission webhook does not answer, no pod of a lost worker is replaced. Once the webhook is removed, all of these pods are replaced.',
   faults: {
     silence: { fault: 'webhook-silent', target: 'standby' },
     // Switching a worker off would also stop its etcd member, and with two members the whole control plane.

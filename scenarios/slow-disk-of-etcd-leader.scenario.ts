@@ -3,8 +3,8 @@ import { scenario } from '../harness/index.ts';
 
 export default scenario({
   hypothesis:
-    'While the disk of the etcd leader is slow, clients lose no more than with the loss of that member, and no acknowledged write. If etcd ' +
-    'needs that member for its quorum, the design promises no API.',
+    'While the disk of the etcd leader is slow, the outage is no longer than if that member had failed, and no acknowledged write is lost. If etcd ' +
+    'needs that member for its quorum, the API may be unavailable.',
   faults: { slowness: { fault: 'disk-slow', target: 'etcd-leader' } },
   losesQuorum: true,
   async body({ inject, observe }) {

@@ -75,7 +75,7 @@ const BUSY = [
   'clock-step-on-standby',
 ] as const;
 
-/** In no other suite. */
+/** Scenarios that are only in the suite `all`. */
 const OTHERS = ['hang-kube-vip-on-vip-holder'] as const;
 
 /** What administrators do to a cluster. Some of it cannot be undone. */

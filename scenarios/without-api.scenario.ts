@@ -5,7 +5,7 @@ const DURATION_MS = 20_000;
 
 export default scenario({
   hypothesis:
-    'When all apiservers are away for the time of --for, running workloads keep serving, and the cluster recovers ' +
+    'When all apiservers are down for the duration of --for, running workloads keep serving, and the cluster recovers ' +
     'without manual intervention afterwards.',
   faults: {
     loss: { fault: 'kill-process', target: 'masters', params: { process: 'kube-apiserver', stays: true } },

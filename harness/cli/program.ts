@@ -26,7 +26,7 @@ const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/note.ts'),
   },
   up: {
-    summary: 'build a lab: a real cluster in containers',
+    summary: 'build a lab: a real, disposable cluster to test on',
     load: () => import('./commands/up.ts'),
   },
   attach: {

@@ -6,25 +6,37 @@ const atMs = z.number();
 
 const clusterChange = z
   .object({
-    fromMs: atMs.describe('earliest time at which it may have happened'),
-    atMs: atMs.describe('when holdfast saw it'),
-    what: z.enum(CLUSTER_CHANGES),
-    host: z.string().optional().describe('the node'),
-    program: z.string().optional().describe('absent for the node itself'),
+    fromMs: atMs.describe('earliest time at which the change may have happened'),
+    atMs: atMs.describe('when holdfast saw the change'),
+    what: z.enum(CLUSTER_CHANGES).describe('kind of change'),
+    host: z.string().optional().describe('name of the node that changed'),
+    program: z.string().optional().describe('the program that changed; absent if the node itself changed'),
     was: z.string().optional().describe('former version or leader'),
     is: z.string().optional().describe('new version or leader, or the text of a note'),
   })
   .readonly();
 
 export const clusterChangesResult = {
-  watched: z.literal(true).optional().describe('holdfast only measured while others changed the cluster'),
+  watched: z
+    .literal(true)
+    .optional()
+    .describe('set by holdfast watch, which measures without injecting faults'),
   command: z
     .object({
-      line: z.string(),
-      exitCode: z.int().optional().describe('after a signal: 128 + its number; absent when it did not end'),
+      line: z.string().describe('the command line'),
+      exitCode: z
+        .int()
+        .optional()
+        .describe(
+          'exit code of the command, or 128 + the number of the signal that ended it; absent if it did not end',
+        ),
     })
     .readonly()
     .optional()
-    .describe('the command that ran meanwhile'),
-  changes: z.array(clusterChange).readonly().optional().describe('what happened on the cluster meanwhile'),
+    .describe('the command that holdfast watch ran while it measured'),
+  changes: z
+    .array(clusterChange)
+    .readonly()
+    .optional()
+    .describe('changes on the cluster that holdfast saw while it measured'),
 };

@@ -3,17 +3,23 @@ import { z } from 'zod';
 
 const range = z
   .object({
-    lowerMs: z.number().nonnegative(),
-    upperMs: z.number().nonnegative().optional().describe('absent when one of them did not end'),
+    lowerMs: z.number().nonnegative().describe('lower end of the range over all repetitions'),
+    upperMs: z
+      .number()
+      .nonnegative()
+      .optional()
+      .describe('upper end of the range over all repetitions; absent if an outage did not end'),
   })
   .readonly();
 
 const outage = z
   .object({
-    scenario: z.string(),
-    capability: z.enum(['api', 'api-read', 'api-write', 'vip']).describe('vip: no host held it'),
-    before: range.optional().describe('without the change; absent when it was not measured'),
-    after: range.optional().describe('with the change; absent when it was not measured'),
+    scenario: z.string().describe('name of the scenario'),
+    capability: z
+      .enum(['api', 'api-read', 'api-write', 'vip'])
+      .describe('what was unavailable; vip means that no host held the VIP'),
+    before: range.optional().describe('the outage without the change; absent if it was not measured'),
+    after: range.optional().describe('the outage with the change; absent if it was not measured'),
     predicted: z
       .object({ before: z.string(), after: z.string() })
       .readonly()
@@ -24,16 +30,21 @@ const outage = z
 
 export const designChangeResult = z
   .object({
-    settings: z.array(z.string()).readonly().describe('such as keepalived.advertInterval=500ms'),
+    settings: z
+      .array(z.string())
+      .readonly()
+      .describe('the changed settings, such as keepalived.advertInterval=500ms'),
     before: z.string().describe('ID of the run without the change'),
     outages: z
       .array(outage)
       .readonly()
-      .describe('of each scenario: the range of the longest outage in each repetition, in milliseconds'),
+      .describe(
+        'the longest outage of each scenario before and after the change, as a range over the repetitions',
+      ),
   })
   .readonly()
   .optional()
-  .describe('what a change of the design gained; absent unless the run tried one');
+  .describe('comparison of the outages with and without --change; absent without that flag');
 
 export type DesignChangeResult = NonNullable<z.infer<typeof designChangeResult>>;
 export type ChangedOutage = DesignChangeResult['outages'][number];

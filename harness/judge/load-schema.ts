@@ -13,18 +13,18 @@ export const loadResult = z
     level: z.string().describe('light, busy, heavy, or a rate such as 200/s'),
     wantedPerS: z.number().describe('requests per second of this level'),
     perS: z.number().describe('requests per second that the clients sent'),
-    objects: count.optional().describe('that existed at the end'),
-    requests: count,
-    failures: count,
+    objects: count.optional().describe('number of objects that existed at the end'),
+    requests: count.describe('number of requests that the clients sent'),
+    failures: count.describe('number of failed requests'),
     longestOutageMs: durationMs
       .optional()
-      .describe('longest time in which requests failed and none succeeded, in whole reports of a second'),
-    latencyMs: latencySummary.optional().describe('of good requests only'),
+      .describe('longest time in which requests failed and none succeeded, with a resolution of one second'),
+    latencyMs: latencySummary.optional().describe('latency of the successful requests'),
     cores: z.number().nonnegative().describe('CPU cores that the clients used'),
     heldBackToPerS: z
       .number()
       .optional()
-      .describe('the lowest rate to which the clients held themselves, because the machine was busy'),
+      .describe('the lowest rate to which the load was throttled because the machine was busy'),
   })
   .readonly()
   .optional()

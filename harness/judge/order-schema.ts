@@ -5,10 +5,12 @@ const durationMs = z.number().nonnegative();
 
 const betterOrder = z
   .object({
-    host: z.string(),
-    failovers: z.int().positive().describe('steps of its maintenance that moved the VIP'),
-    nowMs: durationMs.describe('how long the API may be down in these steps together'),
-    movedMs: durationMs.describe('the same if the VIP is moved away before the first of them'),
+    host: z.string().describe('name of the host'),
+    failovers: z.int().positive().describe('number of maintenance steps on this host that moved the VIP'),
+    nowMs: durationMs.describe('predicted total API outage of the maintenance steps that moved the VIP'),
+    movedMs: durationMs.describe(
+      'predicted total API outage if the VIP is moved off the host before its maintenance',
+    ),
   })
   .readonly();
 

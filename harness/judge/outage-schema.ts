@@ -6,16 +6,18 @@ const durationMs = z.number().nonnegative().describe('milliseconds');
 
 export const outageResultSchema = z
   .object({
-    probe: z.string(),
+    probe: z.string().describe('name of the probe'),
     startMs: atMs.describe('start of the first failed sample'),
     endMs: atMs.optional().describe('first good sample afterwards; absent when it did not recover'),
     lowerMs: durationMs.describe(
-      'from the first failed sample to the last, without the time of single lucky answers',
+      'lower bound of the outage: from the first failed sample to the last, minus the time of isolated successes in between',
     ),
     upperMs: durationMs
       .optional()
-      .describe('from the last good sample to the next; absent when either is missing'),
-    failures: z.int().positive(),
+      .describe(
+        'upper bound of the outage: from the last good sample before it to the first after it; absent if either is missing',
+      ),
+    failures: z.int().positive().describe('number of failed samples'),
     cause: z.string().optional().describe('kinds of failure with their counts'),
     reason: z.string().optional().describe('the most frequent failure in words, with its status and message'),
   })
@@ -23,12 +25,12 @@ export const outageResultSchema = z
 
 export const stretchSchema = z
   .object({
-    probe: z.string(),
+    probe: z.string().describe('name of the probe'),
     startMs: atMs.describe('start of the first failed sample'),
     endMs: atMs.optional().describe('first good sample afterwards; absent when it did not recover'),
     lengthMs: durationMs.describe('from the first failed sample to the last'),
-    samples: z.int().nonnegative().describe('in that time'),
-    failures: z.int().nonnegative(),
+    samples: z.int().nonnegative().describe('number of samples during the stretch'),
+    failures: z.int().nonnegative().describe('number of failed samples during the stretch'),
   })
   .readonly();
 
@@ -36,10 +38,12 @@ export const conditionSchema = z
   .object({
     kind: z.enum(['draining', 'not-ready', 'throttled', 'slow']),
     startMs: atMs,
-    lengthMs: durationMs.describe('from the first such sample to the last'),
-    hosts: z.array(z.string()).readonly().describe('of the apiservers, if they are known'),
-    requests: z.int().positive(),
-    reason: z.string().describe('status and failed check, or the longest duration'),
+    lengthMs: durationMs.describe('time from the first sample with this condition to the last'),
+    hosts: z.array(z.string()).readonly().describe('hosts of the affected apiservers, if known'),
+    requests: z.int().positive().describe('number of affected requests'),
+    reason: z
+      .string()
+      .describe('HTTP status and failed health check; for slow requests, the longest duration'),
   })
   .readonly();
 
@@ -47,10 +51,19 @@ export type Condition = z.infer<typeof conditionSchema>;
 
 export const paceSchema = z
   .object({
-    intervalMs: durationMs.describe('between two samples of the main series'),
-    timeoutMs: durationMs,
-    roundTripMs: durationMs.describe('of a request on an open connection, before anything happened'),
-    slowness: z.number().optional().describe('of emulated machines: the factor of the timers of the cluster'),
-    usualMs: durationMs.describe('the same with a new connection'),
+    intervalMs: durationMs.describe(
+      'time between two samples of the main probes; other probes use a multiple of it',
+    ),
+    timeoutMs: durationMs.describe('time after which a request counts as failed'),
+    roundTripMs: durationMs.describe(
+      'duration of a request on an open connection, measured before the first scenario',
+    ),
+    slowness: z
+      .number()
+      .optional()
+      .describe('factor by which the timers of the cluster were lengthened; only for emulated machines'),
+    usualMs: durationMs.describe(
+      'duration of a request on a new connection, measured before the first scenario',
+    ),
   })
   .readonly();

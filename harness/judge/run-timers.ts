@@ -6,9 +6,9 @@ import type { VrrpInstance } from '../model/vrrp.ts';
 
 export const timerResult = z
   .object({
-    name: z.string(),
-    ms: z.number().nonnegative().optional().describe('milliseconds; absent: never'),
-    from: z.string().describe('where it was read'),
+    name: z.string().describe('name of the timer'),
+    ms: z.number().nonnegative().optional().describe('value of the timer; absent if it never fires'),
+    from: z.string().describe('where holdfast read the value'),
   })
   .readonly();
 

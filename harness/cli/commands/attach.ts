@@ -68,19 +68,25 @@ export function defineCommand(command: Command): void {
     .option('--name <name>', 'cluster name (default: from the file)')
     .option(
       '--context <name>',
-      'use pods instead of SSH logins, on the cluster of this context of the kubeconfig',
+      'kubeconfig context of the cluster; holdfast then reaches the hosts through pods and needs no SSH login',
     )
-    .option('--kubeconfig <file>', 'the same, with this kubeconfig (default: as kubectl)')
-    .option('--pod-image <image>', `image of these pods, with nsenter (default: ${PROBE_IMAGE})`)
+    .option(
+      '--kubeconfig <file>',
+      'kubeconfig of the cluster; reaches the hosts through pods, like --context (default: KUBECONFIG, or ~/.kube/config)',
+    )
+    .option(
+      '--pod-image <image>',
+      `with --context or --kubeconfig: image of the pods that holdfast starts; must contain nsenter (default: ${PROBE_IMAGE})`,
+    )
     .option(
       '--from-node <name>',
-      'with these: run later commands in a pod on this node, which no fault may affect',
+      'with --context or --kubeconfig: run later holdfast commands in a pod on this node, and exclude the node from faults',
     )
     .addOption(new Option('--opened <file>').hideHelp())
     .option('--yes', 'start the pods without asking')
     .option(
       '--print-access',
-      'print a script that makes the SSH user root on a host (sudo) and creates an API user; with --context, the pods',
+      'print a script that makes the SSH user root on a host (sudo) and creates an API user; with --context, print the pod manifests instead',
     )
     .addOption(jsonFlag('print the discovered topology as JSON'))
     .addHelpText('after', HELP)

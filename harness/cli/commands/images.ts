@@ -11,13 +11,7 @@ import {
 } from '../../lab/images/index.ts';
 import { findEngine, noEngineError } from '../../lab/providers/engine/engine.ts';
 import { notesOf, profileFrom } from '../../run/labs/choose-profile.ts';
-import {
-  boxFolder,
-  imageLogFolder,
-  prepareImages,
-  publishImages,
-  withEngine,
-} from '../../run/labs/prepare-images.ts';
+import { boxFolder, prepareImages, publishImages, withEngine } from '../../run/labs/prepare-images.ts';
 import { PROFILE_OPTIONS, type ProfileChoice } from '../../run/options/options.ts';
 import { interruptible } from '../../util/processes/interruptible.ts';
 import { Progress } from '../../util/terminal-progress.ts';
@@ -34,7 +28,8 @@ export function defineCommand(images: Command): void {
     .addOption(jsonFlag('print JSON: {"host": tag, "observer": tag}'))
     .addHelpText(
       'after',
-      `\nBuild logs are kept in ${imageLogFolder()}.\n\nExamples:\n  holdfast images build`,
+      '\nBuild logs are kept in the folder image-logs of the state directory: HOLDFAST_STATE_DIR if it is set, otherwise /var/lib/holdfast\n' +
+        'for root and ~/.local/state/holdfast (or $XDG_STATE_HOME/holdfast) for other users.\n\nExamples:\n  holdfast images build',
     )
     .action(build);
   addFlags(images.command('push <repository>'), PROFILE_OPTIONS)

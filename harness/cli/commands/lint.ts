@@ -37,7 +37,7 @@ Examples:
   holdfast lint k0sctl.yaml
   holdfast lint cluster/                                 check the files in a folder
   holdfast lint --cluster prod                           check a running cluster, see holdfast attach
-  holdfast lint --context prod                           the same with a kubeconfig alone, as far as it goes
+  holdfast lint --context prod                           check through the API only, without the host rules
   holdfast lint --context prod --without worker-3        may this host be taken down?
   holdfast lint --context prod --without zone:a`;
 
@@ -56,14 +56,14 @@ export function defineCommand(command: Command): void {
     )
     .option(CLUSTER_FLAG, 'check the running cluster with this name or run ID')
     .option('--context <name>', 'check the running cluster of this context of the kubeconfig')
-    .option('--kubeconfig <file>', 'kubeconfig (default: as kubectl: KUBECONFIG, or ~/.kube/config)')
+    .option('--kubeconfig <file>', 'kubeconfig (default: KUBECONFIG, or ~/.kube/config)')
     .option(
       '--without <hosts>',
-      'hosts that are to be taken down, separated by commas, or zone:<name>',
+      'hosts that you plan to take down, separated by commas, or zone:<name>',
       (text: string, before?: readonly string[]) => [...(before ?? []), ...text.split(',')],
     )
     .option('--settings <file>', 'file with accepted findings (default: holdfast.yaml, if it exists)')
-    .addOption(jsonFlag('print JSON: one list of findings for each subject'))
+    .addOption(jsonFlag('print JSON: a list of reports, each {subject, findings, checked, notChecked, …}'))
     .option('--junit <file>', 'file for the results as JUnit XML')
     .addHelpText('after', HELP)
     .action((subjects: readonly string[], flags: LintFlags) =>

@@ -9,8 +9,8 @@ interface NoteFlags {
 }
 
 const HELP = `
-The report shows the note among the events, and beside the next outages. Commands that holdfast watch started find the right directory by
-themselves. Without a run that is measuring, it does nothing, so a script with notes also runs alone.
+The report shows the note among the events, and beside the next outages. A command started by holdfast watch does not need --reports.
+If no measurement is running, holdfast note does nothing, so a script that calls it also works on its own.
 
 Examples:
   holdfast note "draining cp-1"
@@ -18,7 +18,7 @@ Examples:
 
 export function defineCommand(command: Command): void {
   command
-    .argument('<text>', 'what happens now')
+    .argument('<text>', 'text of the note, such as "draining cp-1"')
     .option('--reports <dir>', 'output directory of the run', 'reports')
     .addHelpText('after', HELP)
     .action((text: string, { reports, quiet }: NoteFlags) => {

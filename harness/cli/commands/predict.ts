@@ -37,7 +37,7 @@ export function defineCommand(command: Command): void {
       'topology names or files, one topology with files of keepalived, HAProxy or kube-vip, or a k0sctl.yaml (default: reference)',
     )
     .option(CLUSTER_FLAG, 'use this running or attached cluster instead')
-    .option('--changes', 'show also what single changes of the design would improve')
+    .option('--changes', 'also show which single design changes would shorten the outages')
     .addOption(jsonFlag('print JSON: the outages by cluster, scenario and capability'))
     .addHelpText('after', HELP)
     .action(async (names: readonly string[], { cluster, changes, output, quiet }: PredictFlags) => {

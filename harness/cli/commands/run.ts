@@ -51,7 +51,7 @@ export function defineCommand(command: Command): void {
       'probes, limits and clusters of your project (default: holdfast.yaml, if it exists)',
     )
     .option('--dry-run', 'show what the run would do, without changing anything')
-    .option('--verbose', 'every event and check; with --dry-run, the commands for each host')
+    .option('--verbose', 'print every event and check; with --dry-run, the commands for each host')
     .addOption(jsonFlag('print result.json to stdout'))
     .addHelpText('after', HELP)
     .action(runCommand);

@@ -26,7 +26,7 @@ export function defineCommand(command: Command): void {
       '--dry-run',
       `${SEED_PROFILE.name} only: print the installation plan for each host, without changing anything`,
     )
-    .option('--verbose', 'every step')
+    .option('--verbose', 'print every provisioning step')
     .addOption(jsonFlag('print the lab and the duration of each step as JSON'))
     .addHelpText('after', HELP)
     .action(async (flags: SeedPlanFlags & ProgressFlags) => {

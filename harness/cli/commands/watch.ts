@@ -21,7 +21,8 @@ interface WatchFlags extends ProgressFlags {
 const HELP = `
 Needs nothing but a kubeconfig that works with kubectl, and changes nothing on the cluster, except with --writes and --from-nodes.
 
-Exit code: that of the command, if it fails. Otherwise 0, or with limits: 1 if one is broken, 2 if that is unclear.
+Exit code: that of your command, if it fails. Otherwise 0; 1 if a limit is broken; 2 if a limit could not be judged, or after an
+unexpected error; 3 if the command line or a file is wrong; 4 if this machine or the cluster lacks a requirement.
 
 Examples:
   holdfast watch                                     measure the cluster of the current context until Ctrl-C
@@ -34,7 +35,7 @@ export function defineCommand(command: Command): void {
   addFlags(command, WATCH_OPTIONS)
     .argument('[command...]', 'command to run meanwhile, after --')
     .option('--settings <file>', 'probes and limits of your project (default: holdfast.yaml, if it exists)')
-    .option('--verbose', 'every event and check at the end')
+    .option('--verbose', 'print every event and check at the end')
     .addOption(jsonFlag('print result.json to stdout, and the output of the command to stderr'))
     .addHelpText('after', HELP)
     .action(watchCluster);

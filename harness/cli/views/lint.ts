@@ -42,7 +42,7 @@ function renderReport(report: LintReport): string {
   const skipped =
     skippedRules.length === 0
       ? []
-      : [`${count(skippedRules.length, 'rule')} that need these parts; --json names them`];
+      : [`${count(skippedRules.length, 'rule')} skipped for the reasons above; --json lists the ids`];
   const coverage = [
     ...checked.map((text) => `Checked: ${text}\n`),
     ...[...notChecked, ...needsAccess, ...skipped].map((text) => `Not checked: ${text}\n`),

@@ -33,9 +33,9 @@ const MEASURED_S = 4;
 
 export const apiFlood = onHosts({
   name: 'api-flood',
-  summary: 'Lists all objects again and again, as a client without a cache.',
+  summary: 'Floods the API with requests that list all objects, like a client without a cache.',
   parameters: {
-    perS: { summary: 'lists per second, at most', default: 50, min: 1, max: 1000 },
+    perS: { summary: 'maximum number of list requests per second', default: 50, min: 1, max: 1000 },
   },
   effect: ({ topology, params }) => {
     if (releaseOf(topology).isFair) return {};

@@ -40,7 +40,7 @@ const PLACE = `case $file in *.crt) place=${PKI}/\${file##*/} ;; *) place=/etc/k
 
 export const expiredCerts = onHosts({
   name: 'expired-certs',
-  summary: 'Replaces the certificates of a control-plane node, as kubeadm makes them, by expired ones.',
+  summary: 'Replaces the kubeadm certificates of a control-plane node with expired certificates.',
   effect: ({ targets }) => impaired(targets, 'its certificates have expired'),
   unavailable: firstReason(async ({ testbed }, target) => {
     const script = `for file in ${NEEDED.join(' ')}; do [ -e $file ] || { echo "has no $file"; break; }; done

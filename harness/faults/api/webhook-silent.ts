@@ -21,7 +21,7 @@ const NEW_POD = '/api/v1/namespaces/default/pods?dryRun=All';
 
 export const webhookSilent = onHosts({
   name: 'webhook-silent',
-  summary: 'Adds an admission webhook that must answer and does not, so that the API rejects every new pod.',
+  summary: 'Adds a required admission webhook that never answers, so that the API rejects every new pod.',
   effect: () => ({ podsRefused: true }),
   unavailable: async (call) => {
     const reason = await firstReason((_, target) => whyNoObjects(call, target, 'webhook'))(call);

@@ -13,9 +13,14 @@ const FINISHED_WITHIN_S = 60;
 
 export const etcdDefragment = onHosts({
   name: 'etcd-defragment',
-  summary: 'Defragments an etcd member again and again, which does not answer meanwhile.',
+  summary: 'Defragments an etcd member repeatedly. The member does not answer during a defragmentation.',
   parameters: {
-    everyS: { summary: 'seconds between the end of one and the next', default: 1, min: 0, max: 3600 },
+    everyS: {
+      summary: 'seconds between the end of one defragmentation and the start of the next',
+      default: 1,
+      min: 0,
+      max: 3600,
+    },
   },
   effect: ({ targets }) => impaired(targets, 'its etcd member does not answer while it is defragmented'),
   unavailable: firstReason(whyNot),

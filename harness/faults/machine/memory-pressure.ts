@@ -48,7 +48,7 @@ export const memoryPressure = onHosts({
   parameters: {
     kills: {
       summary:
-        'processes that the kernel kills: none (nobody), only the one that takes the memory (hog), or any (anybody)',
+        'what the OOM killer may kill: nobody = no process; hog = only the process that the fault starts to use up memory; anybody = any process',
       default: 'nobody',
       values: ['nobody', 'hog', 'anybody'],
     },

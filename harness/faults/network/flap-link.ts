@@ -17,8 +17,13 @@ export const flapLink = onHosts({
   name: 'flap-link',
   summary: "Takes a host's network link down and up repeatedly.",
   parameters: {
-    offS: { summary: 'seconds down; the fault starts with these', default: 5, min: 0.5, max: 60 },
-    onS: { summary: 'seconds up', default: 5, min: 0.5, max: 60 },
+    offS: {
+      summary: 'seconds that the link is down in each cycle; the first cycle starts with the link down',
+      default: 5,
+      min: 0.5,
+      max: 60,
+    },
+    onS: { summary: 'seconds that the link is up in each cycle', default: 5, min: 0.5, max: 60 },
   },
   effect: (plan) => {
     const by = `its link is down for ${secondsOf(plan).offS} s out of every ${secondsOf(plan).offS + secondsOf(plan).onS} s`;

@@ -15,7 +15,7 @@ const PINGS = 2;
 
 export const largePacketsLost = onHosts({
   name: 'large-packets-lost',
-  summary: 'Drops the large packets of a host, as a network with a smaller MTU. Small ones pass.',
+  summary: 'Drops the large packets of a host, like a network with a smaller MTU. Small packets pass.',
   parameters: {
     mtu: { summary: 'size in bytes of the largest packet that passes', default: 1400, min: 576, max: 8999 },
     direction: { ...DIRECTION_PARAMETER, summary: 'packets to drop: outgoing (out), incoming (in) or both' },

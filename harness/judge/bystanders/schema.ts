@@ -5,52 +5,69 @@ export const HARMS = ['restarted', 'replaced', 'lost its lease', 'left its Servi
 
 const bystander = z
   .object({
-    workload: z.string().describe('such as "Deployment shop/checkout"'),
-    harms: z.array(z.enum(HARMS)).readonly(),
-    pods: z.int().nonnegative().describe('how many of its pods'),
-    reasons: z.array(z.string()).readonly().describe('as far as the API shows them'),
+    workload: z.string().describe('kind, namespace and name, such as "Deployment shop/checkout"'),
+    harms: z.array(z.enum(HARMS)).readonly().describe('what happened to the pods of the workload'),
+    pods: z.int().nonnegative().describe('number of affected pods'),
+    reasons: z
+      .array(z.string())
+      .readonly()
+      .describe('reasons that the Kubernetes API reports for the harm, if any'),
     seenAtMs: z.number().describe('when the API showed the worst harm'),
-    outageMs: z.number().nonnegative().describe('until it was back, or the record ends'),
+    outageMs: z
+      .number()
+      .nonnegative()
+      .describe('time until the workload recovered, or until the recording ended'),
     isAfterApi: z
       .boolean()
-      .describe('outageMs counts from the end of an outage of the API, else from seenAtMs'),
-    isBack: z.boolean(),
+      .describe('true if outageMs counts from the end of an API outage, false if it counts from seenAtMs'),
+    isBack: z.boolean().describe('whether the workload recovered before the recording ended'),
   })
   .readonly();
 
 const application = z
   .object({
-    probe: z.string(),
-    apiOutageMs: z.number().describe('the longest one'),
-    lastedMs: z.number().optional().describe('from its start until the probe failed; absent when it did not'),
+    probe: z.string().describe('name of your probe'),
+    apiOutageMs: z.number().describe('duration of the longest API outage'),
+    lastedMs: z
+      .number()
+      .optional()
+      .describe(
+        'time from the start of the API outage until the probe failed; absent if the probe did not fail',
+      ),
     backAfterMs: z
       .number()
       .optional()
-      .describe('from its end until the probe worked for good, negative if earlier; absent when it did not'),
+      .describe(
+        'time from the end of the API outage until the probe recovered, negative if the probe recovered first; absent if it did not fail or did not recover',
+      ),
   })
   .readonly();
 
 const measuredLoss = z
   .object({
-    workload: z.string().describe('such as "StatefulSet shop/db"'),
-    startedAtMs: z.number(),
-    wanted: z.int().describe('its ready pods before, or fewer if it wanted fewer'),
-    fewestReady: z.int(),
-    downMs: z.number().nonnegative().describe('without a ready pod'),
-    belowMs: z.number().nonnegative().describe('with fewer ready pods than wanted'),
-    isBack: z.boolean().describe('false if the record ends before'),
+    workload: z.string().describe('kind, namespace and name, such as "StatefulSet shop/db"'),
+    startedAtMs: z.number().describe('when the shortage of pods began'),
+    wanted: z
+      .int()
+      .describe('number of ready pods before the shortage, or the desired number if that is lower'),
+    fewestReady: z.int().describe('lowest number of ready pods during the shortage'),
+    downMs: z.number().nonnegative().describe('time without any ready pod'),
+    belowMs: z.number().nonnegative().describe('time with fewer ready pods than wanted'),
+    isBack: z.boolean().describe('whether the workload recovered before the recording ended'),
     predicted: z
       .object({
-        text: z.string(),
+        text: z.string().describe('the prediction in words'),
         withinMs: z
           .number()
           .optional()
-          .describe('the limit for downMs, or for belowMs if a pod was to be left; absent without one'),
+          .describe(
+            'predicted limit for downMs, or for belowMs if a pod was expected to stay ready; absent if there is no limit',
+          ),
       })
       .readonly()
       .optional()
       .describe(
-        'for a node that stays away; absent if no node was lost or drained, or the pods were not read',
+        'the predicted shortage if the node does not return; absent if no node was lost or drained, or the pods were not read',
       ),
   })
   .readonly();
@@ -61,18 +78,20 @@ export const workloadResults = {
     .readonly()
     .optional()
     .describe(
-      'the worst shortage of pods of each workload, also on broken hosts, worst first; absent without any',
+      'the worst shortage of ready pods of each workload, including pods on hosts with a fault, worst first; absent if there was none',
     ),
   bystanders: z
     .array(bystander)
     .readonly()
     .optional()
-    .describe('workloads that got hurt, worst first; absent when none was watched'),
+    .describe(
+      'workloads that were harmed as a side effect, worst first; absent if no workloads were monitored',
+    ),
   applications: z
     .array(application)
     .readonly()
     .optional()
-    .describe('how long the probes of the user worked without the API'),
+    .describe('how long each of your own probes kept working during an API outage'),
 };
 
 export type Bystander = z.infer<typeof bystander>;

@@ -16,7 +16,7 @@ export const busyMachine: Cause = {
   name: 'busy-machine',
   title: 'Other work on the machine disturbed the cluster',
   explanation:
-    'The whole lab runs on this machine. Programs that wait for a core answer late, and other hosts take them for lost.',
+    'The whole lab runs on this machine. Programs that wait for a CPU core answer late, and other hosts treat them as failed.',
   prove(record, { checks }) {
     // Even the server inside the prober answered late, so programs waited for a core.
     const slow = troubledControls(record, undefined);

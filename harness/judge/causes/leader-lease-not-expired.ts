@@ -17,7 +17,7 @@ export const leaderLeaseNotExpired: Cause = {
   name: 'leader-lease-not-expired',
   title: 'No controller or scheduler works until the lease of the lost one expires',
   explanation:
-    'Only the holder of its lease creates, places or replaces pods. When it is lost, the others wait until the lease expires.',
+    'Only the controller-manager and the scheduler that hold the leader leases create, place or replace pods. When a leader fails, the standbys wait until its lease expires.',
   prove(record, result) {
     const [wait] = takeovers(record).flatMap((takeover) => demandDuring(record, result, takeover));
     const remedy = wait && remedyFor(record.run.topology);

@@ -15,7 +15,7 @@ export const nodeKeepsLostServer: Cause = {
   name: 'node-keeps-lost-server',
   title: 'A node kept using a control-plane host that was gone',
   explanation:
-    'Kubelet reaches the API through a load balancer on its node, or through a fixed host. While that leads to a host that is gone, kubelet cannot report, and Kubernetes takes the node for lost, too.',
+    'Kubelet reaches the API through a load balancer on its node, or through a fixed host. While that address leads to a failed host, kubelet cannot report its status, and Kubernetes marks this node as not Ready too.',
   prove(record, result) {
     if (!hasFailed(result, 'other-nodes-ready')) return undefined;
     const { topology } = record.run;

@@ -19,7 +19,7 @@ export const podsOfADeadNode: Cause = {
   name: 'pods-of-a-dead-node',
   title: 'A Service sends requests to the pods of a dead node',
   explanation:
-    'Kubernetes waits before it takes a silent node for lost. Until then, the pods of that node stay part of their Services, and the requests that they are given fail on all nodes.',
+    'Kubernetes waits for a grace period before it marks an unresponsive node as not Ready. Until then, the pods of that node stay in their Services, and requests routed to them fail on all nodes.',
   prove(record, result) {
     const [worst] = injectedFaults(record)
       .flatMap((fault) => failuresAfter(record, result, fault))

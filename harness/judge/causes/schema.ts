@@ -4,7 +4,7 @@ import { z } from 'zod';
 const step = z
   .object({
     atMs: z.number().describe('milliseconds since the start of the run'),
-    text: z.string(),
+    text: z.string().describe('the event or log line'),
     log: z
       .object({ host: z.string(), program: z.string() })
       .readonly()
@@ -14,12 +14,12 @@ const step = z
   .readonly();
 
 const cause = {
-  name: z.string().describe('stable, for scripts'),
-  title: z.string(),
-  explanation: z.string().describe('how it happens'),
+  name: z.string().describe('id of the cause; stable across versions'),
+  title: z.string().describe('the cause in one line'),
+  explanation: z.string().describe('how this cause leads to a failure'),
   steps: z.array(step).readonly().describe('what happened, from events and log lines in the journal'),
   remedy: z.string().describe('what to change, and what that improves'),
-  effectMs: z.number().nonnegative().describe('how long it disturbed the cluster, in milliseconds'),
+  effectMs: z.number().nonnegative().describe('how long this cause disturbed the cluster, in milliseconds'),
 };
 
 const scenarioCause = z.object(cause).readonly();
@@ -27,12 +27,14 @@ const scenarioCause = z.object(cause).readonly();
 const runCause = z
   .object({
     ...cause,
-    effectMs: cause.effectMs.describe('the sum for all these scenarios, in milliseconds'),
+    effectMs: cause.effectMs.describe(
+      'how long this cause disturbed the cluster, summed over all scenarios that it explains',
+    ),
     scenarios: z
       .array(z.string())
       .readonly()
       .describe(
-        'that it explains; the steps and the remedy are of the first, where it had the largest effect',
+        'names of the scenarios that this cause explains; steps and remedy come from the first, where its effect was largest',
       ),
   })
   .readonly();
@@ -40,7 +42,9 @@ const runCause = z
 export const scenarioCauses = z
   .array(scenarioCause)
   .readonly()
-  .describe('why it failed, each proven by its record; absent when it did not fail or no cause is known');
+  .describe(
+    'causes of the failure that the journal proves; absent if the scenario did not fail or no cause is known',
+  );
 
 export const failureCauses = {
   causes: z

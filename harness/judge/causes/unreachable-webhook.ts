@@ -11,7 +11,7 @@ export const unreachableWebhook: Cause = {
   name: 'unreachable-webhook',
   title: 'Writes fail, because an admission webhook does not answer',
   explanation:
-    'The apiserver asks the webhook before each such write, and rejects the write without an answer. etcd and the apiservers may be well meanwhile.',
+    'The apiserver calls the webhook before each write that matches its rules, and rejects the write if the webhook does not answer. This happens even if etcd and the apiservers are healthy.',
   prove(record, result) {
     const calls = failedCalls(record);
     const writes = result.probes

@@ -13,7 +13,7 @@ const LEAST_SHARE = 0.9;
 
 export const enoughSamples = {
   name: 'enough-samples',
-  question: 'Did every series collect enough samples, on time and without gaps?',
+  question: 'Did every probe collect enough samples, on time and without gaps?',
   limit: `≥ ${LEAST_SHARE * 100} % of the expected samples, no gap over ${HOLE_INTERVALS} intervals, sampler on time`,
   judge(record) {
     const samplers = samplersOf(record);

@@ -9,7 +9,8 @@ const SLOW_MS = 5_000;
 
 export const faultTookEffect = {
   name: 'fault-took-effect',
-  question: 'Do independent witnesses confirm that every fault took effect, and lasted until it was healed?',
+  question:
+    'Does independent evidence, such as the state of a process, confirm that every fault took effect and lasted until it was healed?',
   limit: 'every witness confirms every fault',
   judge(record) {
     const courses = faultCourses(record);

@@ -11,7 +11,7 @@ import { worstVerdict } from '../verdict.ts';
 export const survivorDidItsJob = {
   name: 'survivor-did-its-job',
   question:
-    'After a failover, did tokens, Secrets, kubelets, aggregated APIs and webhooks work, and did no hidden defect come true?',
+    'After a failover, did tokens, Secrets, kubelets, aggregated APIs and webhooks work through the host that took over, and did the faults trigger none of the defects found before the run?',
   limit: 'every question answered, and no hidden defect brought out',
   judge(record) {
     const asked = eventsOfType(record.events, 'survivor.asked');

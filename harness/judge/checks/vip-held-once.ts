@@ -13,7 +13,8 @@ import { byVerdict, judgeAtMost, type Verdict } from '../verdict.ts';
 
 export const vipHeldOnce = {
   name: 'vip-held-once',
-  question: 'Was the VIP never on two hosts for longer than it takes to resolve that?',
+  question:
+    'Whenever two hosts held the VIP, did one release it in time (with keepalived, about one advert interval)? Faults for which the design predicts two holders are exempt.',
   limit: 'one advert interval, or none with kube-vip',
   needs: ['vip'],
   judge(record) {

@@ -5,12 +5,23 @@ const durationMs = z.number().nonnegative().describe('milliseconds');
 
 export const noiseSummarySchema = z
   .object({
-    latenessMsP99: durationMs.optional().describe('in the worst window'),
-    latenessMsMax: durationMs.optional(),
-    eventLoopStallMsMax: durationMs.optional(),
+    latenessMsP99: durationMs
+      .optional()
+      .describe('99th percentile of how late samples were sent, in the worst time window'),
+    latenessMsMax: durationMs.optional().describe('longest delay with which a sample was sent'),
+    eventLoopStallMsMax: durationMs
+      .optional()
+      .describe('longest stall of the event loop of a measuring process'),
     lostSamples: z.int().nonnegative(),
-    stealShareMax: z.number().nonnegative().optional().describe('share of all CPU time'),
-    cpuShares: z.record(z.string(), z.number().nonnegative()).readonly().describe('by process, of one core'),
+    stealShareMax: z
+      .number()
+      .nonnegative()
+      .optional()
+      .describe('highest share of all CPU time that the hypervisor took away (steal time)'),
+    cpuShares: z
+      .record(z.string(), z.number().nonnegative())
+      .readonly()
+      .describe('CPU use of each process, as a share of one core'),
     otherWorkCoresMax: z
       .number()
       .nonnegative()

@@ -7,34 +7,53 @@ const atMs = z.number().describe('milliseconds since the start of the run');
 
 const figure = z
   .object({
-    lowerMs: durationMs,
-    upperMs: durationMs.optional().describe('absent when it lasted beyond the phase'),
-    limitMs: durationMs.optional().describe('the limit that judged it'),
+    lowerMs: durationMs.describe('lower bound of the outage'),
+    upperMs: durationMs
+      .optional()
+      .describe('upper bound of the outage; absent if it lasted beyond the phase'),
+    limitMs: durationMs.optional().describe('the limit that the outage was compared with'),
     isSum: z.literal(true).optional().describe('set for the sum of several outages'),
   })
   .readonly();
 
 const promise = z
   .object({
-    probe: z.string(),
-    phase: z.enum(['baseline', 'fault', 'return']).describe('return: from the start of a healing'),
+    probe: z.string().describe('name of the probe'),
+    phase: z
+      .enum(['baseline', 'fault', 'return'])
+      .describe(
+        'baseline: before the first fault; fault: from an injection; return: from the start of a healing',
+      ),
     fault: z.int().nonnegative().optional().describe('index of the fault that was injected or healed'),
     fromMs: atMs,
     untilMs: atMs,
-    kind: z.enum(['limits', 'loss', 'not judged']).describe('loss: no request can succeed'),
-    withinMs: durationMs.optional().describe('time to recover after the fault or its healing'),
-    longestMs: durationMs.optional().describe('limit for any later outage'),
-    totalMs: durationMs.optional().describe('limit for their sum: failed requests × their interval'),
-    reason: z.string(),
-    verdict: z.enum(VERDICTS).optional().describe('absent when it was not tested'),
-    outage: figure.optional().describe('that decided the verdict, or else the longest; absent without any'),
+    kind: z
+      .enum(['limits', 'loss', 'not judged'])
+      .describe(
+        'limits: outages must stay within the limits; loss: no request can succeed; not judged: no limit applies',
+      ),
+    withinMs: durationMs.optional().describe('time allowed to recover after the fault or its healing'),
+    longestMs: durationMs.optional().describe('limit for each outage after the recovery'),
+    totalMs: durationMs
+      .optional()
+      .describe(
+        'limit for the sum of the outages after the recovery, counted as failed requests × probe interval',
+      ),
+    reason: z.string().describe('why the design makes this promise'),
+    verdict: z
+      .enum(VERDICTS)
+      .optional()
+      .describe('whether the promise was kept; absent if it was not tested'),
+    outage: figure
+      .optional()
+      .describe('the outage that decided the verdict, or else the longest outage; absent if there was none'),
   })
   .readonly();
 
 const notJudged = z
   .object({
-    what: z.string(),
-    why: z.string(),
+    what: z.string().describe('what was not judged'),
+    why: z.string().describe('why it was not judged'),
     limit: z.string().optional().describe('example of a value of --limit that would judge it'),
   })
   .readonly();
@@ -44,7 +63,9 @@ export const promiseKeys = {
     .array(promise)
     .readonly()
     .optional()
-    .describe('for each probe of clients, from its first sample to the end'),
+    .describe(
+      'what the design promises for each client probe in each phase of the scenario, and whether it was kept',
+    ),
   notJudged: z
     .array(notJudged)
     .readonly()
@@ -55,7 +76,7 @@ export const promiseKeys = {
     .readonly()
     .optional()
     .describe(
-      'in a scenario that passed: single apiservers and etcd members that behaved otherwise than predicted',
+      'in a scenario that passed: single apiservers and etcd members that did not behave as predicted',
     ),
 };
 

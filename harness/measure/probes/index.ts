@@ -31,24 +31,27 @@ export const probes: readonly Probe[] = [
   {
     name: 'api-vip-new',
     summary:
-      'GET /readyz (in a watch: an object) through the VIP on a new TLS connection each time: availability for new clients.',
+      'GET /readyz (in holdfast watch: an object) through the VIP on a new TLS connection each time: availability for new clients.',
     series: clientOfVip({ connection: 'new' }),
   },
   {
     name: 'api-vip-reused',
-    summary: 'The same on one persistent connection: availability for connected clients.',
+    summary:
+      'GET /readyz (in holdfast watch: an object) through the VIP on one persistent connection: availability for connected clients.',
     series: clientOfVip({ connection: 'reused' }),
   },
   {
     name: 'api-vip-new-h2',
     cadence: SECONDARY_CADENCE,
-    summary: 'The same over HTTP/2 on a new connection each time.',
+    summary:
+      'GET /readyz (in holdfast watch: an object) through the VIP on a new HTTP/2 connection each time.',
     series: clientOfVip({ connection: 'new', httpVersion: '2' }),
   },
   {
     name: 'api-vip-reused-h2',
     cadence: SECONDARY_CADENCE,
-    summary: 'The same on one persistent HTTP/2 connection, as kubectl and controllers use it.',
+    summary:
+      'GET /readyz (in holdfast watch: an object) through the VIP on one persistent HTTP/2 connection, like kubectl and controllers.',
     series: clientOfVip({ connection: 'reused', httpVersion: '2' }),
   },
   {
@@ -60,7 +63,8 @@ export const probes: readonly Probe[] = [
   {
     name: 'api-read-cached',
     cadence: SECONDARY_CADENCE,
-    summary: "GET the same object from the apiserver's cache (resourceVersion=0), which does not need etcd.",
+    summary:
+      "GET an object through the VIP from the apiserver's cache (resourceVersion=0), which does not need etcd.",
     // A list with this selector is answered from the watch cache, like a GET with resourceVersion=0.
     series: readsThroughVip(
       ({ collection, name }) => `${collection}?fieldSelector=metadata.name%3D${name}&resourceVersion=0`,
@@ -71,7 +75,7 @@ export const probes: readonly Probe[] = [
     name: 'api-read-patient',
     cadence: PATIENT_CADENCE,
     summary:
-      'The consistent read with a long timeout: shows when requests succeed, but later than other clients wait.',
+      'GET an object through the VIP with a consistent read and a long timeout: shows requests that succeed only after other probes time out.',
     series: (context) =>
       context.readOnly
         ? []
@@ -95,7 +99,8 @@ export const probes: readonly Probe[] = [
   },
   {
     name: 'api-watch',
-    summary: 'Watches these records through the VIP and measures how long a new one takes to arrive.',
+    summary:
+      'Watches the records of api-write through the VIP and measures how long a new record takes to arrive.',
     series: (context) =>
       readsThroughVip(({ collection }) => collection, {
         capability: 'api-watch',
@@ -105,8 +110,7 @@ export const probes: readonly Probe[] = [
   {
     name: 'api-readyz',
     cadence: COMPONENT_CADENCE,
-    summary:
-      'In a watch: GET /readyz through the VIP on one persistent connection, beside the requests of clients.',
+    summary: 'Only in holdfast watch: GET /readyz through the VIP on one persistent connection.',
     series: (context) =>
       context.readOnly
         ? readsThroughVip(() => releaseOf(context.topology).readyPath, { capability: 'apiserver' })(context)
@@ -158,21 +162,22 @@ export const probes: readonly Probe[] = [
   {
     name: 'dns-from-<node>-reused',
     cadence: SECONDARY_CADENCE,
-    summary: 'The same from one source port, as the resolvers of nginx and Envoy do.',
+    summary:
+      'Resolves the name of the API service from a pod on each worker, always from one source port, like the resolvers of nginx and Envoy.',
     series: dnsFromEachPod('reused'),
   },
   {
     name: 'api-from-<node>',
     cadence: NODE_CADENCE,
     summary:
-      'GET /readyz from workers whose kubelet has a way of its own to the API, such as a load balancer on its host.',
+      'GET /readyz from workers whose kubelet does not use the VIP, at the address that its kubelet uses, such as a local load balancer.',
     series: ({ topology }) => fromNodes(topology, 'node-api', ({ server }) => server),
   },
   {
     name: 'api-service-from-<node>',
     cadence: NODE_CADENCE,
     summary:
-      'GET /readyz from these workers through the address of the Service "kubernetes", which pods use.',
+      'GET /readyz through the Service "kubernetes", as pods do, from workers whose kubelet does not use the VIP.',
     series: ({ topology, apiServiceAddress: address }) =>
       address === undefined ? [] : fromNodes(topology, 'pod-api', () => `https://${inUrl(address)}`),
   },

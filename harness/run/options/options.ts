@@ -107,7 +107,7 @@ const CONSENT_OPTIONS = {
   allowLastingChanges: option(
     '--allow-lasting-changes',
     SWITCH,
-    'allow changes to an attached cluster that cannot be undone, and restarts of what would not come back',
+    'allow changes to an attached cluster that cannot be undone, and restarts of hosts or programs that lint predicts would not start again',
   ),
 };
 
@@ -131,7 +131,7 @@ const CLIENT_OPTIONS = {
   intervalMs: option(
     '--interval <duration>',
     durationUpTo('10s', '20ms'),
-    'time between two samples; 2s is quiet enough for a weekend (default: 100ms, or what the cluster carries)',
+    'time between two requests of a probe; use 2s for measurements that last days (default: 100ms, or more for a slow cluster)',
   ),
   timeoutMs: option(
     '--timeout <duration>',
@@ -141,12 +141,12 @@ const CLIENT_OPTIONS = {
   limits: option(
     '--limit <limit>',
     listOf((text) => parseLimit(text).text),
-    'what clients may see: "api outage 5s", "service availability 99.5%", "bystanders outage 30s" (repeatable)',
+    'outage or availability limit that must be kept: "api outage 5s", "service availability 99.5%", "bystanders outage 30s" (repeatable)',
   ),
   probes: option(
     '--probe <name=url>',
     listOf<OwnProbe>(parseOwnProbe, ({ name, url }) => `${name}=${url}`),
-    'your application, measured as well: an http or https URL, tcp://<host>:<port> or exec:<command> (repeatable)',
+    'additional probe for your application: an http or https URL, tcp://<host>:<port> or exec:<command> (repeatable)',
   ),
 };
 
@@ -161,12 +161,12 @@ export const RUN_OPTIONS = {
   load: option(
     '--load <level>',
     { ...TEXT, parse: (text) => loadFrom(text).name },
-    'clients that use the API beside the scenarios, as kubelets and controllers do: light, busy, heavy, or a rate such as 200/s',
+    'background API load during the scenarios, like that of kubelets and controllers: light, busy, heavy, or a rate such as 200/s',
   ),
   objects: option(
     '--objects <n>',
     countUpTo(MOST_OBJECTS),
-    'with --load: number of objects in the cluster meanwhile, such as 50k',
+    'with --load: number of objects to keep in the cluster during the run, such as 50k',
   ),
   probeImage: option(
     '--probe-image <image>',
@@ -181,7 +181,7 @@ export const RUN_OPTIONS = {
   durationMs: option(
     '--for <duration>',
     durationUpTo('8h'),
-    'length of each fault, or of the whole scenario soak: 90s, 10m',
+    'duration of each fault, such as 90s; a fault lasts longer while the scenario waits for a result. For soak: duration of the scenario',
   ),
   shard: option(
     '--shard <part/total>',
@@ -227,11 +227,7 @@ export const WATCH_OPTIONS = {
   /** Whether what the program prints to stdout goes to stderr. */
   toStderr: SWITCH,
   context: option('--context <name>', TEXT, 'context of the kubeconfig (default: the current one)'),
-  kubeconfig: option(
-    '--kubeconfig <file>',
-    TEXT,
-    'kubeconfig (default: as kubectl: KUBECONFIG, or ~/.kube/config)',
-  ),
+  kubeconfig: option('--kubeconfig <file>', TEXT, 'kubeconfig (default: KUBECONFIG, or ~/.kube/config)'),
   ...CLIENT_OPTIONS,
   durationMs: option(
     '--for <duration>',
@@ -242,12 +238,12 @@ export const WATCH_OPTIONS = {
   fromNodes: option(
     '--from-nodes',
     SWITCH,
-    'measure from pods on some nodes too; they are removed afterwards',
+    'also measure from pods on some nodes; the pods are removed afterwards',
   ),
   probeImage: option(
     '--probe-image <image>',
     TEXT,
-    `image of these pods, with Node.js 18 or newer (default: ${PROBE_IMAGE})`,
+    `image of the pods of --from-nodes, with Node.js 18 or newer (default: ${PROBE_IMAGE})`,
   ),
   ...OUTPUT_OPTIONS,
 };

@@ -91,7 +91,9 @@ export const acceptSchema = z.array(
   z.strictObject(
     {
       id: text.describe('the id of a rule, from holdfast list rules'),
-      where: text.describe('the place that lint prints behind the id; * stands for any text'),
+      where: text.describe(
+        'the affected place, which lint prints in brackets after the id; * stands for any text',
+      ),
       reason: text.describe('why this is acceptable; lint prints it'),
     },
     { error: 'a mapping with id, where and reason' },
@@ -108,11 +110,13 @@ const schema = z.strictObject(
     probes: z
       .record(text, probe, { error: 'a mapping of names to probes' })
       .exactOptional()
-      .describe('URLs that every run requests as well'),
+      .describe('additional probes for your applications, by name; every run measures them'),
     limits: z
       .record(text, z.union([text, z.number()]), { error: 'a mapping, such as { api outage: 5s }' })
       .exactOptional()
-      .describe('what clients may see: { api outage: 5s, checkout availability: 99.5% }'),
+      .describe(
+        'outage and availability limits that must be kept: { api outage: 5s, checkout availability: 99.5% }',
+      ),
     prometheus: z
       .strictObject(
         {

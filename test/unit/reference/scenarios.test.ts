@@ -16,7 +16,7 @@ const PURPOSES: Readonly<Record<string, string>> = {
   nightly: 'The suite `reference` and some longer scenarios, for a nightly job in CI.',
   'any-endpoint':
     'One control-plane node or etcd member fails. This suite fits every cluster, also behind HAProxy or a load balancer.',
-  busy: 'What happens to a control plane at work: floods of requests, full or slow disks, a lack of CPU time or memory, and a bad network.',
+  busy: 'A control plane under stress: floods of requests, full or slow disks, a lack of CPU time or memory, and a bad network.',
   maintenance: 'The [maintenance](maintenance.md) that administrators do, except upgrades.',
   all: 'The scenarios of all other suites, and those for kube-vip. On an attached cluster, holdfast runs the scenarios that are possible there.',
 };

@@ -11,7 +11,7 @@ export const etcdElectsNoLeader: Cause = {
   name: 'etcd-elects-no-leader',
   title: 'The remaining members of etcd elected no leader',
   explanation:
-    'Followers talk only to their leader, so it does not show that they cannot reach each other until that is lost. Without a leader, no apiserver can read or write.',
+    'Followers talk only to their leader, so a broken link between followers goes unnoticed until the leader fails. Without a leader, no apiserver can read or write.',
   consequences: 'all',
   prove(record) {
     const promises = judgedPromises(record).filter(

@@ -11,7 +11,7 @@ export const memberReturnsWithoutLeader: Cause = {
   name: 'member-returns-without-leader',
   title: 'Apiservers use an etcd member that is back, but has no leader yet',
   explanation:
-    'An apiserver sends its requests to all etcd members in --etcd-servers in turn. After a partition it can reach the returning member sooner than that finds its leader. Requests that go there hang, also the renewals of leases.',
+    'An apiserver sends its requests to all etcd members in --etcd-servers in turn. After a partition, the apiserver can reach the returning member before the member has found its leader. Requests to that member hang, including lease renewals.',
   prove(record, result) {
     const failuresMs = failureTimes(result).map(({ fromMs }) => fromMs);
     return injectedFaults(record)

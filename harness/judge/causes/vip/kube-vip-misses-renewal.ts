@@ -22,7 +22,7 @@ export const kubeVipMissesRenewal: Cause = {
   name: 'kube-vip-misses-renewal',
   title: 'A healthy host gives up the VIP while etcd elects a leader',
   explanation:
-    'kube-vip must renew its lease through etcd. A renewal that was sent to the lost leader is answered only when etcd gives it up, 5 s and two election timeouts later. That is too late, so the holder removes the VIP and restarts.',
+    'kube-vip must renew its lease through etcd. A renewal that was sent to the lost leader fails only when etcd times it out, after 5 s plus two election timeouts. That is too late, so the holder removes the VIP and restarts.',
   consequences: ['kube-vip-asks-lost-member'],
   prove(record, result) {
     const times = lossesIn(record)

@@ -18,7 +18,7 @@ export const kubeVipReleasesLate: Cause = {
   name: 'kube-vip-releases-late',
   title: 'Two hosts have the VIP, because kube-vip removes it late',
   explanation:
-    'A holder that cannot renew its lease tries to hand it back, for as long as vip_renewdeadline again, and removes the VIP only afterwards. Meanwhile the lease expires, and another host takes the VIP.',
+    'A VIP holder that cannot renew its lease spends another vip_renewdeadline trying to release the lease, and removes the VIP only afterwards. Meanwhile the lease expires, and another host takes the VIP.',
   prove(record, result) {
     const better = betterLease(record.run.topology);
     if (!better || !hasFailed(result, 'vip-held-once')) return undefined;

@@ -12,7 +12,7 @@ export const secondHolderCannotServe: Cause = {
   name: 'second-holder-cannot-serve',
   title: 'A second host has the VIP, and cannot serve clients',
   explanation:
-    'A host that is frozen, or does not hear the others, has the VIP beside the host that works. Both answer for the address, and clients follow whichever announced it last.',
+    'A host that is frozen, or receives nothing from the others, holds the VIP at the same time as the working host. Both answer for the address, and clients follow whichever announced it last.',
   prove(record, result) {
     const [proof] = brokenPhases(record, result).flatMap(({ phase, fault, time, failuresMs }) => {
       const split = failuresMs.filter((atMs) => holdersAt(record, atMs).length > 1);

@@ -18,7 +18,7 @@ export const vipWaitsForLease: Cause = {
   name: 'vip-waits-for-lease',
   title: 'The VIP moves only when the lease of its lost holder has expired',
   explanation:
-    'With kube-vip, the holder of a lease has the VIP. When it is lost, other hosts wait until the lease expires, and no host serves clients meanwhile.',
+    'With kube-vip, the holder of a lease has the VIP. When the holder fails, other hosts wait until the lease expires, and no host serves clients meanwhile.',
   prove(record, result) {
     const lease = record.run.topology.cluster.vip.lease;
     if (!lease || lease.isGuess) return undefined;

@@ -17,7 +17,7 @@ export const BACKEND_RULES = ruleSet({
     ),
     'balancer-same-server': mistake(
       'Several servers have the same address.',
-      'Give each the address of its own node.',
+      'Give each server the address of a different control-plane node.',
     ),
     'balancer-speaks-http': fatal('HAProxy expects plain HTTP.', 'Set mode tcp.'),
     'balancer-sends-proxy-header': fatal(

@@ -20,7 +20,7 @@ export const NEIGHBOUR_RULES = ruleSet({
       'Let a check request /readyz through the balancer.',
     ),
     'check-finds-no-listener': fatal(
-      'keepalived checks the balancer at an address on which that does not listen.',
+      'keepalived checks an address on which the balancer does not listen.',
       'Let the balancer listen on 127.0.0.1 too.',
     ),
     'balancer-port-taken': fatal(

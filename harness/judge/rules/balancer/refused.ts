@@ -12,7 +12,10 @@ export const REFUSAL_RULES = ruleSet({
       'Correct the line. haproxy -c and nginx -t confirm the result.',
     ),
     'balancer-outdated': weakness('HAProxy 2.6 and newer refuse a line.', 'Change it before an upgrade.'),
-    'balancer-file-unfinished': note('The file does not end with a line break.', 'Add one.'),
+    'balancer-file-unfinished': note(
+      'The file does not end with a line break.',
+      'Add a line break at the end.',
+    ),
   },
   check: ({ balancers }) =>
     balancers.flatMap((one) => one.refusals.map((refusal) => findingOf(one, refusal))),

@@ -11,7 +11,7 @@ export const APPLICATION_RULES = ruleSet({
   needs: ['pods'],
   rules: {
     [ON_ONE_NODE]: weakness(
-      'A workload has several ready pods, but all on one node. For lint --without, this id accepts any workload that would stop.',
+      'A workload has several ready pods, but all on one node. With lint --without, use this id in holdfast.yaml to accept any workload that would stop.',
       'Spread its pods with an anti-affinity or a spread constraint, and restart them.',
     ),
   },

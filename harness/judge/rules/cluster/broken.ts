@@ -21,7 +21,7 @@ export const BROKEN_RULES = ruleSet({
       'Start, promote or remove it.',
       { isBrokenNow: true, followsFrom: ['host-down'] },
     ),
-    'apiserver-not-ready': weakness('An apiserver is not ready.', 'Read its log.', {
+    'apiserver-not-ready': weakness('An apiserver is not ready.', 'Read the log of that apiserver.', {
       isBrokenNow: true,
       followsFrom: ['host-down', 'etcd-member-missing', 'secrets-unreadable'],
     }),

@@ -14,8 +14,8 @@ export const CERTIFICATE_RULES = ruleSet({
       { isBrokenNow: true },
     ),
     'certificate-expires': weakness(
-      'A certificate expires within 30 days, or that of an authority within 180.',
-      'Renew it, or replace the authority step by step.',
+      'A certificate expires within 30 days, or a CA certificate within 180 days.',
+      'Renew the certificate, or rotate the CA step by step.',
     ),
   },
   check: ({ certificates, takenAtMs = 0 }) => {

@@ -11,9 +11,9 @@ export const TOPOLOGY_RULES = ruleSet({
   rules: {
     'etcd-tolerates-nothing': weakness(
       'etcd has one or two members.',
-      'Run three, on hosts that fail independently.',
+      'Run three members, on hosts that fail independently.',
     ),
-    'etcd-even': note('etcd has an even number of members.', 'Add one.'),
+    'etcd-even': note('etcd has an even number of members.', 'Add a member.'),
     'etcd-on-nodes': weakness(
       'etcd shares hosts with the workload.',
       'Move it to hosts of its own, or to the control-plane nodes.',
@@ -22,9 +22,9 @@ export const TOPOLOGY_RULES = ruleSet({
       'etcd shares hosts with the control plane.',
       'Plan for the loss of a member with each control-plane node.',
     ),
-    'one-master': weakness('There is one control-plane node.', 'Add two.'),
-    'two-masters': note('There are two control-plane nodes.', 'Add a third.'),
-    'one-node': weakness('There is one worker.', 'Add a second.'),
+    'one-master': weakness('There is one control-plane node.', 'Add two control-plane nodes.'),
+    'two-masters': note('There are two control-plane nodes.', 'Add a third control-plane node.'),
+    'one-node': weakness('There is one worker.', 'Add a second worker.'),
     'vip-mask': weakness(
       'The VIP has a longer prefix than its network, but not /32.',
       'Configure it as /32.',

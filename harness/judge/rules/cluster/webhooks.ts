@@ -10,16 +10,16 @@ export const WEBHOOK_RULES = ruleSet({
   needs: ['webhooks'],
   rules: {
     'webhook-without-backend': mistake(
-      'A webhook that must answer has no ready pod.',
+      'A webhook with failurePolicy: Fail has no ready pod.',
       'Start its pods, or remove the webhook until they run.',
       { isBrokenNow: true },
     ),
     'webhook-on-one-node': weakness(
-      'All ready pods of a webhook that must answer run on one node.',
+      'All ready pods of a webhook with failurePolicy: Fail run on one node.',
       'Run two replicas or more, with an anti-affinity.',
     ),
     'webhook-blocks-recovery': weakness(
-      'A webhook must answer before nodes, leases, its own pods or those of kube-system are written.',
+      'A webhook with failurePolicy: Fail can block writes to nodes, leases, its own pods or pods in kube-system.',
       'Exclude these objects, or set failurePolicy: Ignore.',
     ),
   },

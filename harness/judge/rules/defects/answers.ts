@@ -31,11 +31,11 @@ export const APISERVER_RULES = ruleSet({
     ),
     'login-rejected': weakness(
       'One apiserver rejects a login that the others accept.',
-      'Give it the same flags and files for authentication.',
+      'Give all apiservers the same authentication flags and files.',
     ),
     'tokens-rejected': weakness(
       'One apiserver rejects the tokens of pods that the others issue.',
-      'Copy the keys, issuer and audiences of service accounts.',
+      'Give all apiservers the same service account keys, issuer and audiences.',
     ),
     'secrets-unreadable': weakness(
       'One apiserver cannot decrypt Secrets.',
@@ -59,13 +59,16 @@ export const APISERVER_RULES = ruleSet({
     ),
     'fails-everywhere': mistake(
       'A request fails through every apiserver.',
-      'Repair it first, then check again.',
+      'Fix the cause of the failed request, then run lint again.',
     ),
     'settings-differ': mistake(
       'Control-plane nodes differ in a setting, or in a file that a setting names.',
       'Use the same setting on all of them.',
     ),
-    'upgrade-running': note('Control-plane nodes run neighbouring versions.', 'Finish the upgrade.'),
+    'upgrade-running': note(
+      'Control-plane nodes run different versions, at most one minor version apart.',
+      'Finish the upgrade.',
+    ),
     'versions-too-far-apart': mistake(
       'Control-plane nodes are more than one minor version apart.',
       'Upgrade the older nodes, one minor version at a time.',

@@ -17,7 +17,7 @@ export const BOOT_RULES = ruleSet({
     ),
     'unit-not-enabled': weakness('A unit runs, but is not enabled.', 'Enable it.'),
     'firewall-returns': weakness(
-      'A stricter firewall returns at the next boot.',
+      'The next boot would load stricter firewall rules.',
       'Save the present rules, or disable that firewall.',
     ),
     'swap-returns': weakness(
@@ -33,8 +33,8 @@ export const BOOT_RULES = ruleSet({
       'Keep it on a disk in /etc/fstab.',
     ),
     'folder-would-be-hidden': weakness(
-      'A boot would mount something over a folder of the cluster.',
-      'Add noauto until the files are moved.',
+      'The next boot would mount a file system over a folder that the cluster uses.',
+      'Add noauto to the line in /etc/fstab until you have moved the files.',
     ),
     'file-not-kept': weakness('A program uses a file in /run, /tmp or /dev/shm.', 'Keep the file in /etc.'),
     'file-changed': weakness(
@@ -65,7 +65,7 @@ export const BOOT_RULES = ruleSet({
     ),
     'vip-configured-statically': weakness(
       'The network of a host is configured with the VIP.',
-      'Leave the VIP to the program that moves it.',
+      'Remove the VIP from the network configuration; keepalived or kube-vip assigns it.',
     ),
     'two-manifests': weakness('A static pod has several manifests.', 'Move the copies out of the folder.'),
   },

@@ -18,7 +18,7 @@ export const K0S_RULES = ruleSet({
     'k0s-does-not-start': fatal('k0s refuses a setting of its VIP.', 'Correct the setting.'),
     'k0s-two-ways-to-the-api': fatal(
       'externalAddress and nodeLocalLoadBalancing are both set.',
-      'Keep one of them.',
+      'Remove one of the two settings.',
     ),
     'k0s-address-is-vip': fatal(
       'All controllers announce the VIP as their own address.',
@@ -26,7 +26,7 @@ export const K0S_RULES = ruleSet({
     ),
     'k0s-one-unicast-source': fatal(
       'k0sctl gives all controllers the same unicast addresses.',
-      'Give each its own k0s.yaml, or use multicast.',
+      'Give each controller its own k0s.yaml, or use multicast.',
     ),
     'k0s-virtual-servers-on-workers': fatal(
       'virtualServers are set on controllers that are workers too.',
@@ -36,7 +36,10 @@ export const K0S_RULES = ruleSet({
       'Each worker depends on one controller.',
       'Enable nodeLocalLoadBalancing, or set externalAddress to a balancer.',
     ),
-    'k0s-one-address': weakness('All controllers get the same spec.api.address.', 'Leave it empty.'),
+    'k0s-one-address': weakness(
+      'All controllers get the same spec.api.address.',
+      'Leave spec.api.address empty.',
+    ),
     'k0s-sqlite': weakness(
       'The cluster is stored in SQLite, so no other controller can join.',
       'Use etcd, in a new cluster.',

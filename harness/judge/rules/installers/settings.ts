@@ -13,7 +13,7 @@ export const INSTALLER_RULES = ruleSet({
   rules: {
     'several-first-servers': mistake(
       'Several servers of k3s have cluster-init, and none of them joins another.',
-      'Let all but one join with the key server.',
+      'Keep cluster-init on one server, and set the key "server" on the others.',
     ),
   },
   borrows: [

@@ -14,7 +14,7 @@ export const CHECK_RULES = ruleSet({
   needs: ['vrrp'],
   rules: {
     'check-ignores-errors': mistake(
-      'A check takes an HTTP error for a healthy answer.',
+      'A check treats an HTTP error as a healthy answer.',
       'Request /readyz with curl -f.',
     ),
     'check-refused': fatal(
@@ -37,7 +37,10 @@ export const CHECK_RULES = ruleSet({
       'With priority 255, checks with a weight have no effect.',
       'Set a lower priority.',
     ),
-    'check-reversed': mistake('A failed check raises the priority of its host.', 'Remove reverse.'),
+    'check-reversed': mistake(
+      'A failed check raises the priority of its host.',
+      'Remove "reverse" from the weight of the check.',
+    ),
     'weight-too-small': mistake(
       'A failed check leaves its host with the highest priority.',
       'Make the weight larger.',
@@ -46,17 +49,26 @@ export const CHECK_RULES = ruleSet({
       'A failed check only makes two priorities equal.',
       'Make the weight larger.',
     ),
-    'check-asks-other-host': weakness('All hosts check the same server.', 'Let each check its own host.'),
+    'check-asks-other-host': weakness(
+      'All hosts check the same server.',
+      'Make each host check its own apiserver.',
+    ),
     'check-only-on-holder': weakness(
       'A check passes on every host that does not have the VIP.',
-      'Check the own host in every case.',
+      'Make the script check the local apiserver, whether or not the host holds the VIP.',
     ),
-    'check-proves-little': weakness('A check only looks for a process or an open port.', 'Request /readyz.'),
+    'check-proves-little': weakness(
+      'A check only looks for a process or an open port.',
+      'Make the check request /readyz.',
+    ),
     'check-notices-late': weakness(
       'A check needs more than 15 s to notice a failure.',
-      'Lower its interval and fall.',
+      'Lower "interval" and "fall" in the vrrp_script.',
     ),
-    'check-stops-keepalived': note('A check stops keepalived when it fails.', 'Exit with 1 instead.'),
+    'check-stops-keepalived': note(
+      'A check stops keepalived when it fails.',
+      'Make the script exit with code 1 instead.',
+    ),
     'check-may-hang': note('A check has no timeout below its interval.', 'Add -m 1 to curl.'),
     'check-without-weight': note(
       'If a check without a weight fails everywhere, no host holds the VIP.',

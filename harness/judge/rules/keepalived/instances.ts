@@ -14,13 +14,19 @@ export const LINE_RULES = ruleSet({
   needs: ['keepalivedFiles'],
   rules: {
     'setting-ignored': mistake('keepalived rejects or ignores a line.', 'Correct or remove it.'),
-    'instance-incomplete': mistake('An instance lacks its interface, address or password.', 'Add it.'),
+    'instance-incomplete': mistake(
+      'An instance lacks its interface, address or password.',
+      'Add the missing setting.',
+    ),
     'stray-brace': mistake('A brace has no counterpart.', 'Add or remove a brace.'),
     'peers-on-one-line': fatal(
       'A line of unicast_peer has several addresses.',
-      'Put each on a line of its own.',
+      'Put each address on a separate line.',
     ),
-    'auth-pass-cut': note('auth_pass has more than 8 characters.', 'Keep the first 8.'),
+    'auth-pass-cut': note(
+      'auth_pass has more than 8 characters.',
+      'Shorten auth_pass to its first 8 characters; keepalived ignores the rest.',
+    ),
     'no-script-user': weakness(
       'With enable_script_security and no script_user, checks may not run.',
       'Add script_user to global_defs.',

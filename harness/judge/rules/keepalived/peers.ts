@@ -16,7 +16,7 @@ export const PEER_RULES = ruleSet({
     ),
     'router-id-twice': fatal(
       'Two instances on one interface have the same virtual_router_id.',
-      'Give each its own.',
+      'Give each instance a different virtual_router_id.',
     ),
     'versions-differ': mistake('The hosts use different versions of VRRP.', 'Set the same vrrp_version.'),
     'advert-intervals-differ': mistake(
@@ -37,7 +37,7 @@ export const PEER_RULES = ruleSet({
       'The hosts have the VIP with different prefix lengths.',
       'Set the same virtual_ipaddress.',
     ),
-    'equal-priorities': note('Two hosts have the same priority.', 'Give each a different one.'),
+    'equal-priorities': note('Two hosts have the same priority.', 'Give each host a different priority.'),
     'several-masters': note('Several hosts start with state MASTER.', 'Set state BACKUP on the others.'),
   },
   check: (snapshot) => lintPeers(snapshot.vrrp, placesIn(snapshot)),

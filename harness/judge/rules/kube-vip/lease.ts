@@ -16,7 +16,7 @@ export const LEASE_RULES = ruleSet({
   needs: ['design'],
   rules: {
     'kube-vip-keeps-lease': weakness(
-      'kube-vip renews its lease through any apiserver, so the VIP stays with one that has failed.',
+      'kube-vip renews its lease through any apiserver, so the VIP stays on a host whose apiserver has failed.',
       'Let it use the apiserver of its own host.',
     ),
     'kube-vip-releases-late': weakness(

@@ -32,8 +32,8 @@ export const KUBE_VIP_RULES = ruleSet({
       'Use the name kubernetes, with a host alias for 127.0.0.1.',
     ),
     'kube-vip-wrong-port': fatal(
-      'kube-vip looks for its apiserver on another port than the one on which that listens.',
-      'Set port to that of the apiserver.',
+      'kube-vip uses a port on which its apiserver does not listen.',
+      'Set the variable port to the port of the apiserver.',
     ),
     'kube-vip-check-fails': fatal(
       'The health check lacks the CA of the cluster.',
