@@ -92,6 +92,8 @@ export function withUnmatched(
   // Whether a workload would stop depends on the day and on the hosts that --without names.
   const isMatched = (entry: Acceptance): boolean =>
     entry.id === ON_ONE_NODE ||
+    // A rule that did not run may still have the finding.
+    reports.some(({ skippedRules }) => skippedRules?.includes(entry.id)) ||
     accepted.some((one) =>
       [one.where, ...one.where.split(', ')].some((where) => isAcceptedBy({ ...one, where }, entry)),
     );
