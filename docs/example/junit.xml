@@ -6,7 +6,7 @@
 <property name="verdict" value="inconclusive"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Unclear whether it survives the loss of kube-apiserver on the VIP holder: api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed"/>
+<property name="survival" value="Inconclusive – VIP holder: apiserver killed (API outage: 14.0–14.2 s; api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed)"/>
 </properties>
 <testcase classname="kill-apiserver" name="scenario-completed" time="0.000">
 <properties>
@@ -108,7 +108,7 @@ required: every capability fails or works as the design promises
 <property name="hypothesis" value="When the apiserver on one control-plane node accepts connections but does not answer, clients reach another one through the API endpoint."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives a hang of kube-apiserver on a control-plane node (no API outage)"/>
+<property name="survival" value="Survives – Standby: apiserver hangs (API outage: none)"/>
 </properties>
 <testcase classname="hang-apiserver" name="scenario-completed" time="0.000">
 <properties>
@@ -202,7 +202,7 @@ required: every capability fails or works as the design promises
 <property name="hypothesis" value="When one control-plane node is cut off from the network, clients reach another one through the API endpoint."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives network isolation of a control-plane node (no API outage)"/>
+<property name="survival" value="Survives – Standby: isolated (API outage: none)"/>
 </properties>
 <testcase classname="isolate-master" name="scenario-completed" time="0.000">
 <properties>
@@ -299,7 +299,7 @@ required: every capability fails or works as the design promises
 <property name="hypothesis" value="When one control-plane node loses power, clients reach another one through the API endpoint, and the node becomes Ready again when the power returns."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails after the loss of a control-plane node: api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout)"/>
+<property name="survival" value="Fails – Standby: power off (API outage: 1.1–1.3 s; A healthy host gives up the VIP while etcd elects a leader)"/>
 </properties>
 <testcase classname="power-off-master" name="scenario-completed" time="0.000">
 <properties>
@@ -403,7 +403,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="When one control-plane node is rebooted cleanly, clients reach another one through the API endpoint, and the node becomes Ready again."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails after a reboot of a control-plane node: api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout)"/>
+<property name="survival" value="Fails – Standby: reboot (API outage: 2.1–2.3 s; A healthy host gives up the VIP while etcd elects a leader)"/>
 </properties>
 <testcase classname="reboot-master" name="scenario-completed" time="0.000">
 <properties>
@@ -504,7 +504,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="When all control-plane nodes are drained and rebooted one after another, the API endpoint always leads to a working one, and each node is Ready again before the next one is drained."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails after a drain and a reboot of a control-plane node: api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout)"/>
+<property name="survival" value="Fails – Standby: drain, reboot (API outage: 3.0–3.2 s; A healthy host gives up the VIP while etcd elects a leader)"/>
 </properties>
 <testcase classname="reboot-masters-in-turn" name="scenario-completed" time="0.000">
 <properties>
@@ -605,7 +605,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="When the leading controller-manager dies and is not restarted, another one takes over after the 15 s lease expires, and neither the API nor the workload is affected."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of kube-controller-manager on a control-plane node (no API outage)"/>
+<property name="survival" value="Survives – Control-plane node: controller-manager killed (API outage: none)"/>
 </properties>
 <testcase classname="kill-controller-manager-leader" name="scenario-completed" time="0.000">
 <properties>
@@ -706,7 +706,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="When the leading scheduler dies and is not restarted, another one takes over after the 15 s lease expires, and neither the API nor the workload is affected."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of kube-scheduler on a control-plane node (no API outage)"/>
+<property name="survival" value="Survives – Control-plane node: scheduler killed (API outage: none)"/>
 </properties>
 <testcase classname="kill-scheduler-leader" name="scenario-completed" time="0.000">
 <properties>
@@ -807,7 +807,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="When an etcd follower is stopped, the API stays available only if the remaining members have quorum; when the member restarts with its data, it rejoins without manual intervention."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of an etcd member (no API outage)"/>
+<property name="survival" value="Survives – etcd member: stopped (API outage: none)"/>
 </properties>
 <testcase classname="etcd-member-down" name="scenario-completed" time="0.000">
 <properties>
@@ -905,7 +905,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="34800"/>
-<property name="survival" value="Fails after the loss of an etcd member: cp-a and cp-c held the VIP at the same time for 1.1 s"/>
+<property name="survival" value="Fails – etcd member: killed (API outage: at least 9.8 s; Two hosts have the VIP, because kube-vip removes it late)"/>
 </properties>
 <testcase classname="etcd-leader-down" name="scenario-completed" time="0.000">
 <properties>
@@ -1013,7 +1013,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="hypothesis" value="When kubelet dies on the VIP holder, its static pods keep serving; the VIP moves only if a guard stops keepalived in that case, and any API outage lasts no longer than that failover."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of kubelet on a control-plane node (no API outage)"/>
+<property name="survival" value="Survives – Control-plane node: kubelet killed (API outage: none)"/>
 </properties>
 <testcase classname="kill-kubelet-on-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -1104,7 +1104,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="hypothesis" value="When kubelet dies on a standby control-plane node, clients are not affected and the VIP does not move."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of kubelet on a control-plane node (no API outage)"/>
+<property name="survival" value="Survives – Control-plane node: kubelet killed (API outage: none)"/>
 </properties>
 <testcase classname="kill-kubelet-on-standby" name="scenario-completed" time="0.000">
 <properties>
@@ -1196,7 +1196,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="verdict" value="inconclusive"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Unclear whether it survives the loss of kube-apiserver on the VIP holder: the fault was healed after 19.1 s without API"/>
+<property name="survival" value="Inconclusive – VIP holder: apiserver killed (API outage: at least 19.1 s; api-vip-new was still down 19.1 s after the fault, when it was healed)"/>
 </properties>
 <testcase classname="kill-apiserver-on-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -1307,7 +1307,7 @@ required: every capability fails or works as the design promises
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Fails after a hang of kube-apiserver on the VIP holder: Two hosts held the VIP for 1.1 s"/>
+<property name="survival" value="Fails – VIP holder: apiserver hangs (API outage: at least 19.0 s; Two hosts have the VIP, because kube-vip removes it late)"/>
 </properties>
 <testcase classname="hang-apiserver-on-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -1426,7 +1426,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="34800"/>
-<property name="survival" value="Fails after network isolation of a control-plane node: Two hosts held the VIP for 4.1 s"/>
+<property name="survival" value="Fails – VIP holder: isolated (API outage: 19.9–20.1 s; Two hosts have the VIP, because kube-vip removes it late)"/>
 </properties>
 <testcase classname="isolate-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -1544,7 +1544,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="hypothesis" value="When a standby control-plane node is cut off from the network, API clients are not affected, even if that node takes the VIP itself."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives network isolation of a control-plane node (no API outage)"/>
+<property name="survival" value="Survives – Standby: isolated (API outage: none)"/>
 </properties>
 <testcase classname="isolate-standby" name="scenario-completed" time="0.000">
 <properties>
@@ -1641,7 +1641,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="hypothesis" value="While the VIP holder's link flaps, the VIP may move back and forth; once the link is stable, exactly one control-plane node holds it."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails after a flapping network link on a control-plane node: Two hosts held the VIP for 6.1 s"/>
+<property name="survival" value="Fails – VIP holder: link flaps (API outage: 47 % for 12.2 s (writes); Two hosts have the VIP, because kube-vip removes it late)"/>
 </properties>
 <testcase classname="flap-vip-holder-link" name="scenario-completed" time="0.000">
 <properties>
@@ -1749,7 +1749,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="34800"/>
-<property name="survival" value="Survives the loss of a control-plane node (API back after 16.3–16.5 s)"/>
+<property name="survival" value="Survives – VIP holder: power off (API outage: 16.3–16.5 s)"/>
 </properties>
 <testcase classname="power-off-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -1854,7 +1854,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="hypothesis" value="When master2 loses power while it is a standby, neither the API through the VIP nor the workload is affected."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails after the loss of a control-plane node: api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable)"/>
+<property name="survival" value="Fails – Standby: power off (API outage: at least 3.0 s; A healthy host gives up the VIP while etcd elects a leader)"/>
 </properties>
 <testcase classname="power-off-master2" name="scenario-completed" time="0.000">
 <properties>
@@ -1959,7 +1959,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="34800"/>
-<property name="survival" value="Survives a reboot of a control-plane node (API back after 12.2–12.4 s)"/>
+<property name="survival" value="Survives – VIP holder: reboot (API outage: 12.2–12.4 s)"/>
 </properties>
 <testcase classname="reboot-vip-holder" name="scenario-completed" time="0.000">
 <properties>
@@ -2053,7 +2053,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="When node1 loses power, pods on the other workers keep serving; the API stays available only if etcd has quorum without the member on node1, which a two-member cluster does not."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of a worker (no API outage)"/>
+<property name="survival" value="Survives – Worker: power off (API outage: none)"/>
 </properties>
 <testcase classname="power-off-node1" name="scenario-completed" time="0.000">
 <properties>
@@ -2144,7 +2144,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="While master2 is down, logapi scales from 6 to 12, to 3 and back to 6 replicas without a failed request."/>
 <property name="verdict" value="fail"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails after the loss of a control-plane node: api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout)"/>
+<property name="survival" value="Fails – Standby: power off (API outage: 3.0–3.5 s; A healthy host gives up the VIP while etcd elects a leader)"/>
 </properties>
 <testcase classname="scale-logapi-while-master2-down" name="scenario-completed" time="0.000">
 <properties>
@@ -2262,7 +2262,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="While master2 is down, logapi is updated from v1 to v2 without a single failed request."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of a control-plane node (no API outage)"/>
+<property name="survival" value="Survives – Standby: power off (API outage: none)"/>
 </properties>
 <testcase classname="roll-logapi-while-master2-down" name="scenario-completed" time="0.000">
 <properties>
@@ -2373,7 +2373,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="hypothesis" value="logapi returns to full strength on its own after a pod is deleted, after a container is killed, and after a worker is lost."/>
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
-<property name="survival" value="Survives the loss of kubelet on a worker (no API outage)"/>
+<property name="survival" value="Survives – Worker: kubelet killed (API outage: none)"/>
 </properties>
 <testcase classname="heal-logapi" name="scenario-completed" time="0.000">
 <properties>
@@ -2479,7 +2479,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Survives a hang of kube-vip on the VIP holder (API writes back after 0.6–1.0 s; after the repair, no API writes for 1.0–1.4 s)"/>
+<property name="survival" value="Survives – VIP holder: kube-vip hangs (API outage: 0.6–1.0 s (writes))"/>
 </properties>
 <testcase classname="hang-kube-vip-on-vip-holder" name="scenario-completed" time="0.000">
 <properties>

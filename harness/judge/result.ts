@@ -8,6 +8,7 @@ import { workloadResults } from './bystanders/schema.ts';
 import { failureCauses, scenarioCauses } from './causes/schema.ts';
 import { clusterChangesResult } from './cluster-changes-schema.ts';
 import { designChangeResult } from './design-change-schema.ts';
+import { designedSchema, failures } from './failure-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { betterOrders } from './order-schema.ts';
@@ -82,7 +83,7 @@ const probeWindowSchema = object({
 
 /** As in the definition of the probe. Absent in older results. */
 const probeSubject = {
-  capability: z.enum(CAPABILITIES).optional().describe('what clients do with it'),
+  capability: z.enum(CAPABILITIES).optional().describe('what the probe measures'),
   host: z
     .string()
     .optional()
@@ -91,7 +92,10 @@ const probeSubject = {
     .string()
     .optional()
     .describe('the node with the pod in which the probe ran; absent: on the observer'),
-  connection: z.enum(['new', 'reused']).optional().describe('new: for each request'),
+  connection: z
+    .enum(['new', 'reused'])
+    .optional()
+    .describe('new: a connection for each request; reused: one connection for all'),
   httpVersion: z.literal('2').optional().describe('absent: HTTP/1.1'),
   cached: z.literal(true).optional().describe("set for reads from the apiserver's cache"),
 };
@@ -126,13 +130,6 @@ const probeResultSchema = object({
     .describe("as defined by OpenShift's disruption monitors: one sample per second, whole seconds"),
 });
 
-const designedSchema = object({
-  lost: z.enum(['host', 'apiserver']),
-  host: z.string(),
-  withinMs: durationMs.optional().describe('time until writes succeed again; absent when they do not'),
-  reason: z.string(),
-});
-
 const vipMoveSchema = object({
   from: z.string().optional().describe('absent when no host held it before'),
   to: z.string().optional().describe('absent when no host took over'),
@@ -151,7 +148,7 @@ const termSchema = object({
   moment: momentSchema.optional().describe('when it happened; absent when it was not observed'),
   sincePrevious: boundsSchema.optional(),
   sinceFault: boundsSchema.optional(),
-  allowedMs: durationMs.optional().describe('limit since the previous term'),
+  allowedMs: durationMs.optional().describe('time allowed since the previous step'),
   overran: z.boolean(),
   detail: z.string(),
 });
@@ -164,7 +161,7 @@ const decompositionSchema = object({
 const expectationSchema = object({
   capability: z.string(),
   expected: z.enum(['must-fail', 'may-fail', 'must-not-fail']),
-  withinMs: durationMs.optional().describe('how long it may fail; it must work after that'),
+  withinMs: durationMs.optional().describe('how long the capability may fail; it must work after that'),
   reason: z.string(),
 });
 
@@ -173,7 +170,7 @@ const writesSchema = object({
   refused: count,
   indeterminate: count,
   indeterminateKept: count.describe('indeterminate writes that were found afterwards'),
-  lost: list(z.string()).describe('acknowledged before the records were read back, but missing'),
+  lost: list(z.string()).describe('acknowledged writes that were missing when they were read back'),
   duplicated: list(z.string()).describe('stored more than once'),
   reordered: list(z.string()).describe(
     'stored before an earlier acknowledged record, or at another revision than acknowledged',
@@ -221,7 +218,11 @@ const scenarioResultSchema = object({
     staleArpMs: durationMs
       .optional()
       .describe("time in which the observer's ARP entry pointed to a host that did not hold the VIP"),
-    adverts: z.record(z.string(), z.int().positive()).readonly().optional().describe('count by host'),
+    adverts: z
+      .record(z.string(), z.int().positive())
+      .readonly()
+      .optional()
+      .describe('number of VRRP adverts from each host'),
   }),
   budget: budgetSchema.optional(),
   decomposition: decompositionSchema.optional(),
@@ -230,6 +231,7 @@ const scenarioResultSchema = object({
   betterOrder: betterOrders,
   writes: writesSchema.optional().describe('write outcomes, compared with the stored records'),
   causes: scenarioCauses.optional(),
+  failures,
   findings: list(z.string()),
 });
 
@@ -242,7 +244,7 @@ const cleanupFailureSchema = object({
   what: z
     .enum(['faults', 'namespace', 'lab'])
     .describe("faults: healing faults; namespace: removing one of holdfast's; lab: removing the lab"),
-  namespace: z.string().optional().describe('the one that is left, unless it is holdfast'),
+  namespace: z.string().optional().describe('the namespace that is left; absent if its name is holdfast'),
   reason: z.string(),
   run: z.string().optional().describe('in a merged result: ID of the run of the shard'),
 });

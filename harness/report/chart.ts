@@ -37,6 +37,8 @@ export interface Chart {
   readonly toMs: number;
   /** When faults were active; shaded in the chart. */
   readonly faults: readonly LaneSpan[];
+  /** The few lanes that the timeline opens with. */
+  readonly overview?: readonly Lane[];
   readonly rows: readonly Row[];
   readonly series: readonly LatencySeries[];
 }

@@ -16,7 +16,6 @@ export interface StoryLine {
   readonly hosts?: readonly string[];
 }
 
-/** A judged scenario, and what reports show in addition to its result. */
 /** What happened in a scenario that failed without a known cause. */
 export interface Account {
   /** The first thing that went otherwise than required, as a sentence. */
@@ -27,6 +26,7 @@ export interface Account {
   readonly logs: readonly LogLine[];
 }
 
+/** A judged scenario, and what reports show in addition to its result. */
 export interface ScenarioReport {
   readonly result: ScenarioResult;
   readonly story: readonly StoryLine[];

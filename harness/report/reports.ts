@@ -14,6 +14,7 @@ import { pageAssets } from './page-assets.ts';
 import type { PageAssets, Reporter, RunReport, ScenarioReport } from './report.ts';
 import { accountOf } from './reporters/account.ts';
 import { chartOf } from './reporters/chart/index.ts';
+import { failuresOf } from './reporters/failures.ts';
 import { REPORTERS } from './reporters/index.ts';
 import { storyOf } from './reporters/story.ts';
 import { toleranceRow } from './reporters/tolerance.ts';
@@ -124,13 +125,15 @@ export class ReportBuilder {
     const record = this.#unjudged;
     this.#unjudged = undefined;
     if (!record) return;
-    const result = scenarioResult(record);
+    const judged = scenarioResult(record);
+    const trials = trialsOf(record, judged);
+    const result = { ...judged, failures: failuresOf(judged, trials) };
     this.#scenarios.set(record.started, {
       result,
       story: storyOf(record, result),
       account: accountOf(record, result),
       tolerance: toleranceRow(record, result),
-      trials: trialsOf(record, result),
+      trials,
       chart: chartOf(record, result.checks),
       isVipMonitored: record.events.some(({ type }) => type === 'vip.address'),
       logs: record.logs,

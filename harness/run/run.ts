@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
 import { collectHostLogs } from '../cluster/state/host-logs.ts';
 import type { Testbed } from '../hosts/provider.ts';
+import type { ScenarioResult } from '../judge/result.ts';
 import { isUndecided, type Verdict } from '../judge/verdict.ts';
 import type { Application } from '../lab/application/application.ts';
 import { describeLoad } from '../measure/load/levels.ts';
@@ -34,6 +35,7 @@ import {
   requirePermitted,
 } from './options/complete-request.ts';
 import type { RunRequest } from './options/options.ts';
+import { progressLine } from './progress-line.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';
 import { requirePowerCommands } from './scenario-preview.ts';
 import { ScenarioProcess } from './scenario-process.ts';
@@ -226,6 +228,7 @@ async function performScenarios(
   let endLoad: (() => Promise<void>) | undefined;
   try {
     endLoad = await loadOf(context, testbed);
+    const beganMs = context.clock.now();
     for (const [index, scenario] of plan.entries()) {
       const iteration = Math.floor(index / request.scenarios.length) + 1;
       const name = scenarioName(scenario);
@@ -250,10 +253,15 @@ async function performScenarios(
         context.caller.note(`scenario ${title}`);
         await context.caller.scenario(journal, context.clock, () => performer.perform(order));
         await recorder.settled();
-        const outcome = await judgeScenario(context, testbed, name, fromByte);
+        const { outcome, result } = await judgeScenario(context, testbed, name, fromByte);
         if (outcome === 'stopped') return;
-        if (outcome === 'done' || attempt > request.retries) break;
-        context.caller.note(`${name}: ${outcome}; retrying`);
+        if (outcome !== 'done' && attempt <= request.retries) {
+          context.caller.note(`${name}: ${outcome}; retrying`);
+          continue;
+        }
+        const position = { plan, done: index + 1, elapsedMs: context.clock.now() - beganMs };
+        if (result && plan.length > 1) context.caller.note(progressLine(result, position));
+        break;
       }
     }
   } finally {
@@ -276,14 +284,14 @@ async function loadOf(
 /**
  * Heals what the scenario left, collects logs if it did not pass, and updates the reports.
  * @param fromByte where the scenario begins in the journal
- * @returns the verdict if a retry may change it; "stopped" if the run must not inject further faults
+ * @returns as its outcome, the verdict if a retry may change it; "stopped" if the run must not inject further faults
  */
 async function judgeScenario(
   { caller, signal, folder, journal, clock, reports, interrupt }: RunContext,
   testbed: Testbed,
   scenario: string,
   fromByte: number,
-): Promise<Verdict | 'done' | 'stopped'> {
+): Promise<{ readonly outcome: Verdict | 'done' | 'stopped'; readonly result?: ScenarioResult | undefined }> {
   const events = readEvents(folder.journal, fromByte);
   const unhealed = unhealedFaults(events);
   await healEach(testbed, unhealed, journal, clock);
@@ -308,10 +316,10 @@ async function judgeScenario(
     const reason = `stopped by --abort-when "${abort.condition}" in ${scenario}: ${abort.detail}`;
     interrupt(reason);
     caller.note(reason);
-    return 'stopped';
+    return { outcome: 'stopped' };
   }
   const verdict = last?.verdict ?? 'invalid';
-  return isFinal || !isUndecided(verdict) ? 'done' : verdict;
+  return { outcome: isFinal || !isUndecided(verdict) ? 'done' : verdict, result: last };
 }
 
 /** A refused fault is refused again, and a step of maintenance cannot be repeated. */

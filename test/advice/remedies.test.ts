@@ -58,8 +58,10 @@ test('lint accepts the leases that the manual and the causes recommend', () => {
   const text = [causes, ...pages.map((name) => readFileSync(join(ROOT, 'docs', name), 'utf8'))].join();
   const leases = [
     ...text.matchAll(/vip_leaseduration=(\d+).*?vip_renewdeadline=(\d+).*?vip_retryperiod=(\d+)/gs),
+    // The table in findings.md, whose first column is the election timeout.
+    ...text.matchAll(/^\| \d+ s \(.*\| (\d+) +\| (\d+) +\| (\d+) +\|$/gm),
   ];
-  expect(leases.length).toBeGreaterThan(1);
+  expect(leases.length).toBeGreaterThan(2);
   for (const [, ...seconds] of leases)
     expect(
       findingsIn({ 'kube-vip.yaml': edited(DAEMON_SET, times(18, 8, 1), times(...seconds.map(Number))) }),

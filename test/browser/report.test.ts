@@ -81,10 +81,8 @@ function badRun(wrong: string): JournalEvent[] {
   return BAD_RUNS.find((run) => run.wrong === wrong)?.events() ?? [];
 }
 
-/** Charts are drawn only when they are near the viewport. The scenario is folded unless it failed. */
+/** Charts are drawn only when they are near the viewport. */
 async function scrollToChart(page: Page): Promise<void> {
-  const scenario = page.locator('details', { has: page.locator('.chart') }).first();
-  if ((await scenario.getAttribute('open')) === null) await scenario.locator('summary').first().click();
   await page.locator('.chart').first().scrollIntoViewIfNeeded();
   await page.waitForSelector('.timeline svg');
 }
@@ -101,7 +99,6 @@ describe('report.html from disk', () => {
   test('opens without errors and without network requests', async ({ open }) => {
     const { page, problems } = await open(good);
     await scrollToChart(page);
-    await page.waitForSelector('.timeline .latency');
     await saveScreenshot(page, 'good');
     expect(problems).toEqual([]);
     await page.close();
@@ -160,7 +157,7 @@ describe('report.html from disk', () => {
     expect(await ticks()).toEqual(whole);
     await page.getByRole('button', { name: 'fault' }).click();
     expect(await ticks()).not.toEqual(whole);
-    await page.getByRole('button', { name: 'all' }).click();
+    await page.getByRole('button', { name: 'all', exact: true }).click();
     const box = await timeline.boundingBox();
     if (!box) throw new Error('no timeline');
     await page.mouse.move(box.x + 400, box.y + 60);
@@ -172,17 +169,19 @@ describe('report.html from disk', () => {
     await page.close();
   });
 
-  test('shows the lanes without changes on demand', async ({ open }) => {
+  test('opens with four lanes, and shows the others and the latency with one key', async ({ open }) => {
     const { page } = await open(good);
     const lanes = page.locator('.timeline .name');
-    await scrollToChart(page);
-    const changing = await lanes.count();
-    const button = page.getByRole('button', { name: 'lanes without changes' });
-    const others = parseInt((await button.textContent())?.replace(/\D+/, '') ?? '');
-    await button.click();
-    expect(await lanes.count()).toBe(changing + others);
-    await button.click();
-    expect(await lanes.count()).toBe(changing);
+    await page.waitForSelector('.timeline svg');
+    expect(await lanes.allTextContents()).toEqual(['Fault', 'VIP holder', 'API', 'Application']);
+    expect(
+      await page.locator('.timeline').evaluate((one) => one.getBoundingClientRect().bottom),
+    ).toBeLessThan(500);
+    await page.getByRole('button', { name: 'more lanes' }).press('Enter');
+    expect(await lanes.count()).toBe(4 + (good.scenarios[0]?.chart.rows.length ?? NaN));
+    expect(await page.locator('.timeline .latency').count()).toBe(1);
+    await page.getByRole('button', { name: 'hide the other lanes' }).click();
+    expect(await lanes.count()).toBe(4);
     await page.close();
   });
 
@@ -215,21 +214,18 @@ describe('report.html from disk', () => {
     'shows on the first screen of %d pixels what failed in a night, how bad it was, why, and what helps',
     async (width, { open }) => {
       const { page } = await open(night, { width });
-      const { causes = [] } = night.result;
+      const [first, second] = night.result.causes ?? [];
       const texts = [
-        [
-          '9 of 25 scenarios failed',
-          'Fails',
-          'no API for 19.9–20.1 s',
-          'promised: 35.0 s',
-          'Why it failed, and what helps',
-        ],
-        // Beside the picture, a phone has room for the main cause.
-        ...causes
-          .slice(0, width === 400 ? 1 : 2)
-          .map(({ title, remedy, scenarios }) => [title, remedy, scenarios[0] ?? '']),
-      ].flat();
-      expect(texts).toHaveLength(width === 400 ? 8 : 11);
+        '9 of 25 scenarios failed; failover in 16.5 s',
+        first?.remedy ?? 'no remedy',
+        '10.10.110.100 · kube-vip',
+        '19.9–20.1 s',
+        second?.title ?? 'no cause',
+        '16.3–16.5 s',
+      ];
+      expect(
+        await page.evaluate(() => document.documentElement.scrollWidth - innerWidth),
+      ).toBeLessThanOrEqual(0);
       for (const text of texts) {
         const box = await page.getByText(text).first().boundingBox();
         expect((box?.y ?? Infinity) + (box?.height ?? 0), text).toBeLessThanOrEqual(800);
@@ -238,13 +234,15 @@ describe('report.html from disk', () => {
     },
   );
 
-  test('opens the section of a scenario by its link, with the keyboard', async ({ open }) => {
+  test('leads from a row of the table to its timeline, with the keyboard', async ({ open }) => {
     const { page } = await open(night);
     expect(await page.locator('details[open]').count()).toBe(0);
-    await page.getByRole('link', { name: 'flap-vip-holder-link' }).first().focus();
+    await page.getByRole('link', { name: 'VIP holder: isolated' }).first().focus();
     await page.keyboard.press('Enter');
-    await page.waitForSelector('#flap-vip-holder-link[open] .timeline svg');
+    await page.waitForSelector('#isolate-vip-holder[open] .timeline svg');
     expect(await page.locator('details[open]').count()).toBe(1);
+    const timeline = await page.locator('#isolate-vip-holder .timeline').boundingBox();
+    expect(timeline?.y).toBeLessThan(100);
     await page.close();
   });
 

@@ -47,5 +47,5 @@ test('behind HAProxy, it survives the loss of each zone', async () => {
   const reports = join(folder, 'reports');
   const ended = await holdfast('run', scenario, '--topology', topology, '--reports', reports, ...NO_RETRIES);
   expectPassed(ended, reports, ['each-zone']);
-  expect(ended.stdout).toMatch(/Survives[^]*the loss of zone a/);
+  expect(ended.stdout).toMatch(/^Survives +Zone a: power off/m);
 });

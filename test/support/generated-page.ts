@@ -1,11 +1,10 @@
-// Writes reference pages of the manual as file snapshots. To update them: npx vitest run --project unit test/unit/reference -u
+// Writes reference pages of the manual as file snapshots. To update them: npx vitest run --project unit reference -u
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { expect } from 'vitest';
 import { ROOT } from './manual.ts';
 
-const NOTICE =
-  '<!-- Generated. To update this page: npx vitest run --project unit test/unit/reference -u -->';
+const NOTICE = '<!-- Generated. To update this page: npx vitest run --project unit reference -u -->';
 
 /** @param name relative to docs */
 export async function expectPage(name: string, blocks: readonly string[]): Promise<void> {

@@ -6,7 +6,7 @@ import { joinConfiguration } from '../../harness/lab/build/kubeadm.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { preferredHolder } from '../../harness/model/facts.ts';
 import type { Plan } from '../../harness/model/topology/topology.ts';
-import { lossInWords, lossOf } from '../../harness/report/reporters/loss.ts';
+import { labelOf, lossOf } from '../../harness/report/reporters/loss.ts';
 import { rolesByDesign } from '../../harness/scenario/by-design.ts';
 import { namedTargets, resolveTargets } from '../../harness/scenario/targets.ts';
 
@@ -61,7 +61,7 @@ test('a node registers with the label of its zone', () => {
 
 test('the report names the zone that was lost', () => {
   const words = (target: string): string =>
-    lossInWords([lossOf({ kind: 'power-off', target, params: {} }, inZones('a b c a b'), [])]);
-  expect(words('worker-1,cp-1')).toBe('the loss of zone a');
-  expect(words('worker-2,cp-1')).toBe('the loss of 2 hosts');
+    labelOf([lossOf({ kind: 'power-off', target, params: {} }, inZones('a b c a b'), [])]);
+  expect(words('worker-1,cp-1')).toBe('Zone a: power off');
+  expect(words('worker-2,cp-1')).toBe('2 hosts: power off');
 });

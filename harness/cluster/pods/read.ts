@@ -104,7 +104,8 @@ async function readTemplates(api: Api): Promise<(kind: string, name: string) => 
   const lists = Object.entries(SCALED).map(async ([kind, path]) => {
     const listing = listAt(api, path, ({ metadata, spec }: k8s.V1Deployment) => {
       const { namespace = '', name = '' } = metadata ?? {};
-      return [`${namespace}/${name}`, spec?.template.spec?.nodeName] as const;
+      const key = [namespace, name].join('/');
+      return [key, spec?.template.spec?.nodeName] as const;
     });
     const nodes = await listing.catch(unless(403, 404));
     return [kind, nodes && new Map(nodes)] as const;

@@ -1,6 +1,6 @@
 // The chart of one scenario: a timeline with zoom controls, and the latency of one probe.
 import type { Chart, LatencySeries, Row, SpanKind } from '../chart.ts';
-import { changingRows, latencyAt, spanAt } from './rows.ts';
+import { latencyAt, spanAt } from './rows.ts';
 import { type Layout, layoutOf, timelineSvg } from './timeline-svg.ts';
 import { between, moment, moved, type View, zoomed } from './view.ts';
 
@@ -15,8 +15,9 @@ export class ChartView {
   #chart: Chart;
   readonly #picture = element('div', 'timeline');
   readonly #readout = element('output', 'readout');
-  /** Shows and hides the rows without changes. */
+  /** Shows and hides all lanes other than those of the overview. */
   readonly #others = element('button', 'others');
+  readonly #probeChoice = document.createElement('label');
   #rows: readonly Row[] = [];
   #showsAll = false;
   /** The chart itself while all of it is shown. */
@@ -37,8 +38,10 @@ export class ChartView {
       'aria-label',
       `timeline of ${chart.name}: plus and minus zoom, arrows move, 0 shows all, f the fault`,
     );
-    place.replaceChildren(this.#tools(), this.#legend(), this.#picture, this.#readout);
-    if (chart.series.length > 0) place.append(this.#choice());
+    const below = element('div', 'below');
+    below.append(this.#others, this.#tools(), this.#legend());
+    this.#fillChoice();
+    place.replaceChildren(this.#picture, this.#probeChoice, below, this.#readout);
     this.#listen();
     new ResizeObserver(() => this.draw()).observe(place);
   }
@@ -55,12 +58,10 @@ export class ChartView {
   }
 
   draw(): void {
-    const { rows, faults } = this.#chart;
-    const changing = changingRows(rows);
-    const others = rows.length - changing.length;
-    this.#rows = this.#showsAll ? rows : changing;
-    this.#others.hidden = others === 0;
-    this.#others.textContent = `${this.#showsAll ? '▼' : '▶'} ${others} ${others === 1 ? 'lane' : 'lanes'} without changes`;
+    const { overview = [], rows, faults } = this.#chart;
+    this.#rows = [...overview.map((lane) => ({ ...lane, group: '' })), ...(this.#showsAll ? rows : [])];
+    this.#probeChoice.hidden = this.#series === undefined;
+    this.#others.textContent = this.#showsAll ? 'hide the other lanes' : `show ${rows.length} more lanes`;
     this.#others.ariaExpanded = String(this.#showsAll);
     this.#layout = layoutOf(this.#rows, Math.max(280, this.#picture.clientWidth));
     this.#picture.innerHTML = timelineSvg(
@@ -72,19 +73,17 @@ export class ChartView {
   }
 
   get #series(): LatencySeries | undefined {
-    return this.#chart.series.find(({ name }) => name === this.#probe);
+    return this.#showsAll ? this.#chart.series.find(({ name }) => name === this.#probe) : undefined;
   }
 
-  #choice(): HTMLElement {
-    const label = document.createElement('label');
+  #fillChoice(): void {
     const select = document.createElement('select');
     select.append(...this.#chart.series.map(({ name }) => new Option(name)));
     select.addEventListener('change', () => {
       this.#probe = select.value;
       this.draw();
     });
-    label.append('Latency of ', select);
-    return label;
+    this.#probeChoice.append('Latency of ', select);
   }
 
   #show(view: View): void {
@@ -120,7 +119,6 @@ export class ChartView {
       item.append(element('i', kind), meaning);
       line.append(item);
     }
-    line.append(this.#others);
     return line;
   }
 
@@ -211,7 +209,7 @@ const LEGEND: readonly (readonly [kind: SpanKind, meaning: string])[] = [
   ['good', 'works'],
   ['bad', 'fails'],
   ['unsure', 'partly, or not observed'],
-  ['fault', 'fault; its time is shaded'],
+  ['fault', 'fault'],
   ['info', 'state or event'],
 ];
 

@@ -1,5 +1,6 @@
 // The script of report.html: draws the charts. Everything else on the page works without it.
 import './style.css';
+import './costs.css';
 import type { Chart } from '../chart.ts';
 import { ChartView } from './chart-view.ts';
 import { followRun } from './live.ts';
@@ -34,7 +35,11 @@ function openTarget(): void {
   const details = target?.closest('details') ?? target?.querySelector('details');
   if (!details) return;
   details.open = true;
-  target?.scrollIntoView();
+  // The timeline of a single scenario is at the top of the page.
+  (details.querySelector('.chart')
+    ? target
+    : (document.querySelector('main > .chart') ?? target)
+  )?.scrollIntoView();
 }
 
 drawWhenSeen([...document.querySelectorAll('.chart')]);

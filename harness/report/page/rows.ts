@@ -14,23 +14,6 @@ export function latencyAt({ fromMs, stepMs, latenciesMs }: LatencySeries, atMs: 
   return latencyMs === FAILED ? 'failed' : `${latencyMs} ms`;
 }
 
-/** Probes of one group end up to this much apart. */
-const ENDS_APART_MS = 1000;
-
-/** The rows in which a state begins or ends after the fault, at time 0, or that show a failure. */
-export function changingRows(rows: readonly Row[]): Row[] {
-  const endMs = new Map<string, number>();
-  for (const { group, spans } of rows)
-    endMs.set(group, Math.max(endMs.get(group) ?? -Infinity, spans.at(-1)?.[1] ?? -Infinity));
-  return rows.filter(({ group, spans }) => {
-    const lastMs = (endMs.get(group) ?? 0) - ENDS_APART_MS;
-    return (
-      spans.length === 0 ||
-      spans.some(([fromMs, toMs, kind]) => kind === 'bad' || fromMs >= 0 || (toMs >= 0 && toMs < lastMs))
-    );
-  });
-}
-
 /** A description for screen readers. */
 export function describeRow({ name, spans }: Row): string {
   const bad = spans.filter(([, , kind]) => kind === 'bad' || kind === 'fault');

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { FAILED, type Row, type LaneSpan } from '../chart.ts';
-import { changingRows, describeRow, latencyAt, spanAt } from './rows.ts';
+import { describeRow, latencyAt, spanAt } from './rows.ts';
 import { layoutOf, timelineSvg } from './timeline-svg.ts';
 
 const faults: LaneSpan[] = [[0, 5000, 'fault', 'power-off on m1']];
@@ -25,19 +25,6 @@ describe('rows', () => {
     expect(held && spanAt(held, -1000, 10)?.[3]).toBe('m1 holds the VIP');
     expect(adverts && spanAt(adverts, -480, 50)?.[3]).toBe('priority 100');
     expect(adverts && spanAt(adverts, 100, 50)).toBeUndefined();
-  });
-
-  test('change if a state begins or ends after the fault, or if something fails', () => {
-    const row = (name: string, ...spans: LaneSpan[]): Row => ({ group: 'VIP', name, spans });
-    const all = [
-      row('steady', [-2000, 8000, 'good', 'Ready']),
-      row('watched late', [-2000, -1900, 'unsure', 'not watched'], [-1900, 7800, 'info', 'm1']),
-      row('ends', [-2000, 100, 'good', 'm1 holds the VIP']),
-      row('begins', [3000, 8000, 'good', 'm2 holds the VIP']),
-      row('failed before', [-2000, -1900, 'bad', 'timeout'], [-1900, 8000, 'good', 'ok']),
-      row('no data'),
-    ];
-    expect(changingRows(all).map(({ name }) => name)).toEqual(['ends', 'begins', 'failed before', 'no data']);
   });
 
   test('have a description for screen readers', () => {

@@ -5,10 +5,15 @@ import { moment, ticks, type View } from './view.ts';
 
 const ROW = 18;
 const BAR = 12;
+/** The lanes of the overview, which have no group, are higher and have labels above their bars. */
+const MAIN_ROW = 44;
+const MAIN_BAR = 18;
+const LABEL_CHARACTER = 7;
 const GROUP = 24;
 const AXIS = 22;
 /** Width of the column of names; on narrow pages names are above their rows instead. */
 const NAMES = 210;
+const MAIN_NAMES = 130;
 const NARROW = 560;
 /** Minimum width, so that short spans stay visible. */
 const LEAST_WIDTH = 1.5;
@@ -30,19 +35,19 @@ export interface Layout {
 
 export function layoutOf(rows: readonly Row[], width: number): Layout {
   const isNarrow = width < NARROW;
-  const rowHeight = isNarrow ? ROW + 14 : ROW;
   const tops: number[] = [];
   const groups: { title: string; top: number }[] = [];
   let top = AXIS;
   for (const [index, { group }] of rows.entries()) {
-    if (group !== rows[index - 1]?.group) {
+    if (group !== '' && group !== rows[index - 1]?.group) {
       groups.push({ title: group, top });
       top += GROUP;
     }
-    tops.push(top + rowHeight - ROW);
-    top += rowHeight;
+    top += (group === '' ? MAIN_ROW : ROW) + (isNarrow ? 14 : 0);
+    tops.push(top - 6 - (group === '' ? MAIN_BAR : BAR));
   }
-  return { left: isNarrow ? 0 : NAMES, width, height: top + 4, tops, groups };
+  const names = rows.every(({ group }) => group === '') ? MAIN_NAMES : NAMES;
+  return { left: isNarrow ? 0 : names, width, height: top + 4, tops, groups };
 }
 
 /** @param series to plot */
@@ -134,24 +139,51 @@ function axis(view: View, layout: Layout, x: (atMs: number) => number): string[]
 
 function rowSvg(row: Row, layout: Layout, index: number, view: View, x: (atMs: number) => number): string {
   const top = layout.tops[index] ?? 0;
-  const nameY = layout.left === 0 ? top - 2 : top + BAR - 1;
-  const bars = row.spans.filter(seenIn(view)).map(([from, to, kind, label]) => {
+  const isMain = row.group === '';
+  const full = isMain ? MAIN_BAR : BAR;
+  const nameY = layout.left === 0 ? top - (isMain ? 18 : 2) : top + (full + BAR) / 2 - 1;
+  const seen = row.spans.filter(seenIn(view));
+  const bars = seen.map(([from, to, kind, label]) => {
     const left = x(from);
     const width = Math.max(LEAST_WIDTH, x(to) - left);
-    const height = kind === 'good' ? BAR - 6 : BAR;
-    const lowered = top + (BAR - height) / 2;
+    const height = kind === 'good' ? BAR - 6 : full;
+    const lowered = top + (full - height) / 2;
     const when = from === to ? moment(from) : `${moment(from)} to ${moment(to)}`;
     return `<rect class="${kind}" x="${px(left)}" y="${lowered}" width="${px(width)}" height="${height}"><title>${escaped(`${label}, ${when}`)}</title></rect>`;
   });
   return (
-    `<g role="img" aria-label="${escaped(describeRow(row))}">` +
-    `<text class="name" x="0" y="${nameY}">${escaped(shortened(row.name, layout))}</text>${bars.join('')}</g>`
+    `<g role="img" class="${isMain ? 'main' : 'other'}" aria-label="${escaped(describeRow(row))}">` +
+    `<text class="name" x="0" y="${nameY}">${escaped(shortened(row.name, layout))}</text>` +
+    `${bars.join('')}${isMain ? labelsSvg(seen, top, layout, x) : ''}</g>`
   );
+}
+
+/** Above the bars, as many as fit. The longest spans get theirs first. */
+function labelsSvg(
+  spans: readonly LaneSpan[],
+  top: number,
+  layout: Layout,
+  x: (atMs: number) => number,
+): string {
+  const taken: { left: number; right: number; text: string }[] = [];
+  const most = Math.floor((layout.width - layout.left) / LABEL_CHARACTER);
+  const lengthOf = ([from, to]: LaneSpan): number => x(to) - x(from);
+  for (const [from, , kind, label] of spans.toSorted((one, other) => lengthOf(other) - lengthOf(one))) {
+    const text = label.length > most ? `${label.slice(0, most - 1)}…` : label;
+    const width = text.length * LABEL_CHARACTER;
+    const left = Math.min(x(from), layout.width - width);
+    const right = left + width;
+    if (kind !== 'good' && taken.every((one) => one.right <= left || right <= one.left))
+      taken.push({ left, right, text });
+  }
+  return taken
+    .map(({ left, text }) => `<text class="label" x="${px(left)}" y="${top - 4}">${escaped(text)}</text>`)
+    .join('');
 }
 
 /** Cuts the middle: names often start alike and end with a host name. */
 function shortened(name: string, { left }: Layout): string {
-  const most = left === 0 ? 60 : 31;
+  const most = left === 0 ? 60 : left === NAMES ? 31 : 16;
   if (name.length <= most) return name;
   const head = Math.floor(most / 2) - 1;
   return `${name.slice(0, head)}…${name.slice(head + 1 - most)}`;

@@ -2,15 +2,17 @@
 import type { RunReport } from '../report.ts';
 import { sinceLastTime } from '../trend/last-time.ts';
 import { nightOf } from '../trend/measures.ts';
+import { rowsOf } from './failure-rows.ts';
 import { plain } from './sections/blocks.ts';
-import { survivalText } from './sections/survival.ts';
-import { survivalOf } from './survival.ts';
+import { rowLines } from './sections/failure-table.ts';
 
-export function badNews({ result, scenarios, earlier }: RunReport): string[] {
-  const notSurvived = survivalOf(scenarios).filter(({ outcome }) => outcome !== 'survived');
+export function badNews({ result, earlier }: RunReport): string[] {
+  const notSurvived = rowsOf(result.scenarios).filter(
+    ({ outcome }) => outcome !== 'survives' && outcome !== 'expected',
+  );
   const { isWorse, texts } = sinceLastTime(nightOf(result), earlier);
   return [
-    ...survivalText(notSurvived),
+    ...rowLines(notSurvived),
     ...(result.causes ?? []).map(
       ({ title, scenarios: names, remedy }) => `${title} (${names.join(', ')}). ${remedy}`,
     ),

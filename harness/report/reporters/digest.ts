@@ -13,8 +13,14 @@ import { longestOf } from '../../judge/timelines/series.ts';
 import type { Bounds } from '../../judge/verdict.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { sumsOf } from '../../util/grouped.ts';
-import { count, percent, readableBounds, readableTime, withReadableTimes } from '../../util/text.ts';
-import { unjudgedIn } from './unjudged.ts';
+import {
+  count,
+  percent,
+  readableBounds,
+  readableTime,
+  shortened,
+  withReadableTimes,
+} from '../../util/text.ts';
 
 /** Reads and writes can fail although the API says that it is ready. */
 export const OF_API = [
@@ -59,6 +65,12 @@ export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
 export function firstSentence(text: string): string {
   const [sentence = text] = text.split(/[.;:](?=\s|$)/, 1);
   return `${sentence}.`;
+}
+
+/** The beginning of a check's explanation, as a note in a table. */
+export function reasonIn(explanation: string): string {
+  const [sentence = ''] = withReadableTimes(explanation).split(/[.;](?=\s|$)/, 1);
+  return shortened(sentence, 200);
 }
 
 export function apiProbes({ probes }: ScenarioResult): readonly ProbeResult[] {
@@ -116,12 +128,6 @@ export function stretchText({ failures, samples, lengthMs }: StretchResult, long
   const share = Math.round((100 * failures) / samples);
   const gap = readableBounds(longest.lowerMs, longest.upperMs);
   return `${failures} of ${samples} requests failed within ${readableTime(lengthMs)} (${share} %), longest gap ${gap}`;
-}
-
-/** What the verdicts do not cover, each once: "not judged: DNS, other nodes". */
-export function notJudgedSummary(scenarios: readonly ScenarioResult[]): string | undefined {
-  const subjects = new Set(unjudgedIn(scenarios).map(({ what }) => what));
-  return subjects.size === 0 ? undefined : `not judged: ${[...subjects].join(', ')}`;
 }
 
 /** With the limit that would judge it. */

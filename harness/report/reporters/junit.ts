@@ -5,8 +5,7 @@ import { isUndecided } from '../../judge/verdict.ts';
 import { measure, withReadableTimes } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { nameOf, notJudgedText, notStarted } from './digest.ts';
-import { survivalText } from './sections/survival.ts';
-import { survivalOf } from './survival.ts';
+import { scenarioLines } from './sections/failure-table.ts';
 
 type Values = Readonly<Record<string, string | number | undefined>>;
 
@@ -106,7 +105,7 @@ function suiteOf(report: ScenarioReport): Suite {
     verdict,
     cleanliness,
     budgetMs: budget?.totalMs,
-    survival: survivalText(survivalOf([report])).join('. ') || undefined,
+    survival: scenarioLines(report.result).join('. ') || undefined,
   });
   return suite({ name, time, timestamp: startedAt }, cases, [head]);
 }

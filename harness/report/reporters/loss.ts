@@ -1,11 +1,12 @@
-// Names what a fault took from the cluster: "the loss of a worker", "a crash of kube-apiserver on the VIP holder".
+// Labels a kind of failure: "Worker: power off", "VIP holder: apiserver hangs".
 import type { Description, HostPlan } from '../../model/description.ts';
 import { zoneTargets } from '../../model/zones.ts';
 import type { FaultPrepared } from '../../record/events.ts';
+import { groupedBy } from '../../util/grouped.ts';
 
 /** Faults with the same event on hosts of the same kind are the same loss. */
 export interface Loss {
-  /** "the loss of": the hosts follow. */
+  /** "power off" */
   readonly event: string;
   readonly kind: HostKind;
   /** Sorted. */
@@ -17,59 +18,58 @@ export interface Loss {
 }
 
 export type HostKind =
-  'control-plane node' | 'worker' | 'etcd member' | 'load balancer' | 'VIP holder' | 'host';
+  'control-plane node' | 'worker' | 'etcd member' | 'load balancer' | 'VIP holder' | 'standby' | 'host';
 
 type Params = FaultPrepared['params'];
 
-/** Of a process, or of an etcd member. */
+/** These follow the name of the process. */
 const PROCESS_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
-  'kill-process': ({ stays }) => (stays === true ? 'the loss of' : 'a crash of'),
-  'stop-process': () => 'the loss of',
-  'pause-process': () => 'a hang of',
-  'crash-loop': () => 'a crash loop of',
+  'kill-process': ({ stays }) => (stays === true ? 'killed' : 'crashes'),
+  'stop-process': () => 'stopped',
+  'pause-process': () => 'hangs',
+  'crash-loop': () => 'in a crash loop',
 };
 
-const UPGRADE = 'an upgrade of';
-const DRAIN = 'a drain of';
-const SILENT_WEBHOOK = 'a silent admission webhook';
-const FULL_ETCD = 'a full database of etcd';
+const UPGRADE = 'upgrade';
+const DRAIN = 'drain';
+const SILENT_WEBHOOK = 'Admission webhook: no answer';
+const FULL_ETCD = 'etcd: database full';
 /** These hit the whole cluster, whichever host injects them. */
 const OF_CLUSTER: readonly string[] = [SILENT_WEBHOOK, FULL_ETCD];
 
 const HOST_EVENTS: Readonly<Record<string, (params: Params) => string>> = {
-  'power-off': () => 'the loss of',
-  reboot: () => 'a reboot of',
-  freeze: () => 'a freeze of',
-  'cpu-hog': () => 'CPU overload on',
-  'memory-pressure': () => 'memory pressure on',
-  'disk-full': () => 'a full disk on',
-  'disk-slow': () => 'a slow disk on',
-  'etcd-data-lost': () => 'the loss of the data of',
+  'power-off': () => 'power off',
+  reboot: () => 'reboot',
+  freeze: () => 'frozen',
+  'cpu-hog': () => 'CPU overload',
+  'memory-pressure': () => 'low memory',
+  'disk-full': () => 'disk full',
+  'disk-slow': () => 'slow disk',
+  'etcd-data-lost': () => 'data lost',
   'etcd-full': () => FULL_ETCD,
-  'etcd-defragment': () => 'a defragmentation of',
-  'clock-step': ({ seconds }) => `a clock step${size(seconds, 's')} on`,
-  'isolate-host': (params) => `${oneWay(params)}network isolation of`,
-  partition: ({ shape = 'halves' }) => `a network partition (${String(shape)}) of`,
-  'cut-link': (params) =>
-    `the ${oneWay(params)}loss of the link to ${String(params['to'] ?? 'other hosts')} on`,
-  'drop-vrrp': (params) => `the ${oneWay(params)}loss of VRRP adverts on`,
-  'flap-link': () => 'a flapping network link on',
-  'packet-loss': ({ percent }) => `packet loss${size(percent, '%')} on`,
-  'large-packets-lost': () => 'the loss of large packets on',
-  bandwidth: ({ rateKbit }) => `limited bandwidth${size(rateKbit, 'kbit/s')} on`,
-  delay: ({ delayMs }) => `delayed packets${size(delayMs, 'ms')} on`,
-  'interface-down': () => 'the loss of the network interface of',
-  'leave-cluster': () => 'the removal of',
+  'etcd-defragment': () => 'defragmented',
+  'clock-step': ({ seconds }) => `clock step${size(seconds, 's')}`,
+  'isolate-host': (params) => `isolated${oneWay(params)}`,
+  partition: ({ shape = 'halves' }) => (shape === 'halves' ? 'split' : `split (${String(shape)})`),
+  'cut-link': (params) => `cut off from ${String(params['to'] ?? 'other hosts')}${oneWay(params)}`,
+  'drop-vrrp': (params) => `VRRP dropped${oneWay(params)}`,
+  'flap-link': () => 'link flaps',
+  'packet-loss': ({ percent }) => `packet loss${size(percent, '%')}`,
+  'large-packets-lost': () => 'large packets lost',
+  bandwidth: ({ rateKbit }) => `low bandwidth${size(rateKbit, 'kbit/s')}`,
+  delay: ({ delayMs }) => `network delay${size(delayMs, 'ms')}`,
+  'interface-down': () => 'interface down',
+  'leave-cluster': () => 'leaves the cluster',
   drain: () => DRAIN,
   'webhook-silent': () => SILENT_WEBHOOK,
-  'api-flood': () => 'a flood of API requests from',
-  'expired-certs': () => 'expired certificates on',
+  'api-flood': () => 'floods the API',
+  'expired-certs': () => 'certificates expired',
   upgrade: () => UPGRADE,
   'kubeadm-upgrade': () => UPGRADE,
   'kubelet-upgrade': () => UPGRADE,
-  'renew-certificates': () => 'a renewal of the certificates on',
-  'replace-node': () => 'a replacement of',
-  'restore-etcd': () => 'a restore of etcd on',
+  'renew-certificates': () => 'certificates renewed',
+  'replace-node': () => 'replaced',
+  'restore-etcd': () => 'etcd restored',
 };
 
 /** " (20 %)"; nothing if the record lacks the parameter. */
@@ -78,7 +78,7 @@ function size(value: Params[string] | undefined, unit: string): string {
 }
 
 function oneWay({ direction = 'both' }: Params): string {
-  return direction === 'both' ? '' : 'one-way ';
+  return direction === 'both' ? '' : ' (one way)';
 }
 
 /** The VIP depends on these, so it matters whether their host holds it. */
@@ -93,14 +93,17 @@ export function lossOf(
   const hosts = target.split(',').toSorted();
   const { process } = params;
   const isEtcd = process === 'etcd' || fault.startsWith('etcd-') || fault === 'disk-slow';
-  const isHolder = VIP_PROCESSES.includes(process) && hosts.length === 1 && holders.includes(hosts[0] ?? '');
-  const kind = isEtcd ? 'etcd member' : isHolder ? 'VIP holder' : kindOf(hosts, topology);
+  const role = isEtcd ? 'etcd member' : kindOf(hosts, topology);
+  const mattersToVip =
+    role === 'control-plane node' &&
+    hosts.length === 1 &&
+    holders.length > 0 &&
+    (process === undefined || VIP_PROCESSES.includes(process));
+  const kind = mattersToVip ? (holders.includes(target) ? 'VIP holder' : 'standby') : role;
   const onProcess = PROCESS_EVENTS[fault]?.(params);
-  const event =
-    onProcess === undefined
-      ? (HOST_EVENTS[fault]?.(params) ?? `${fault} on`)
-      : `${onProcess}${isEtcd ? '' : ` ${String(process ?? 'a process')} on`}`;
-  const total = isHolder ? 1 : hostsOf(kind, topology).length;
+  const name = isEtcd ? '' : `${String(process ?? 'a process').replace(/^kube-(?!vip|proxy)/, '')} `;
+  const event = onProcess === undefined ? (HOST_EVENTS[fault]?.(params) ?? fault) : `${name}${onProcess}`;
+  const total = hostsOf(role, topology).length;
   const zone = isEtcd || hosts.length === 1 ? undefined : zoneOf(hosts, topology);
   return { event, kind, hosts, total, zone };
 }
@@ -131,40 +134,41 @@ function kindOf(names: readonly string[], topology: Description): HostKind {
   return found?.[0] ?? 'host';
 }
 
-/** Combines "a drain of" and "a reboot of" the same hosts to "a drain and a reboot of". An upgrade includes its drain. */
-export function onSameHosts(all: readonly Loss[]): readonly Loss[] {
-  const upgrade = all.find(({ event }) => event === UPGRADE);
-  const isPart = ({ event, hosts }: Loss): boolean =>
-    (event === UPGRADE || event === DRAIN) && hosts.join() === upgrade?.hosts.join();
-  const losses = upgrade ? [upgrade, ...all.filter((one) => !isPart(one))] : all;
-  const [first] = losses;
-  if (!first) return losses;
-  const preposition = first.event.replace(/^.* /, ' ');
-  const areAlike = losses.every(
-    ({ event, hosts }) => event.endsWith(preposition) && hosts.join() === first.hosts.join(),
-  );
-  if (!areAlike) return losses;
-  const events = new Set(losses.map(({ event }) => event.slice(0, -preposition.length)));
-  return [{ ...first, event: `${[...events].join(' and ')}${preposition}` }];
+/** Combines the faults on the same hosts ("drain, reboot"), and the same fault on several hosts. An upgrade includes its drain. */
+export function combined(all: readonly Loss[]): readonly Loss[] {
+  const place = ({ event, hosts }: Loss): string => (OF_CLUSTER.includes(event) ? event : hosts.join());
+  const byHosts = [...groupedBy(all, place).values()].flatMap((same) => {
+    const events = new Set(same.map(({ event }) => event));
+    if (events.has(UPGRADE)) events.delete(DRAIN);
+    return same.slice(0, 1).map((first) => ({ ...first, event: [...events].join(', ') }));
+  });
+  const roleOf = ({ kind }: Loss): HostKind =>
+    kind === 'VIP holder' || kind === 'standby' ? 'control-plane node' : kind;
+  return [...groupedBy(byHosts, (loss) => `${roleOf(loss)} ${loss.event}`).values()].flatMap((same) => {
+    const hosts = [...new Set(same.flatMap((loss) => loss.hosts))].toSorted();
+    return same.length === 1
+      ? same
+      : same.slice(0, 1).map((first) => ({ ...first, kind: roleOf(first), hosts, zone: undefined }));
+  });
 }
 
-/** @param losses the same one, of different hosts. @returns "the loss of either worker" */
-export function lossInWords(losses: readonly Loss[]): string {
-  const [first] = losses;
-  if (!first) return '';
-  const { event, kind, hosts, total, zone } = first;
-  if (OF_CLUSTER.includes(event)) return event;
-  if (zone !== undefined) return `${event} ${zone}`;
-  return `${event} ${hostsInWords(kind, hosts.length, total, new Set(losses.flatMap((one) => one.hosts)).size)}`;
+/** @param losses that were active together */
+export function labelOf(losses: readonly Loss[]): string {
+  return losses
+    .map((loss) => (OF_CLUSTER.includes(loss.event) ? loss.event : `${hostsLabel(loss)}: ${loss.event}`))
+    .join(' + ');
 }
 
-/** @param tried how many different hosts were affected, in all trials together */
-function hostsInWords(kind: HostKind, number: number, total: number, tried: number): string {
-  if (kind === 'VIP holder') return `the ${kind}`;
-  if (number === total) return total === 1 ? `the only ${kind}` : `${total === 2 ? 'both' : 'all'} ${kind}s`;
-  if (number > 1) return `${number} ${kind}s`;
-  if (tried === total) return `${total === 2 ? 'either' : 'any'} ${kind}`;
-  return `${kind.startsWith('e') ? 'an' : 'a'} ${kind}`;
+function hostsLabel({ kind, hosts: { length }, total, zone }: Loss): string {
+  const label = zone ?? (length === 1 ? kind : `${length === total ? 'all' : length} ${kind}s`);
+  return label.startsWith('etcd') ? label : label.charAt(0).toUpperCase() + label.slice(1);
+}
+
+/** A design is meant to survive the loss of one host or one zone, but not of more. */
+export function isSingleFailure(losses: readonly Loss[]): boolean {
+  const [first, ...others] = losses;
+  if (losses.some(({ event }) => OF_CLUSTER.includes(event))) return true;
+  return others.length === 0 && (first?.zone !== undefined || first?.hosts.length === 1);
 }
 
 /** Such a step is done, not healed. */

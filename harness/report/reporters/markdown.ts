@@ -4,7 +4,15 @@ import { escapeMarkdown, oneLine } from '../../util/escape.ts';
 import { count } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';
 import { escapeHtml } from './html/markup.ts';
-import { type Block, isEmpty, plain, type Section, type Text } from './sections/blocks.ts';
+import {
+  type Block,
+  costsAsTable,
+  isEmpty,
+  paragraph,
+  plain,
+  type Section,
+  type Text,
+} from './sections/blocks.ts';
 import { toleranceTable } from './sections/faults.ts';
 import { sectionsOf } from './sections/run.ts';
 
@@ -12,8 +20,12 @@ import { sectionsOf } from './sections/run.ts';
 const CHARACTERS_MAX = 60_000;
 
 export function reportMd(report: RunReport): string {
-  const { verdict, headline, about, summary, scenarios, run } = sectionsOf(report);
-  const before = `# ${verdict.toUpperCase()}: ${escapeMarkdown(headline)}\n\n${blocksMd([{ kind: 'paragraph', texts: about }, ...summary])}`;
+  const { verdict, headline, about, action, summary, scenarios, run } = sectionsOf(report);
+  const first = action
+    ? [{ text: 'Do first:', badge: 'unknown' as const }, `${action.why}.`, action.what]
+    : [];
+  const opening = [paragraph(...about), paragraph(...first), ...summary];
+  const before = `# ${verdict.toUpperCase()}: ${escapeMarkdown(headline)}\n\n${blocksMd(opening)}`;
   const after = blocksMd(run);
   const kept = fitting(scenarios, CHARACTERS_MAX - before.length - after.length);
   const left = scenarios.length - kept.length;
@@ -96,8 +108,9 @@ function blockMd(block: Block, depth: number): string {
       return folded(block.title, fenced(block.diagram.trimEnd(), 'mermaid'));
     case 'section':
       return sectionMd(block, depth);
-    case 'bars':
     case 'costs':
+      return blockMd(costsAsTable(block), depth);
+    case 'bars':
     case 'log':
       return '';
   }

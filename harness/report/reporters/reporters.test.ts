@@ -81,8 +81,9 @@ describe('junit.xml', () => {
 describe('report.md', () => {
   const text = reportMd(good);
 
-  test('starts with verdict, fault, takeover and impact', () => {
-    expect(text.split('\n')[0]).toBe('# PASS: power-off-vip-holder; not judged: scheduling, other nodes');
+  test('has verdict, table, fault, takeover and impact', () => {
+    expect(text.split('\n')[0]).toBe('# PASS: power-off-vip-holder; failover in 3.6 s');
+    expect(text).toContain('| **Survives** | VIP holder: power off | 3.4–3.6 s | 4.1 s |');
     expect(text).toContain(`- **Fault:** power-off on ${HOLDER}, which held the VIP`);
     expect(text).toContain(`- **VIP takeover:** ${SUCCESSOR}, 3.5 s after the fault (limit 3.9 s)`);
     expect(text).toMatch(
@@ -145,9 +146,12 @@ describe('report.md', () => {
     expect(text).toContain('<summary>power-off-vip-holder (2): pass, clean');
   });
 
-  test('says if a run failed only because of the limits that the user set', () => {
+  test('shows the limit of the user if it is stricter than the design', () => {
     const text = reportMd(judged(repeated(badRun('the user allows no outage'))));
-    expect(text).toMatch(/Fail: 2 of 2 scenarios failed\n +- 2 only because of your own limits/);
+    expect(text).toContain(
+      '**Do first:** power-off-vip-holder kept the promises of the design, but not your limit.',
+    );
+    expect(text).toMatch(/^\| \*\*Fails\*\* \| VIP holder: power off \| 3\.4–3\.6 s \| 1 ms \|/m);
   });
 });
 

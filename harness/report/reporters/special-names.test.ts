@@ -51,7 +51,7 @@ test('diagrams have no special characters in names', () => {
 
 test('the command to reproduce a run can be pasted from a report', () => {
   const [, , command = ''] =
-    /Reproduce this run\n\n(`{3,})text\n(.*)\n\1/.exec(files['report.md'] ?? '') ?? [];
+    /Reproduce this run<\/summary>\n\n(`{3,})text\n(.*)\n\1/.exec(files['report.md'] ?? '') ?? [];
   expect(renderTerminal(report)).toContain(`\n  ${command}\n`);
   const script = `holdfast() { printf '%s\\0' "$@"; }; ${command}`;
   const words = execFileSync('bash', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);

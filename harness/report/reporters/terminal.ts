@@ -3,6 +3,8 @@ import { oneLine, printable } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import {
   type Block,
+  type CostRow,
+  costsAsTable,
   isEmpty,
   type MarkedText,
   paragraph,
@@ -33,20 +35,26 @@ export function renderTerminal(
   report: RunReport,
   options: { readonly colors?: boolean; readonly isBrief?: boolean } = {},
 ): string {
-  const { verdict, headline, about, summary, brief, scenarios, run } = sectionsOf(report);
+  const { verdict, headline, about, action, summary, brief, scenarios, run } = sectionsOf(report);
   const paint: Paint = (text) =>
     options.colors && typeof text === 'object' && text.badge
       ? `\u001B[${COLORS[text.badge]}m${plain(text.text)}\u001B[0m`
       : plain(text);
-  if (options.isBrief)
-    return [
-      '',
-      titleLine(headline, [verdictMark(verdict)], paint),
-      ...blockLines([paragraph(...about), ...brief], paint),
-    ].join('\n');
   const { change } = report.result;
   // The question was what a change gains. Details are on the page, and matter here only if something went wrong.
   const isShort = change !== undefined && verdict === 'pass';
+  const below = (blocks: readonly Block[]): string[] => [
+    titleLine(headline, [verdictMark(verdict)], paint),
+    ...blockLines(
+      [
+        paragraph(...about),
+        { kind: 'list', items: action && !isShort ? [[`${action.why}.`], [`→ ${action.what}`]] : [] },
+        ...blocks,
+      ],
+      paint,
+    ),
+  ];
+  if (options.isBrief) return ['', ...below(brief)].join('\n');
   const shown = scenarios.flatMap((section, index) => {
     const scenario = report.scenarios[index];
     if (scenarios.length > 1 && !isOpen(scenario)) return [];
@@ -57,11 +65,7 @@ export function renderTerminal(
   return [
     '',
     ...(isShort ? [] : blockLines([...shown, ...run], paint)),
-    titleLine(headline, [verdictMark(verdict)], paint),
-    ...blockLines(
-      [paragraph(...about), ...(isShort ? [designChangeSection(report.result)] : summary)],
-      paint,
-    ),
+    ...below(isShort ? [designChangeSection(report.result)] : summary),
   ].join('\n');
 }
 
@@ -107,12 +111,20 @@ function linesOf(block: Block, paint: Paint): string[] {
         ...lines.map((line) => (line === '' ? '' : `  ${line}`)),
       ];
     }
-    case 'bars':
     case 'costs':
+      return tableLines(costsAsTable({ ...block, rows: block.rows.flatMap(faultByFault) }), paint);
+    case 'bars':
     case 'log':
     case 'figure':
       return [];
   }
+}
+
+/** A line for each fault of a combination, because one long label would widen the whole table. */
+function faultByFault(row: CostRow): CostRow[] {
+  const [first = '', ...others] = row.label.split(' + ');
+  const more = others.map((label) => ({ label: `+ ${label}`, cells: row.cells.map(() => ({ text: '' })) }));
+  return [{ ...row, label: first }, ...more];
 }
 
 /** "PASS power-off-vip-holder, clean" */
@@ -132,7 +144,8 @@ function tableLines({ head, rows, isExplained }: Table, paint: Paint): string[] 
     title,
     ...lines.flatMap((line, index) => {
       const cells = rows[index] ?? [];
-      return cells.some(isWrong) ? [line, `  ${plain(cells.at(-1) ?? '')}`] : [line];
+      const explanation = plain(cells.at(-1) ?? '');
+      return cells.some(isWrong) && explanation !== '' ? [line, `  ${explanation}`] : [line];
     }),
   ];
 }

@@ -24,7 +24,7 @@ const READERS: Readonly<Record<string, (text: string) => Totals>> = {
   'report.html': (html) =>
     counted((verdict) => matches(html, new RegExp(`<td><span class="verdict ${verdict}">${verdict}<`, 'g'))),
   'report.md': (markdown) =>
-    counted((verdict) => matches(markdown, new RegExp(String.raw`^\| [\w-]+ \| \**${verdict}\**`, 'gm'))),
+    counted((verdict) => matches(markdown, new RegExp(String.raw`^\| [\w-]+ \| \**${verdict}\** `, 'gm'))),
   'metrics.prom': (metrics) =>
     counted((verdict) => {
       const found = metrics.matchAll(
@@ -72,7 +72,7 @@ describe('all renderings of a run', () => {
     );
 
     const { verdict } = report.result;
-    const contradiction = verdict === 'pass' ? /^(Does not survive|Fails) /m : /^Survives /m;
+    const contradiction = verdict === 'pass' ? /^Fails /m : /^Survives /m;
     expect(renderTerminal(report)).not.toMatch(contradiction);
     expect(files['report.html']).toContain(`<h1><strong>${verdict.toUpperCase()}</strong>`);
     expect(files['report.md']?.split('\n')[0]).toContain(verdict.toUpperCase());

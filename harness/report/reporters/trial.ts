@@ -20,9 +20,9 @@ import { holdersAt } from '../../judge/timelines/vip-view.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import { readableTime, withReadableTimes } from '../../util/text.ts';
-import { firstSentence, MUCH_LONGER_MS, OF_API } from './digest.ts';
-import { type Loss, lossOf, onSameHosts } from './loss.ts';
+import { withReadableTimes } from '../../util/text.ts';
+import { MUCH_LONGER_MS, OF_API, reasonIn } from './digest.ts';
+import { type Loss, lossOf, combined } from './loss.ts';
 
 /**
  * lost: only the repair ended the outage. failed: it ended earlier, but the scenario failed. impaired: a part of the requests failed until
@@ -46,24 +46,26 @@ export interface Wait {
   /** In which a part of the requests failed. */
   readonly stretch?: StretchResult | undefined;
   /** The longest time without it after the repair had begun, if clients noticed one. */
-  readonly repair?: Pick<Wait, 'client' | 'lowerMs' | 'upperMs'> | undefined;
+  readonly repair?: Pick<Wait, 'client' | 'lowerMs' | 'upperMs' | 'allowed'> | undefined;
+  /** Not even the repair ended the outage. */
+  readonly isEndless?: true;
   /** The design promises no better, and the scenario passed. */
   readonly isExpected?: boolean;
 }
 
 export interface Trial extends Wait {
   readonly losses: readonly Loss[];
+  /** The outcomes of these two do not depend on the verdict. Absent if not measured. */
+  readonly api?: Wait | undefined;
+  readonly applications?: readonly Wait[];
 }
 
 type Client = readonly [name: string, isIncluded: (series: ProbeDefinition) => boolean];
 
-/** These count only if they are lost. */
-const OF_WORKLOAD: readonly Client[] = [
-  ['new pods', ({ task }) => task === 'new-pod'],
-  [
-    'service',
-    ({ capability, from, connection }) => capability === 'service' && !from && connection === 'new',
-  ],
+const NEW_PODS: Client = ['new pods', ({ task }) => task === 'new-pod'];
+const SERVICE: Client = [
+  'service',
+  ({ capability, from, connection }) => capability === 'service' && !from && connection === 'new',
 ];
 
 /** Clients that retry do not notice a shorter outage. */
@@ -76,20 +78,20 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
   return groups.flatMap(({ fromMs, faults }, index) => {
     const time = { fromMs, toMs: groups[index + 1]?.fromMs ?? recordEndMs(record) };
     const seen = { record, result, time, healedMs: Math.min(...faults.map(healedFromMs)) };
-    const [api = [], workload = []] = [OF_API, OF_WORKLOAD].map((clients) =>
-      clients.flatMap((client) => waitOf(client, seen) ?? []),
-    );
-    const wait = together(api, workload);
+    const api = OF_API.flatMap((client) => waitOf(client, seen) ?? []);
+    // These two count only if they are lost.
+    const [pods = [], service = []] = [NEW_PODS, SERVICE].map((one) => [waitOf(one, seen) ?? []].flat());
+    const wait = together(api, [...pods, ...service]);
     const judged = wait && withVerdict(wait, result, time);
     if (!judged) return [];
     const because =
       judged.because ?? (judged.outcome === 'lost' ? reasonOf(faults, judged, seen) : undefined);
-    const losses = onSameHosts(
+    const losses = combined(
       faults.map(({ prepared, beganMs }) =>
         lossOf(prepared, record.run.topology, holdersAt(record, Math.min(beganMs, fromMs))),
       ),
     );
-    return { ...judged, because, losses };
+    return { ...judged, because, losses, api: together(api, pods), applications: applicationsIn(seen) };
   });
 }
 
@@ -137,20 +139,45 @@ function endsByItself(effect: FaultEffect): boolean {
 }
 
 /** undefined: nothing was measured. Of several series, such as those of a service on all nodes, each must be lost. */
-function waitOf([client, isIncluded]: Client, seen: Seen): Wait | undefined {
+function waitOf(client: Client, seen: Seen): Wait | undefined {
+  const waits = waitsOf(client, seen).map(({ wait }) => wait);
+  return waits.find(({ outcome }) => outcome !== 'lost') ?? waits[0];
+}
+
+/** The test service on the nodes that were left, and the user's own probes. */
+function applicationsIn(seen: Seen): Wait[] {
+  const nodes = waitsOf(SERVICE, seen);
+  const left = nodes.filter(({ isGone }) => !isGone);
+  const own = seriesOf(seen.record)
+    .filter(({ definition }) => definition.capability === 'own')
+    .flatMap(({ definition: { name, partOf = name } }) =>
+      waitsOf([partOf, (one) => one.name === name], seen),
+    );
+  return [...(left.length > 0 ? left : nodes), ...own].map(({ wait }) => wait);
+}
+
+/** One for each series. `isGone`: the faults take away what it measures. */
+function waitsOf([client, isIncluded]: Client, seen: Seen): { wait: Wait; isGone: boolean }[] {
   const { fromMs, toMs } = seen.time;
   const own = judgedPromises(seen.record).filter(
     ({ part: { definition, phase } }) =>
       isIncluded(definition) && phase.fromMs >= fromMs && phase.fromMs < toMs,
   );
-  const waits = [...groupedBy(own, ({ part }) => part.definition.name).values()]
+  return [...groupedBy(own, ({ part }) => part.definition.name).values()]
     .filter((promises) => promises.some(({ part }) => part.phase.kind === 'fault' && part.samples.length > 0))
-    .map((promises): Wait => ({
-      client,
-      allowed: allowedBy(promises, seen.record),
-      ...waitIn(promises, seen),
+    .map((promises) => ({
+      wait: { client, allowed: allowedBy(promises, seen.record), ...waitIn(promises, seen) },
+      isGone: promises.some(({ promised }) => promised.kind === 'loss'),
     }));
-  return waits.find(({ outcome }) => outcome !== 'lost') ?? waits[0];
+}
+
+/** The limit that judged the longest outage after a repair. */
+function allowedAfterRepair(promises: readonly JudgedPromise[]): Allowed | undefined {
+  const figures = promises.flatMap(({ part, figure }) =>
+    part.phase.kind === 'return' && figure && !figure.isSum ? figure : [],
+  );
+  const ms = longestOf(figures)?.limitMs;
+  return ms === undefined ? undefined : { ms, by: 'design' };
 }
 
 /** @param promises of one series */
@@ -168,20 +195,23 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
   const open = last?.part.phase.untilMs === healedMs ? last.part.open : undefined;
   const whole = open && outages.findLast(({ startMs }) => startMs <= open.startMs);
   const downMs = whole ? Math.min(healedMs - whole.startMs, whole.upperMs ?? Infinity) : 0;
+  const allowed = allowedAfterRepair(promises);
   if (mended) {
     const because = 'the cluster did not recover by itself';
-    return { outcome: 'lost', lowerMs: mended.lowerMs, upperMs: undefined, because };
+    return { outcome: 'lost', lowerMs: mended.lowerMs, upperMs: undefined, because, isEndless: true };
   }
   // If a part of the requests failed all along, the last few failures in a row are not what happened.
   const isBroken = last?.verdict !== 'pass' && !raggedTime(name, downMs, seen);
   if (last && downMs >= SHORT_MS && (isBroken || last.promised.kind === 'loss')) {
     const isLost = neededRepair(last, downMs, record);
-    const moreMs = (whole?.lowerMs ?? 0) - downMs;
-    const repair = moreMs < SHORT_MS ? undefined : { client: '', lowerMs: moreMs, upperMs: undefined };
-    return { outcome: isLost ? 'lost' : 'unclear', lowerMs: downMs, upperMs: undefined, repair };
+    const lowerMs = (whole?.lowerMs ?? 0) - downMs;
+    const upperMs = whole?.upperMs === undefined ? undefined : whole.upperMs - downMs;
+    const repair = lowerMs < SHORT_MS ? undefined : { client: '', lowerMs, upperMs, allowed };
+    const end = repair && upperMs === undefined ? ({ isEndless: true } as const) : {};
+    return { outcome: isLost ? 'lost' : 'unclear', lowerMs: downMs, upperMs: undefined, repair, ...end };
   }
   if (endless && result.verdict === 'fail')
-    return { outcome: 'lost', lowerMs: endless.lowerMs, upperMs: undefined };
+    return { outcome: 'lost', lowerMs: endless.lowerMs, upperMs: undefined, isEndless: true };
   const beginsEarly = ({ startMs }: Pick<Outage, 'startMs'>): boolean => startMs < healedMs;
   const longest = longestOf(outages.filter(beginsEarly).map((one) => since(time.fromMs, one)));
   const repair = longestOf(outages.filter((one) => !beginsEarly(one) && one.lowerMs >= SHORT_MS));
@@ -200,7 +230,7 @@ function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'cli
     lowerMs: longest?.lowerMs ?? 0,
     upperMs: longest ? longest.upperMs : 0,
     stretch,
-    repair: repair && { client: '', lowerMs: repair.lowerMs, upperMs: repair.upperMs },
+    repair: repair && { client: '', lowerMs: repair.lowerMs, upperMs: repair.upperMs, allowed },
   };
 }
 
@@ -269,16 +299,17 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
 /** Nothing is survived in a scenario that did not pass. @returns undefined if that is because of another trial */
 function withVerdict(wait: Wait, { verdict, checks }: ScenarioResult, time: Span): Wait | undefined {
   if (verdict === 'pass') return { ...wait, isExpected: true };
-  if (wait.outcome === 'lost' || (wait.outcome === 'unclear' && verdict !== 'fail')) return wait;
   const check = checks.find(
     ({ verdict: own, moment }) =>
       own === verdict && (!moment || overlap(time, { fromMs: moment.fromMs, toMs: moment.toMs ?? Infinity })),
   );
   if (!check) return undefined;
-  const because = firstSentence(withReadableTimes(check.explanation)).replace(/\.$/, '');
-  return { ...wait, outcome: verdict === 'fail' ? 'failed' : 'unclear', because };
+  const because = reasonIn(check.explanation);
+  if (verdict !== 'fail') return { ...wait, outcome: 'unclear', because };
+  return { ...wait, outcome: wait.outcome === 'lost' ? 'lost' : 'failed', because };
 }
 
+/** Why the design does not survive these faults. */
 function reasonOf(
   faults: readonly InjectedFault[],
   { client }: Wait,
@@ -286,23 +317,15 @@ function reasonOf(
 ): string | undefined {
   const { topology } = record.run;
   const damage = damageBy(...faults);
-  if (!client.startsWith('API')) return damage.refusesPods ? 'the API rejected every new pod' : undefined;
+  if (!client.startsWith('API')) return damage.refusesPods ? 'the API rejects every new pod' : undefined;
   const isServing = hostsWithRole(topology, 'master').some(({ name }) =>
     damage.runsProcess(name, 'kube-apiserver'),
   );
-  if (!isServing) return 'no apiserver was left';
+  if (!isServing) return 'no apiserver is left';
   const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
   const { needed, alive } = etcdQuorum(members, damage);
-  if (alive.length < needed) {
-    return `etcd needs ${needed} of its ${members.length} members, and ${alive.length || 'none'} ${alive.length === 1 ? 'was' : 'were'} left`;
-  }
-  const expectation = result.expectations?.find(({ capability }) => capability === 'api-write');
-  if (!expectation) return undefined;
-  const { expected, withinMs, reason } = expectation;
-  if (expected === 'must-not-fail' || withinMs === 0)
-    return 'which the design should survive without an outage';
-  if (withinMs !== undefined) return `which the design should survive within ${readableTime(withinMs)}`;
-  const impaired = members.filter((member) => damage.impairment(member) !== undefined);
-  if (impaired.length > 0) return `etcd needs ${needed} of its ${members.length} members`;
-  return withReadableTimes(reason.replace(/^Until healed: /, '').replace(/\.$/, ''));
+  if (alive.length < needed || members.some((member) => damage.impairment(member) !== undefined))
+    return `etcd needs ${needed} of its ${members.length} members`;
+  const reason = result.expectations?.find(({ capability }) => capability === 'api-write')?.reason;
+  return reason && withReadableTimes(reason.replace(/^Until healed: /, '').replace(/\.$/, ''));
 }

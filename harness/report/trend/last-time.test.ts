@@ -46,7 +46,7 @@ describe('since last time', () => {
 
   test('times are not compared with too few runs', () => {
     expect(textOf(runWith(60_000), earlier([3100]))).toBe(
-      'No new failures since the last run (2026-01-30 06:27 UTC). Comparing times takes 19 earlier runs; there is 1.',
+      'No new failures since the last run (2026-01-30 06:27 UTC); too few runs for a trend.',
     );
   });
 

@@ -4,7 +4,7 @@ import { count, minute, readableTime } from '../../util/text.ts';
 import type { Text } from '../reporters/sections/blocks.ts';
 import { promisesLess } from './design.ts';
 import type { Night } from './measures.ts';
-import { nightsNeeded, trendOf } from './trend.ts';
+import { trendOf } from './trend.ts';
 
 export interface SinceLastTime {
   readonly isWorse: boolean;
@@ -50,7 +50,7 @@ function ofScenarios(night: Night, earlier: readonly Night[]): SinceLastTime {
   }
   const text = rows.some(({ state }) => state === 'steady')
     ? `Not worse than the last ${count(alike.length, 'run')}.`
-    : `No new failures since the last run (${minute(last.startedAt)} UTC). Comparing times takes ${nightsNeeded(1)} earlier runs; there ${alike.length === 1 ? 'is' : 'are'} ${alike.length}.`;
+    : `No new failures since the last run (${minute(last.startedAt)} UTC); too few runs for a trend.`;
   return { isWorse: false, texts: [text] };
 }
 

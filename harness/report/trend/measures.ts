@@ -50,6 +50,7 @@ export interface Night {
     /** Whether this result comes from a retry. */
     readonly retried: boolean;
     readonly measures: Measures;
+    readonly failures?: ScenarioResult['failures'];
   }[];
 }
 
@@ -82,6 +83,7 @@ export function nightOf({ run, verdict, cleanliness, scenarios, design = [], tim
       verdict: scenario.verdict,
       retried: (scenario.attempt ?? 1) > 1,
       measures: measuresOf(scenario),
+      failures: scenario.failures,
     })),
   };
 }

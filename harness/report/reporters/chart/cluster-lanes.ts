@@ -11,7 +11,6 @@ import { type Axis, type StateChange, span, spansOf } from './axis.ts';
 
 export function clusterLanes(record: ScenarioRecord, axis: Axis): Lane[] {
   return [
-    ...changeLanes(record, axis),
     { name: 'etcd leader', spans: spansOf(axis, leaderChanges(eventsOfType(record.events, 'etcd.member'))) },
     ...leaseLanes(record, axis),
     ...nodeLanes(record, axis),
@@ -21,7 +20,7 @@ export function clusterLanes(record: ScenarioRecord, axis: Axis): Lane[] {
 }
 
 /** What others did to the cluster. It happened within the span. */
-function changeLanes(record: ScenarioRecord, axis: Axis): Lane[] {
+export function changeLanes(record: ScenarioRecord, axis: Axis): Lane[] {
   const changes = record.started.changedByOthers ? changesOf(record) : [];
   const subjectOf = ({ what, host }: ClusterChange): string =>
     what === 'note' ? 'notes' : `changes of ${host ?? 'the control plane'}`;

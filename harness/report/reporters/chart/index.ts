@@ -5,9 +5,10 @@ import type { ScenarioRecord } from '../../../record/events.ts';
 import type { Chart, Lane, Row } from '../../chart.ts';
 import { nameOf } from '../digest.ts';
 import { axisOf } from './axis.ts';
-import { clusterLanes } from './cluster-lanes.ts';
+import { changeLanes, clusterLanes } from './cluster-lanes.ts';
 import { checkLanes, conditionLanes, injectionLanes } from './fault-lanes.ts';
 import { noiseLanes } from './noise-lanes.ts';
+import { overviewLanes } from './overview-lanes.ts';
 import { probeSteps } from './probe-steps.ts';
 import { vipLanes } from './vip-lanes.ts';
 
@@ -25,17 +26,20 @@ export function chartOf(record: ScenarioRecord, checks: readonly CheckResult[] =
   const planned = Math.max(1, (shard?.wholePlan ?? plan).length);
   const stepsMax = Math.min(STEPS_MAX, STEPS_OF_RUN_MAX / planned) / all.length;
   const faults = injectionLanes(record, axis);
-  const series = all.map((one) => probeSteps(one, axis, Math.floor(stepsMax)));
+  const series = all.map((one) => ({ ...one, ...probeSteps(one, axis, Math.floor(stepsMax)) }));
+  const [changes, notPassed] = [changeLanes(record, axis), checkLanes(checks, axis)];
+  const probes = series.map((one) => ({ ...one, spans: one.row.spans }));
   return {
     name: nameOf({ name, iteration, attempt }),
     fromMs: Math.floor(axis.startMs - axis.originMs),
     toMs: Math.ceil(axis.endMs - axis.originMs),
     faults: faults.flatMap(({ spans }) => spans),
+    overview: overviewLanes(record, axis, { faults, changes, checks: notPassed, probes }),
     rows: [
-      ...rows('Checks not passed', checkLanes(checks, axis)),
+      ...rows('Checks not passed', notPassed),
       ...rows('Faults', [...faults, ...conditionLanes(record, axis)]),
       ...rows('VIP', vipLanes(record, axis)),
-      ...rows('Cluster', clusterLanes(record, axis)),
+      ...rows('Cluster', [...changes, ...clusterLanes(record, axis)]),
       // Also those without samples.
       ...series.map(({ row }) => row),
       ...rows('Noise', noiseLanes(record, axis)),

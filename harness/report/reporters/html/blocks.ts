@@ -1,14 +1,7 @@
 // The blocks of a report as HTML.
 import { readableTime } from '../../../util/text.ts';
-import {
-  type BarPart,
-  type Block,
-  type CostRow,
-  isEmpty,
-  type Section,
-  slug,
-  type Text,
-} from '../sections/blocks.ts';
+import { type BarPart, type Block, isEmpty, type Section, slug, type Text } from '../sections/blocks.ts';
+import { costsHtml } from './costs.ts';
 import { html, type Html, jsonScript } from './markup.ts';
 
 /** Blocks without content are left out. */
@@ -22,7 +15,7 @@ function blockHtml(block: Block, depth: number): Html | undefined {
       return html`<p>${block.texts.map((text) => html`${textHtml(text)} `)}</p>`;
     case 'list':
       return html`<ul>
-        ${block.items.slice(block.pictured).map((texts) => html`<li>${texts.map((text) => html`${textHtml(text)} `)}</li>`)}
+        ${block.items.map((texts) => html`<li>${texts.map((text) => html`${textHtml(text)} `)}</li>`)}
       </ul>`;
     case 'code':
       return html`<pre>${block.text}</pre>`;
@@ -60,7 +53,7 @@ function blockHtml(block: Block, depth: number): Html | undefined {
     case 'bars':
       return barsHtml(block.bars);
     case 'costs':
-      return costsHtml(block.rows);
+      return costsHtml(block);
     case 'figure':
       if (!block.chart) return undefined;
       return html`<div class="chart">
@@ -111,32 +104,4 @@ function barsHtml(bars: Readonly<Record<string, readonly BarPart[]>>): Html {
         )}
       </div>`;
   })}`;
-}
-
-/** Each outage is a bar inside the frame of its promise, all on one scale. */
-function costsHtml(rows: readonly CostRow[]): Html {
-  const wholeMs = Math.max(1, ...rows.flatMap(({ ms, promise }) => [ms, promise?.ms ?? 0]));
-  const width = (ms: number): string => `width:${((100 * ms) / wholeMs).toFixed(1)}%`;
-  const hasFrames = rows.some(({ promise }) => promise?.ms !== undefined);
-  return html`<figure class="costs">
-    <figcaption class="soft">
-      ${hasFrames ? 'Bar: clients waited. Frame: allowed.' : 'How long clients waited'}
-    </figcaption>
-    ${rows.map(
-      ({ event, answer, cost, ms, promise }) =>
-        html`<div>
-          <p>${answer && textHtml(answer)} ${event}</p>
-          <div>
-            <div
-              class="track ${answer?.badge === 'fail' && ms <= (promise?.ms ?? -1) ? undefined : answer?.badge}"
-              aria-hidden="true"
-            >
-              <span class="waited" style="${width(ms)}"></span>
-              ${promise?.ms === undefined ? undefined : html`<span class="allowed" style="${width(promise.ms)}"></span>`}
-            </div>
-            <strong>${cost}</strong> <span class="soft">${promise && `(${promise.text})`}</span>
-          </div>
-        </div>`,
-    )}
-  </figure>`;
 }

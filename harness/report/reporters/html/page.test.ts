@@ -21,19 +21,16 @@ describe('report.html', () => {
   const html = pageOf(goodRun());
   const first = textOf(html.slice(0, html.indexOf('<details id="power-off-vip-holder"')));
 
-  test('shows what the cluster survives, then fault, impact, takeover and verdict on the first screen', () => {
-    expect(first).toContain(
-      'PASS power-off-vip-holder; not judged: scheduling, other nodes Cluster seed, Kubernetes v1.20.2, 2026-01-31 06:27 UTC.',
-    );
+  test('opens with the verdict, one thing to do, the cluster, the timeline and the table', () => {
     expect(first).toMatch(
-      /allowed\. Survives the loss of a control-plane node no API for 3\.4–3\.6 s \(promised: 4\.1 s\) Known weakness, not tried .* Not judged .* Fault /,
+      /PASS power-off-vip-holder; failover in 3\.6 s Cluster seed, .* Do first\. etcd with 2 members .* VIP 10\.10\.102\.21 · keepalived control plane .* workers .* The chart needs JavaScript\. .* Survives VIP holder: power off 3\.4–3\.6 s 4\.1 s .* Not judged /,
     );
-    expect(first).toContain(`Fault power-off on ${HOLDER}, which held the VIP`);
-    expect(first).toMatch(/Impact on API clients api-vip-new: down for 3\.4–3\.6 s/);
-    expect(first).toContain(`${SUCCESSOR}, 3.5 s after the fault (limit 3.9 s)`);
-    expect(first).toMatch(/Verdict Pass: all \d+ checks passed/);
-    expect(first).toMatch(/Findings Design weakness: /);
-    expect(first).toContain('"reused" keeps one open'.replaceAll('"', '&quot;'));
+    expect(html.match(/class="chart"/g)).toHaveLength(1);
+  });
+
+  test('has the fault and the takeover in the section of the scenario', () => {
+    expect(textOf(html)).toContain(`Fault power-off on ${HOLDER}, which held the VIP`);
+    expect(textOf(html)).toContain(`${SUCCESSOR}, 3.5 s after the fault (limit 3.9 s)`);
   });
 
   test('loads nothing from a network', () => {
@@ -50,7 +47,9 @@ describe('report.html', () => {
     const bad = BAD_RUNS.find(({ wrong }) => wrong === 'the API never came back');
     const text = textOf(pageOf(bad?.events() ?? []));
     expect(text).toContain('FAIL power-off-vip-holder');
-    expect(text).toMatch(/Verdict Fail: \d+ of \d+ checks failed /);
+    expect(text).toMatch(
+      /Fails VIP holder: power off no recovery .* Checks not passed .* Passed checks \(\d+\)/,
+    );
   });
 
   test('shows that a run ended early', () => {

@@ -3,6 +3,7 @@ import type { PageAssets, RunReport } from '../../report.ts';
 import { type Block, paragraph, section, table } from '../sections/blocks.ts';
 import { sectionsOf } from '../sections/run.ts';
 import { blocksHtml } from './blocks.ts';
+import { clusterHtml } from './cluster.ts';
 import { html, pageHtml } from './markup.ts';
 
 /** @param files names of the files in the run folder, for links */
@@ -11,11 +12,15 @@ export function reportHtml(
   { script, style }: PageAssets,
   files: readonly string[] = [],
 ): string {
-  const { verdict, headline, about, summary, scenarios, run } = sectionsOf(report);
+  const { verdict, headline, about, action, summary, scenarios, run } = sectionsOf(report);
   const body = html`<main>
     <header class="${verdict}">
-      <h1><strong>${verdict.toUpperCase()}</strong> ${headline}</h1>
-      ${blocksHtml([paragraph(...about)])}
+      <div>
+        <h1><strong>${verdict.toUpperCase()}</strong> ${headline}</h1>
+        ${blocksHtml([paragraph(...about)])}
+        ${action && html`<p class="action"><strong>Do first.</strong> ${action.why}. ${action.what}</p>`}
+      </div>
+      ${clusterHtml(report.topology)}
     </header>
     ${blocksHtml([...summary, ...scenarios, ...run, filesSection(files)])}
   </main>`;

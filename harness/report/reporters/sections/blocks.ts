@@ -1,5 +1,6 @@
 // What a report consists of. Sections are data; the terminal, Markdown and the page each render the same ones.
 import type { Cleanliness, Verdict } from '../../../judge/verdict.ts';
+import { readableTime } from '../../../util/text.ts';
 import type { Chart } from '../../chart.ts';
 
 export type Text = string | MarkedText;
@@ -43,13 +44,33 @@ export interface BarPart {
   readonly overran?: boolean;
 }
 
-/** What happened, and what that cost clients, beside the promise. */
+/** The table of the first screen. */
+export interface Costs {
+  readonly kind: 'costs';
+  /** Above the labels, then above each kind of client. */
+  readonly head: readonly [string, ...string[]];
+  readonly rows: readonly CostRow[];
+}
+
 export interface CostRow {
-  readonly event: string;
+  readonly label: string;
+  /** Leads to its timeline. */
+  readonly href?: string | undefined;
   readonly answer?: MarkedText | undefined;
-  readonly cost: string;
-  readonly ms: number;
-  readonly promise?: { readonly text: string; readonly ms?: number } | undefined;
+  /** The reason, or the circumstances. */
+  readonly note?: string | undefined;
+  /** undefined: not measured. */
+  readonly cells: readonly (CostCell | undefined)[];
+}
+
+export interface CostCell {
+  readonly text: string;
+  /** Length of the bar. Absent if the outage has no length to compare, or if there was no attempt. */
+  readonly ms?: number | undefined;
+  /** The outage lasted as long as the fault. */
+  readonly isOpen?: boolean;
+  readonly limitMs?: number | undefined;
+  readonly previous?: string | undefined;
 }
 
 export interface Section {
@@ -66,19 +87,22 @@ export interface Section {
 
 export type Block =
   | { readonly kind: 'paragraph'; readonly texts: readonly Text[] }
-  /** The page leaves out the first `pictured` items, because its picture has them. */
-  | { readonly kind: 'list'; readonly items: readonly (readonly Text[])[]; readonly pictured?: number }
+  | { readonly kind: 'list'; readonly items: readonly (readonly Text[])[] }
   | { readonly kind: 'code'; readonly text: string }
   | { readonly kind: 'facts'; readonly facts: readonly Fact[] }
   /** Bars on one scale, on the page only. */
   | { readonly kind: 'bars'; readonly bars: Readonly<Record<string, readonly BarPart[]>> }
-  /** The picture of the first screen, on the page only. */
-  | { readonly kind: 'costs'; readonly rows: readonly CostRow[] }
+  | Costs
   | HostLog
   /** A chart on the page, a Mermaid diagram in Markdown. */
   | { readonly kind: 'figure'; readonly title: string; readonly chart?: Chart; readonly diagram: string }
   | Table
   | Section;
+
+export interface Action {
+  readonly why: string;
+  readonly what: string;
+}
 
 export interface ReportSections {
   /** watched: nothing was judged. */
@@ -86,6 +110,8 @@ export interface ReportSections {
   readonly headline: string;
   /** Directly below the headline. */
   readonly about: readonly Text[];
+  /** The one thing to do first, and why. */
+  readonly action?: Action | undefined;
   /** What a reader should see first; on the terminal, last. */
   readonly summary: readonly Block[];
   /** Instead of everything else, on a terminal. */
@@ -95,7 +121,10 @@ export interface ReportSections {
 }
 
 /** What depends on whose actions a report is about. */
-export interface Opening extends Pick<ReportSections, 'verdict' | 'headline' | 'summary' | 'brief'> {
+export interface Opening extends Pick<
+  ReportSections,
+  'verdict' | 'headline' | 'action' | 'summary' | 'brief'
+> {
   readonly about?: readonly Text[];
   /** Of random choices. */
   readonly seed?: string;
@@ -145,6 +174,47 @@ export function table(head: readonly string[], rows: Table['rows'], isExplained 
     rows: rows.map(kept),
     isExplained: isExplained && isKept.at(-1) === true,
   };
+}
+
+/** The columns of the table that have any value: of each kind of client, its figure, the limit and the previous run. */
+export function costColumns({ head: [, ...clients], rows }: Costs): CostColumn[] {
+  const columns = clients.flatMap((client, index): CostColumn[] => [
+    { title: client, client: index, isFigure: true, textOf: ({ text }) => text },
+    {
+      title: 'limit',
+      client: index,
+      textOf: ({ limitMs }) => (limitMs === undefined ? undefined : readableTime(limitMs)),
+    },
+    { title: 'last run', client: index, textOf: ({ previous }) => previous },
+  ]);
+  return columns.filter(({ client, textOf }) =>
+    rows.some(({ cells: { [client]: cell } }) => cell && textOf(cell) !== undefined),
+  );
+}
+
+export interface CostColumn {
+  readonly title: string;
+  /** Index of the cell in a row. */
+  readonly client: number;
+  readonly isFigure?: true;
+  readonly textOf: (cell: CostCell) => string | undefined;
+}
+
+/** The same without bars. The last column has the notes. */
+export function costsAsTable(costs: Costs): Table {
+  const columns = costColumns(costs);
+  return table(
+    ['result', costs.head[0], ...columns.map(({ title }) => title), 'note'],
+    costs.rows.map(({ answer = '', label, note = '', cells }) => [
+      answer,
+      label,
+      ...columns.map(
+        ({ client, textOf, isFigure }) => (cells[client] && textOf(cells[client])) ?? (isFigure ? '–' : ''),
+      ),
+      note,
+    ]),
+    true,
+  );
 }
 
 function hasValue(cell: Text = ''): boolean {

@@ -70,7 +70,7 @@ test('without limits, a report says what clients saw and what happened, and judg
   const lanes = report.scenarios[0]?.chart.rows.map(({ name }) => name);
   expect(lanes).toEqual(expect.arrayContaining(['notes', 'changes of cp-1']));
   const text = renderTerminal(report);
-  expect(text).toContain('WATCHED prod; the command failed with exit code 7\n');
+  expect(text).toContain('WATCHED prod: 2 outages, up to 9.1 s; the command failed with exit code 7\n');
   expect(text).toContain(
     ' UTC: the API did not answer for 8.9–9.1 s while kube-apiserver on cp-1 went from v1.33.4 to v1.34.3. Reason: no answer within 1.0 s. Last note: draining cp-1.\n',
   );
@@ -97,7 +97,8 @@ test('each note begins a step, with the outages that began in it', () => {
 });
 
 test('a recorded upgrade: the longest outages have their cause, and each step its cost', () => {
-  const lines = renderTerminal(reportOfText(recordedText('v1.33.4-watched-upgrade'))).split('\n');
+  const text = renderTerminal(reportOfText(recordedText('v1.33.4-watched-upgrade')));
+  const lines = text.split('\n').map((line) => line.trimStart());
   const outages = lines.filter((line) => / UTC: .* Reason: /.test(line));
   expect(outages).toHaveLength(10);
   expect(outages[0], 'it broke the limit').toContain('17:10:38');
@@ -125,7 +126,9 @@ test('limits are judged', () => {
   const limits = { checks: ['scenario-completed', 'limits-kept'], limits: ['api outage 5s'] };
   const report = reportOf(watchedRun(limits));
   expect(report.result.verdict).toBe('fail');
-  expect(renderTerminal(report)).toContain('FAIL prod;');
+  expect(renderTerminal(report)).toMatch(
+    /^FAIL prod: .*\n.*\n\nThe outage at .* broke your limit\.\n→ Look into this change: kube-apiserver/m,
+  );
 });
 
 test('requests with expired credentials are a gap, and no outage, except for services with a login of their own', () => {

@@ -1,20 +1,20 @@
 // The opening of a report about a cluster that others changed while holdfast measured it: how long clients were without it.
 import { outageLimitMs } from '../../../judge/limits.ts';
 import type { Condition } from '../../../judge/outage-schema.ts';
-import type { ProbeResult, ScenarioResult } from '../../../judge/result.ts';
+import type { ScenarioResult } from '../../../judge/result.ts';
 import { circumstancesOf, noteAt } from '../../../judge/results/cluster-changes.ts';
+import { longestOf } from '../../../judge/timelines/series.ts';
 import { APISERVER } from '../../../record/cluster-changes.ts';
 import { count, readableBounds, readableTime, utcTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { changeText } from '../cluster-change-text.ts';
 import { apiImpact, apiProbes, isJudged, isRagged, stretchText, writesSummary } from '../digest.ts';
-import { type Block, type CostRow, facts, type Opening } from './blocks.ts';
+import { type Action, type Block, type CostRow, facts, type Opening, paragraph, section } from './blocks.ts';
 import { FEW, howItEnded, shortList } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
-import { findings, PROBE_NAMES } from './findings.ts';
+import { findings } from './findings.ts';
 import { type Interruption, interruptions, isDeciding } from './interruptions.ts';
 import { notedSteps } from './steps.ts';
-import { PICTURED_MAX } from './survival.ts';
 
 /** The table of outages has all of them. */
 const SHOWN_MAX = 10;
@@ -29,18 +29,58 @@ export function openingOfChanges(report: RunReport, shared: readonly string[]): 
   if (!result) return undefined;
   const { exitCode = 0 } = result.command ?? {};
   const common = [bystanderFacts([result]), ...howItEnded(report)];
+  const [outages = paragraph(), ...details] = outageBlocks(result);
+  const isTabled = interruptions(result).length > 0;
   const others = result.checks.filter((one) => one.verdict !== 'pass' && one.name !== 'limits-kept');
   const remarks = [...others.map(({ explanation }) => explanation), ...result.findings];
   return {
     verdict: !isJudged(result) || (exitCode !== 0 && verdict === 'pass') ? 'watched' : verdict,
-    headline: `${run.topology}${exitCode === 0 ? '' : `; the command failed with exit code ${exitCode}`}`,
+    headline: [
+      `${run.topology}: ${mainFinding(result)}`,
+      ...(exitCode === 0 ? [] : [`the command failed with exit code ${exitCode}`]),
+    ].join('; '),
     brief: [
       ...outageBlocks(result, FEW).filter(({ kind }) => kind !== 'table'),
       ...common,
       shortList(remarks.map((one) => [one])),
     ],
-    summary: [costs(result), ...outageBlocks(result), ...common, ...findings([result], shared), PROBE_NAMES],
+    action: actionOf(result),
+    summary: [
+      costs(result),
+      { ...section('Outages in detail', outages), isFolded: isTabled },
+      ...details,
+      ...common,
+      ...findings([result], shared),
+    ],
   };
+}
+
+/** Only if an outage broke a limit. */
+function actionOf(result: ScenarioResult): Action | undefined {
+  const outage = interruptions(result).find((one) => isDeciding(one, result));
+  if (!outage || result.verdict !== 'fail') return undefined;
+  const [change] = around(outage, result)?.changes ?? [];
+  return {
+    why: `The outage at ${timeOf(outage, result)} broke your limit`,
+    what: change ? `Look into this change: ${changeText(change)}.` : 'Look at the logs of that moment.',
+  };
+}
+
+function mainFinding(result: ScenarioResult): string {
+  const all = interruptions(result);
+  const { lowerMs, upperMs = lowerMs } = longestOf(all) ?? {};
+  const stopped = (result.workloads ?? []).filter(({ fewestReady }) => fewestReady === 0).length;
+  const length = upperMs === undefined ? undefined : readableTime(upperMs);
+  const outages =
+    all.length === 1 ? `1 outage of ${length ?? ''}` : `${all.length} outages, up to ${length ?? ''}`;
+  const found = [
+    ...(all.length > 0 ? [outages] : []),
+    ...(stopped > 0 ? [`${count(stopped, 'workload')} stopped`] : []),
+  ];
+  return (
+    found.join('; ') ||
+    (apiProbes(result).some(({ samples }) => samples > 0) ? 'no outage' : 'nothing was measured')
+  );
 }
 
 function outageBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
@@ -89,33 +129,21 @@ function inWords(outage: Interruption, result: ScenarioResult): string {
 function costs(result: ScenarioResult): Block {
   const given = result.checks.find(({ name }) => name === 'limits-kept')?.limit ?? '';
   const limits = given.split('; ').filter((text) => /^\S+ outage \S+$/.test(text));
-  const promiseFor = (series: Pick<ProbeResult, 'name' | 'capability'> | undefined): CostRow['promise'] => {
-    const ms = series && outageLimitMs(limits, series);
-    return ms === undefined ? undefined : { text: `your limit: ${readableTime(ms)}`, ms };
-  };
   const rows = byWeight(interruptions(result), result)
-    .slice(0, PICTURED_MAX)
+    .slice(0, SHOWN_MAX)
     .map((one): CostRow => {
       const { when = '', changes = [] } = around(one, result) ?? {};
-      const promise = promiseFor(result.probes.find(({ name }) => name === one.probe));
+      const series = result.probes.find(({ name }) => name === one.probe);
+      const limitMs = series && outageLimitMs(limits, series);
+      const { lowerMs, upperMs } = one;
       return {
-        event: [
-          timeOf(one, result),
-          ...changes.slice(0, 1).map((change) => `${when} ${changeText(change)}`),
-        ].join(', '),
-        answer: one.lowerMs > (promise?.ms ?? Infinity) ? { text: 'Too long', badge: 'fail' } : undefined,
-        cost: `${one.what} for ${readableBounds(one.lowerMs, one.upperMs)}`,
-        ms: one.lowerMs,
-        promise,
+        label: `${timeOf(one, result)}: ${one.kind}`,
+        answer: lowerMs > (limitMs ?? Infinity) ? { text: 'Too long', badge: 'fail' } : undefined,
+        note: changes.map((change) => `${when} ${changeText(change)}`)[0],
+        cells: [{ text: readableBounds(lowerMs, upperMs), ms: upperMs ?? lowerMs, limitMs }],
       };
     });
-  const calm = {
-    event: 'the whole watch',
-    cost: 'no outage',
-    ms: 0,
-    promise: promiseFor(apiProbes(result)[0]),
-  };
-  return { kind: 'costs', rows: rows.length > 0 ? rows : [calm] };
+  return { kind: 'costs', head: ['outage', 'length'], rows };
 }
 
 /** The outage that decides the verdict, then the longest. */

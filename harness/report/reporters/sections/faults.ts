@@ -1,14 +1,15 @@
-// The opening of a report about holdfast's own faults: what the cluster survives, and why it does not.
+// The opening of a report about holdfast's own faults: what each kind of failure cost, and why scenarios failed.
 import { counts, type ScenarioResult } from '../../../judge/result.ts';
 import type { Verdict } from '../../../judge/verdict.ts';
 import { count, readableTime } from '../../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../../report.ts';
 import { sinceLastTime } from '../../trend/last-time.ts';
 import { nightOf } from '../../trend/measures.ts';
-import { firstSentence, nameOf, notJudgedSummary, reproduceCommand, takeoverOf } from '../digest.ts';
+import { nameOf, reproduceCommand, takeoverOf } from '../digest.ts';
+import type { FailureRow } from '../failure-rows.ts';
 import { runDiagram, topologyDiagram } from '../mermaid.ts';
-import { survivalOf, untriedOf } from '../survival.ts';
 import { CAPABILITIES } from '../tolerance.ts';
+import { actionOf } from './action.ts';
 import {
   appendix,
   type Block,
@@ -16,47 +17,64 @@ import {
   facts,
   type Opening,
   paragraph,
-  section,
   type Section,
+  section,
   table,
 } from './blocks.ts';
 import { briefOf, howItEnded } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
 import { causesSection } from './causes.ts';
 import { designChangeSection } from './design-change.ts';
-import { findings, PROBE_NAMES } from './findings.ts';
-import { linkTo, mainFacts } from './scenario.ts';
-import { summaryOfMany } from './summary.ts';
-import { notJudgedFacts, survivalBlocks } from './survival.ts';
+import { allRows, failureTable } from './failure-table.ts';
+import { findings } from './findings.ts';
+import { notJudgedFacts, notJudgedSubjects } from './not-judged.ts';
+import { linkTo } from './scenario.ts';
 
 const RESTORED = {
-  clean: 'the cluster was restored',
-  dirty: 'the cluster was not fully restored',
-  unknown: 'it was not verified whether the cluster was restored',
-};
+  clean: 'The cluster was restored.',
+  dirty: { text: 'dirty: the cluster was not fully restored.', badge: 'dirty' },
+  unknown: { text: 'It was not verified whether the cluster was restored.', badge: 'unknown' },
+} as const;
+
+/** The failures that stand for a failover in the headline, in order of preference. */
+const FAILOVERS = ['power off', 'isolated', 'apiserver killed'].flatMap((event) =>
+  ['VIP holder', 'Control-plane node'].map((host) => `${host}: ${event}`),
+);
 
 /** @param shared the findings that all scenarios have */
 export function openingOfFaults(report: RunReport, shared: readonly string[]): Opening {
   const { result, scenarios } = report;
   const { run, verdict, cleanliness } = result;
+  const rows = allRows(report);
+  const costs = failureTable(rows, report);
+  const counting = scenarios.filter((scenario) => counts(scenario.result));
+  const results = counting.map((scenario) => scenario.result);
+  const compared = sinceLastTime(nightOf(result), report.earlier).texts;
   return {
     verdict,
-    headline: [headline(report), ...reservations(report)].join('; '),
-    brief: briefOf(report),
+    headline: [tally(report), ...mainFindings(rows, results)].join('; '),
+    about: [
+      RESTORED[cleanliness],
+      ...(compared.length > 0 || counting.length < 2 ? compared : ['No earlier run to compare with.']),
+    ],
+    action: actionOf(report, rows),
+    brief: briefOf(report, costs),
     summary: [
       designChangeSection(result),
-      ...whatItSurvives(report),
-      bystanderFacts(result.scenarios.filter(counts)),
+      costs,
       ...howItEnded(report),
       causesSection(result, scenarios),
-      notJudgedFacts(result.scenarios.filter(counts)),
+      notJudgedFacts(results),
       unavailableFacts(result.scenarios),
-      paragraph(...sinceLastTime(nightOf(result), report.earlier).texts),
-      ...summary(report, shared),
+      bystanderFacts(results),
+      ...findings(results, shared),
+      ...(counting.length > 1 ? [overview(counting)] : []),
     ],
-    about: [{ text: `${cleanliness}: ${RESTORED[cleanliness]}.`, badge: cleanliness }],
     seed: String(run.seed),
-    appendices: [diagrams(report)],
+    appendices: [
+      { ...section('Reproduce this run', code(reproduceCommand(result))), isFolded: true },
+      diagrams(report),
+    ],
   };
 }
 
@@ -68,7 +86,7 @@ function diagrams({ topology, result }: RunReport): Section {
   );
 }
 
-function headline({ scenarios, plan }: RunReport): string {
+function tally({ scenarios, plan }: RunReport): string {
   const counting = scenarios.filter(({ result }) => counts(result));
   const [only, ...others] = counting;
   if (!only) return 'no scenario ran';
@@ -79,21 +97,19 @@ function headline({ scenarios, plan }: RunReport): string {
   return number('fail') > 0 ? `${number('fail')} of ${total} failed` : `${number('pass')} of ${total} passed`;
 }
 
-/** What a reader must not miss beside the verdict. */
-function reservations({ scenarios }: RunReport): readonly string[] {
-  const losses = survivalOf(scenarios).filter(({ outcome, isExpected }) => outcome === 'lost' && isExpected);
-  const notJudged = notJudgedSummary(scenarios.map(({ result }) => result).filter(counts));
+/** The length of a failover, and what a reader must not miss beside the verdict. */
+function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioResult[]): string[] {
+  const [failoverMs] = FAILOVERS.flatMap((label) => {
+    const { api, outcome } = rows.find((row) => row.label === label) ?? {};
+    return outcome === 'survives' && api?.kind === 'outage' && api.upperMs ? api.upperMs : [];
+  });
+  const weaknesses = rows.filter(({ outcome, scenario }) => outcome === 'weakness' && scenario).length;
+  const open = notJudgedSubjects(results).filter((subject) => /^API( reads| writes)?$/.test(subject));
   return [
-    ...(losses.length === 0
-      ? []
-      : [`${losses.length} known ${losses.length === 1 ? 'weakness' : 'weaknesses'}`]),
-    ...(notJudged === undefined ? [] : [notJudged]),
+    ...(failoverMs === undefined ? [] : [`failover in ${readableTime(failoverMs)}`]),
+    ...(weaknesses === 0 ? [] : [`${weaknesses} known ${weaknesses === 1 ? 'weakness' : 'weaknesses'}`]),
+    ...(open.length === 0 ? [] : [`not judged: ${open.join(', ')}`]),
   ];
-}
-
-function whatItSurvives({ result, scenarios, topology }: RunReport): Block[] {
-  const untried = untriedOf(result.design ?? [], topology, scenarios);
-  return survivalBlocks(survivalOf(scenarios), untried, result.verdict === 'fail');
 }
 
 /** They are among the scenarios of the headline, and in no other figure. */
@@ -104,71 +120,15 @@ function unavailableFacts(results: readonly ScenarioResult[]): Block {
   return facts(['Unavailable here', ...new Set(lines)]);
 }
 
-function summary({ result, scenarios }: RunReport, shared: readonly string[]): Block[] {
-  const counting = scenarios.filter((scenario) => counts(scenario.result));
-  const [only, ...others] = counting;
-  return [
-    ...(only ? [others.length === 0 ? summaryOfOne(only) : summaryOfMany(counting)] : []),
-    ...findings(
-      counting.map((scenario) => scenario.result),
-      shared,
-    ),
-    ...(only ? [PROBE_NAMES] : []),
-    ...(others.length > 0 ? [notPassed(counting), overview(counting)] : []),
-    section('Reproduce this run', code(reproduceCommand(result))),
-  ];
-}
-
-function summaryOfOne(scenario: ScenarioReport): Block {
-  const { verdict, checks } = scenario.result;
-  const decisive = checks.filter((check) => check.verdict === verdict);
-  const share = `${decisive.length} of ${count(checks.length, 'check')}`;
-  const answers = {
-    pass: `Pass: all ${count(checks.length, 'check')} passed`,
-    fail: `Fail: ${share} failed`,
-    inconclusive: `Inconclusive: ${share} could not be decided`,
-    invalid: 'Invalid: the experiment did not run as designed',
-  };
-  const reasons = decisive.map(({ name, explanation }) => `${name}: ${firstSentence(explanation)}`);
-  return facts(...mainFacts(scenario), [
-    'Verdict',
-    answers[verdict],
-    ...(verdict === 'pass' ? [] : reasons.slice(0, 3)),
-  ]);
-}
-
-function notPassed(scenarios: readonly ScenarioReport[]): Section {
-  return section(
-    'Not passed',
-    table(
-      ['scenario', 'verdict', 'reason'],
-      scenarios
-        .filter(({ result }) => result.verdict !== 'pass')
-        .map((scenario) => {
-          const { verdict, checks, causes } = scenario.result;
-          const wrong = checks.filter((check) => check.verdict !== 'pass').slice(0, 2);
-          const reasons =
-            causes?.map(({ title }) => `${title}.`) ??
-            wrong.map(({ explanation }) => firstSentence(explanation));
-          return [linkTo(scenario.result), { text: verdict, badge: verdict }, reasons.join(' ')];
-        }),
-      true,
-    ),
-  );
-}
-
 function overview(scenarios: readonly ScenarioReport[]): Section {
-  return {
-    ...section(
-      'All scenarios',
-      paragraph({
-        text: 'Takeover time and longest outages [expected]. API read: reads that need an etcd quorum. Service: the node with the longest outage.',
-        tone: 'soft',
-      }),
-      toleranceTable(scenarios),
-    ),
-    isExtra: true,
-  };
+  return appendix(
+    'All scenarios in one table',
+    paragraph({
+      text: 'Takeover time and longest outages [expected]. API read: reads that need an etcd quorum. Service: the node with the longest outage.',
+      tone: 'soft',
+    }),
+    toleranceTable(scenarios),
+  );
 }
 
 /** The tolerance matrix, beside how each scenario ended. */

@@ -3,16 +3,13 @@ import type { ScenarioResult } from '../../../judge/result.ts';
 import { byVerdict } from '../../../judge/verdict.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { nameOf } from '../digest.ts';
-import { appendix, type Block, facts, paragraph, table } from './blocks.ts';
+import { type Block, section } from './blocks.ts';
 
 /** Such as weaknesses of the design. */
 export function findingsOfAll([first, ...others]: readonly ScenarioResult[]): readonly string[] {
   if (!first) return [];
   return first.findings.filter((finding) => others.every(({ findings }) => findings.includes(finding)));
 }
-
-/** The summary shows this many findings. */
-const FINDINGS_MAX = 3;
 
 /** First what single scenarios measured: the first finding of each, then their second ones. */
 export function findings(results: readonly ScenarioResult[], shared: readonly string[]): Block[] {
@@ -27,16 +24,6 @@ export function findings(results: readonly ScenarioResult[], shared: readonly st
   const ranked = [...equal].map(([finding, [first, ...others]]) => {
     return `${first?.name ?? ''}${others.length === 0 ? '' : ` and ${others.length} more`}: ${finding}`;
   });
-  const all = [...ranked, ...shared];
-  const rest = all.slice(FINDINGS_MAX).map((finding) => [finding]);
-  const share = rest.length === 0 ? '' : ` (${FINDINGS_MAX} of ${all.length})`;
-  return [
-    facts([`Findings${share}`, ...all.slice(0, FINDINGS_MAX)]),
-    appendix('More findings', table(['finding'], rest)),
-  ];
+  const items = [...ranked, ...shared].map((finding) => [finding]);
+  return [{ ...section(`Findings (${items.length})`, { kind: 'list', items }), isFolded: true }];
 }
-
-export const PROBE_NAMES = paragraph({
-  text: 'Probe names: "new" opens a connection for each request, "reused" keeps one open, "h2" uses HTTP/2.',
-  tone: 'soft',
-});

@@ -9,7 +9,12 @@ import { reportMd } from '../markdown.ts';
 function reportOfAll(first: string, ...others: readonly string[]): RunReport {
   const report = reportOfText(storedText(first));
   const more = others.flatMap((name) => reportOfText(storedText(name)).scenarios);
-  return { ...report, scenarios: [...report.scenarios, ...more] };
+  const scenarios = [...report.scenarios, ...more];
+  return {
+    ...report,
+    scenarios,
+    result: { ...report.result, scenarios: scenarios.map(({ result }) => result) },
+  };
 }
 
 test('a takeover that passed is not shown over a limit', () => {
@@ -27,17 +32,8 @@ test('a failover that was neither due nor seen has no steps', () => {
 
 test('many short gaps weigh more than the longest of them', () => {
   const markdown = reportMd(reportOfAll('packet-loss-on-vip-holder', 'cpu-overload-on-vip-holder'));
-  expect(markdown).toMatch(/Worst impact on API clients:\*\* \d+ of \d+ requests failed within/);
+  expect(markdown).toMatch(/^\| \*\*Impaired\*\* \| VIP holder: packet loss .* \| \d+ % for /m);
   expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .*; \d+ % failed for /m);
-});
-
-test('writes that fail while the API is ready are the worst impact', () => {
-  expect(reportMd(reportOfAll('etcd-full', 'power-off-vip-holder'))).toMatch(
-    /Worst impact on API clients:\*\* down for .* \(API writes\)\n +- in etcd-full /,
-  );
-  expect(reportMd(reportOfAll('kill-kubelet-on-standby', 'power-off-vip-holder'))).toMatch(
-    /Worst impact on API clients:\*\* down for [\d.–]+ s\n +- in power-off-vip-holder /,
-  );
 });
 
 test('a check shows an exact value as such', () => {

@@ -11,7 +11,7 @@ import { clusterSections } from './cluster.ts';
 import { openingOfFaults } from './faults.ts';
 import { findingsOfAll } from './findings.ts';
 import { measurementQuality } from './quality.ts';
-import { scenarioSection } from './scenario.ts';
+import { scenarioSection, timelineOf } from './scenario.ts';
 
 /** Computed once for all media. */
 export const sectionsOf = memoize(computeSections, ({ scenarios }) => scenarios.length);
@@ -23,8 +23,11 @@ function computeSections(exact: RunReport): ReportSections {
   const shared = findingsOfAll(result.scenarios.filter(counts));
   const opening = openingOfChanges(report, shared) ?? openingOfFaults(report, shared);
   const { about = [], seed, appendices = [], ...first } = opening;
+  // A run of one scenario opens with the timeline of its last attempt.
+  const only = report.plan.length <= 1 ? scenarios.at(-1) : undefined;
   return {
     ...first,
+    summary: [...(only ? [timelineOf(only)] : []), ...first.summary],
     about: [
       `Cluster ${run.topology}, Kubernetes ${topology.cluster.kubernetesVersion}, ${minute(run.startedAt)} UTC.`,
       ...(pace && !isFullPace(pace) ? [`Pace: ${paceInWords(pace)}.`] : []),
@@ -32,10 +35,7 @@ function computeSections(exact: RunReport): ReportSections {
     ],
     scenarios: scenarios.map((scenario) => {
       const findings = scenario.result.findings.filter((finding) => !shared.includes(finding));
-      return scenarioSection(
-        { ...scenario, result: { ...scenario.result, findings } },
-        scenarios.length === 1,
-      );
+      return scenarioSection({ ...scenario, result: { ...scenario.result, findings } }, scenario === only);
     }),
     run: [
       { ...section('Measurement quality', measurementQuality(report)), isFolded: true },

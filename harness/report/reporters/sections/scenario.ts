@@ -40,26 +40,44 @@ import { latencies, moreFacts } from './more-facts.ts';
 import { promiseTable } from './promises.ts';
 import { betterOrder, faultSteps } from './steps.ts';
 
-/** @param isAlone the summary of the run already has the main facts */
+const PROBE_NAMES = paragraph({
+  text: 'Probe names: "new" opens a connection for each request, "reused" keeps one open, "h2" uses HTTP/2.',
+  tone: 'soft',
+});
+
+export function timelineOf(scenario: ScenarioReport): Block {
+  return {
+    kind: 'figure',
+    title: 'Sequence diagram',
+    chart: scenario.chart,
+    diagram: sequenceDiagram(scenario),
+  };
+}
+
+/** @param isAlone the report already opens with its timeline, and says what was not judged */
 export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Section {
-  const { result, chart, story, excerpts = [] } = scenario;
+  const { result, story, excerpts = [] } = scenario;
   const impact = apiImpact(result);
   const notJudged = ['Not judged', ...(result.notJudged ?? []).map(notJudgedText)];
   // The summary already explains failures with a known cause.
   const isExplained = result.verdict !== 'fail' || (!isAlone && result.causes !== undefined);
   const isFolded = isExplained && !result.changes;
+  const checks = isJudged(result) ? result.checks : [];
+  const passed = checks.filter(({ verdict }) => verdict === 'pass');
   return {
     ...section(
       nameOf(result),
+      ...(isAlone ? [] : [timelineOf(scenario)]),
       paragraph(result.hypothesis),
-      { kind: 'figure', title: 'Sequence diagram', chart, diagram: sequenceDiagram(scenario) },
       facts(
-        ...(isAlone ? [] : [...mainFacts(scenario), notJudged]),
+        ...(result.changes ? [] : mainFacts(scenario)),
+        ...(isAlone ? [] : [notJudged]),
         ...moreFacts(result),
         mispredicted(result),
         ['Beside outages', ...(result.changes ? [] : (result.conditions ?? []).map(conditionText))],
       ),
-      ...(isJudged(result) ? [section('Checks', checkTable(result))] : []),
+      section('Checks not passed', checkTable(checks.filter((check) => !passed.includes(check)))),
+      { ...section(`Passed checks (${passed.length})`, checkTable(passed)), isFolded: true },
       section('Steps', faultSteps(result), betterOrder(result)),
       ...failover(result),
       section(
@@ -73,7 +91,11 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
       appendix('Evidence that the faults took effect', evidenceTable(result)),
       appendix('What the design promises', expectationTable(result)),
       appendix('Limits and outages, phase by phase', promiseTable(result)),
-      appendix('Availability and latency', probeTable(result)),
+      appendix(
+        'Availability and latency',
+        ...(result.probes.length > 0 ? [PROBE_NAMES] : []),
+        probeTable(result),
+      ),
       appendix('Outages', ...outages(scenario)),
     ),
     marks: [
@@ -96,7 +118,7 @@ export function linkTo(result: ScenarioResult): Text {
 }
 
 /** The fault, its impact on API clients, and the takeover. */
-export function mainFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
+function mainFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
   return [
     ['Fault', faultSummary(result)],
     ['Impact on API clients', apiImpact(result) ?? 'not measured'],
@@ -104,7 +126,7 @@ export function mainFacts({ result, isVipMonitored }: ScenarioReport): string[][
   ];
 }
 
-function checkTable({ checks }: ScenarioResult): Block {
+function checkTable(checks: ScenarioResult['checks']): Block {
   return table(
     ['check', 'verdict', 'measured', 'required', 'explanation'],
     checks.map(({ name, verdict, measured, limit, explanation }) => [

@@ -1,8 +1,8 @@
 // docs/commands.md has what --help --verbose prints for each command.
 import type { Argument, Command, Option } from 'commander';
 import { test } from 'vitest';
-import { makeProgram } from '../../../harness/cli/program.ts';
-import { code, codeList, expectPage, prose, table } from '../../support/generated-page.ts';
+import { makeProgram } from './program.ts';
+import { code, codeList, expectPage, prose, table } from '../../test/support/generated-page.ts';
 
 const INTRODUCTION = `# Command reference
 

@@ -1,0 +1,133 @@
+// The table of a run: one row for each kind of failure, from all scenarios that tried it. Failures with one cause are one row.
+import { type Cost, type Failure, OUTCOMES } from '../../judge/failure-schema.ts';
+import { counts, type Designed, type ScenarioResult } from '../../judge/result.ts';
+import type { Description } from '../../model/description.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import type { ScenarioReport } from '../report.ts';
+import type { Night } from '../trend/measures.ts';
+import { nameOf, reasonIn } from './digest.ts';
+import { byCost, worstCost } from './failures.ts';
+import { labelOf, lossOf } from './loss.ts';
+
+export interface FailureRow extends Failure {
+  /** Where it was worst. Absent if the design predicts the failure, and no scenario tried it. */
+  readonly scenario?: ScenarioResult;
+  /** The labels of all failures in this row. */
+  readonly labels: readonly string[];
+  /** Set if the outcome was better at other times. */
+  readonly share?: { readonly times: number; readonly of: number };
+}
+
+/** The worst first. Attempts that were retried do not count. */
+export function rowsOf(results: readonly ScenarioResult[]): FailureRow[] {
+  const kinds = [...groupedBy(results.filter(counts).flatMap(failuresIn), ({ label }) => label).values()];
+  const rows = kinds.flatMap(ofOneKind).toSorted(byNews);
+  return [...groupedBy(rows, causeOf).values()].flatMap(merged).toSorted(byNews);
+}
+
+/** A scenario that did not pass always has a row. */
+function failuresIn(scenario: ScenarioResult): FailureRow[] {
+  const { verdict, checks, causes = [], failures = [] } = scenario;
+  const { explanation = '' } = checks.find((check) => check.verdict === verdict) ?? {};
+  const whole: Failure = {
+    label: nameOf(scenario),
+    outcome: verdict === 'fail' ? 'fails' : 'unclear',
+    because: reasonIn(explanation),
+  };
+  return (failures.length === 0 && verdict !== 'pass' ? [whole] : failures).map((failure) => ({
+    ...failure,
+    because: causes[0]?.title ?? failure.because,
+    scenario,
+    labels: [failure.label],
+  }));
+}
+
+function ofOneKind(same: readonly FailureRow[]): FailureRow[] {
+  // A passed scenario that proves nothing about this failure does not outweigh one that does.
+  const telling = same.filter((row) => !isMerelyUntold(row));
+  const sorted = (telling.length > 0 ? telling : same).toSorted(byNews);
+  const alike = sorted.filter(({ outcome }) => outcome === sorted[0]?.outcome);
+  const share = alike.length < sorted.length ? { times: alike.length, of: sorted.length } : undefined;
+  return merged(alike).map((row) => (share ? { ...row, share } : row));
+}
+
+function isMerelyUntold({ outcome, scenario }: FailureRow): boolean {
+  return outcome === 'unclear' && scenario?.verdict === 'pass';
+}
+
+/** Rows with the same key are merged. `soak` adds a harmless combination of faults every few seconds. */
+function causeOf(row: FailureRow): string {
+  const { label, outcome, because } = row;
+  if (because !== undefined && (outcome === 'fails' || outcome === 'weakness'))
+    return `${outcome} ${because}`;
+  return isUnnoticed(row) && label.includes(' + ') ? 'harmless combinations' : `label ${label}`;
+}
+
+function isUnnoticed({ outcome, api, application }: FailureRow): boolean {
+  return outcome === 'survives' && [api, application].every((cost) => !cost || cost.upperMs === 0);
+}
+
+/** @param rows the worst first */
+function merged(rows: readonly FailureRow[]): FailureRow[] {
+  return rows.slice(0, 1).map((worst) => ({
+    ...worst,
+    labels: [...new Set(rows.flatMap(({ labels }) => labels))],
+    application: worstCost(rows.map(({ application }) => application)),
+  }));
+}
+
+/** At the end come the rows that prove nothing, and then the failures that no client noticed. */
+function byNews(one: FailureRow, other: FailureRow): number {
+  const rank = (row: FailureRow): number => {
+    if (isUnnoticed(row)) return OUTCOMES.length + 1;
+    return isMerelyUntold(row) ? OUTCOMES.length : OUTCOMES.indexOf(row.outcome);
+  };
+  return rank(one) - rank(other) || byCost(one.api, other.api) || byCost(one.application, other.application);
+}
+
+/** Single losses that the design is known not to survive, unless a scenario has shown that. */
+export function untriedRows(
+  design: readonly Designed[],
+  topology: Description,
+  scenarios: readonly ScenarioReport[],
+): FailureRow[] {
+  const shown = scenarios.flatMap(({ trials }) =>
+    trials.flatMap(({ outcome, losses }) => (outcome === 'lost' && losses.length === 1 ? losses : [])),
+  );
+  const fatal = design
+    .filter(({ withinMs }) => withinMs === undefined)
+    .map(({ lost, host, reason }) => {
+      const fault =
+        lost === 'host'
+          ? { kind: 'power-off', params: {} }
+          : { kind: 'kill-process', params: { process: 'kube-apiserver', stays: true } };
+      return { ...lossOf({ ...fault, target: host }, topology, []), reason };
+    });
+  return [...groupedBy(fatal, (loss) => labelOf([loss]))].flatMap(([label, same]): FailureRow[] => {
+    const isShown = same.some(({ event, hosts }) =>
+      shown.some((one) => one.event === event && one.hosts.join() === hosts.join()),
+    );
+    const [because] = same[0]?.reason.split(';') ?? [];
+    return isShown ? [] : [{ label, labels: [label], outcome: 'weakness', because }];
+  });
+}
+
+/** What the same failures cost in the last run that tried any of them. @param earlier the newest first */
+export function lastTime(
+  { labels }: FailureRow,
+  earlier: readonly Night[],
+): Readonly<Record<'api' | 'application', Cost | undefined>> {
+  const same = earlier
+    .map(({ scenarios }) =>
+      scenarios.flatMap(({ failures = [], verdict }) =>
+        failures.filter(
+          ({ label, outcome }) => labels.includes(label) && (outcome !== 'unclear' || verdict !== 'pass'),
+        ),
+      ),
+    )
+    .find((found) => found.length > 0);
+  return {
+    api: worstCost((same ?? []).map(({ api }) => api)),
+    application: worstCost((same ?? []).map(({ application }) => application)),
+  };
+}

@@ -1,0 +1,46 @@
+// A small picture of the cluster: its address, the control plane, and the other hosts.
+import type { Description, HostPlan } from '../../../model/description.ts';
+import { count } from '../../../util/text.ts';
+import { html, type Html } from './markup.ts';
+
+/** In one line of the picture. */
+const HOSTS_MAX = 5;
+
+const TIERS = [
+  ['balancer', 'load balancer'],
+  ['master', 'control plane'],
+  ['node', 'workers'],
+  ['etcd', 'etcd'],
+] as const;
+
+export function clusterHtml({ vip, hosts, cluster }: Description): Html {
+  const { by } = cluster.vip;
+  const address = cluster.endpointName ?? vip.address;
+  const tierOf = ({ roles }: HostPlan): string | undefined =>
+    TIERS.find(([role]) => roles.includes(role))?.[0];
+  const tiers = TIERS.map(([role, title]) => ({ title, own: hosts.filter((host) => tierOf(host) === role) }));
+  return html`<figure class="cluster" aria-label="the cluster, with ${count(hosts.length, 'host')}">
+    <span>${by === 'other' ? 'endpoint' : 'VIP'}</span>
+    <div><b class="address">${address}${by === 'other' ? '' : ` · ${by}`}</b></div>
+    ${tiers
+      .filter(({ own }) => own.length > 0)
+      .map(
+        ({ title, own }) =>
+          html`<span>${title}</span>
+            <div>
+              ${own.slice(0, own.length > HOSTS_MAX ? HOSTS_MAX - 1 : HOSTS_MAX).map((host) => hostHtml(host, hosts))}
+              ${own.length > HOSTS_MAX ? html`<b>+${own.length - HOSTS_MAX + 1}</b>` : undefined}
+            </div>`,
+      )}
+  </figure>`;
+}
+
+function hostHtml({ name, address, roles, zone }: HostPlan, all: readonly HostPlan[]): Html {
+  const hasEtcd = roles.includes('etcd') && roles.length > 1;
+  // Long names, such as those of clouds, do not fit. The end of the address does.
+  const isShort = all.every((host) => host.name.length <= 8);
+  const label = isShort ? name : `.${address.split(/[.:]/).at(-1) ?? ''}`;
+  return html`<b title="${[name, address, zone ?? []].flat().join(', ')}"
+    >${label}${hasEtcd ? html`<small>etcd</small>` : undefined}</b
+  >`;
+}

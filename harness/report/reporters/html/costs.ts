@@ -1,0 +1,81 @@
+// The table of the first screen, with a bar for each outage and a mark at its limit.
+import { type CostCell, type CostColumn, costColumns, type CostRow, type Costs } from '../sections/blocks.ts';
+import { html, type Html } from './markup.ts';
+
+/** A limit that is longer than this many times the longest outage gets no mark, because it would shrink all bars. */
+const LIMIT_IN_SIGHT = 2;
+
+export function costsHtml(costs: Costs): Html {
+  const { head, rows } = costs;
+  const columns = costColumns(costs);
+  const scalesMs = head
+    .slice(1)
+    .map((_, client) => scaleOf(rows.flatMap(({ cells }) => cells[client] ?? [])));
+  const cells = rows.flatMap((row) => row.cells);
+  const hints = [
+    ...(cells.some((cell) => cell?.ms) ? ['Bar: the longest outage. Mark: its limit.'] : []),
+    ...(cells.some((cell) => cell?.isOpen)
+      ? ['“until repair + 8 s”: down for as long as the fault lasted, and back 8 s after the repair began.']
+      : []),
+  ];
+  return html`<table class="costs">
+    <caption>
+      ${hints.join(' ')}
+    </caption>
+    <thead>
+      <tr>
+        <th scope="col" colspan="2">${head[0]}</th>
+        ${columns.map(({ title, isFigure }) => html`<th scope="col" class="${isFigure && 'figure'}">${title}</th>`)}
+      </tr>
+    </thead>
+    <tbody>
+      ${rows.map((row) => rowHtml(row, columns, scalesMs))}
+    </tbody>
+  </table>`;
+}
+
+function scaleOf(cells: readonly CostCell[]): number {
+  const bars = cells.filter(({ ms }) => ms !== undefined);
+  const longestMs = Math.max(1000, ...bars.map(({ ms = 0 }) => ms));
+  const limits = bars.flatMap(({ limitMs = 0 }) => (limitMs <= LIMIT_IN_SIGHT * longestMs ? limitMs : []));
+  return Math.max(longestMs, ...limits);
+}
+
+function rowHtml(row: CostRow, columns: readonly CostColumn[], scalesMs: readonly number[]): Html {
+  const { answer, label, href, note, cells } = row;
+  const values = columns.map(({ title, client, isFigure, textOf }) => {
+    const cell = cells[client];
+    const text = cell && textOf(cell);
+    if (!cell || text === undefined)
+      return html`<td class="${isFigure ? 'figure blank' : 'blank'}">${isFigure && '–'}</td>`;
+    const isQuiet = cell.ms === 0 ? ' quiet' : '';
+    if (!isFigure) return html`<td class="beside${isQuiet}" data-title="${title}">${text}</td>`;
+    return html`<td class="figure${isQuiet}" data-title="${title}">
+      <div>${barHtml(cell, scalesMs[client] ?? 1)}<span>${text}</span></div>
+    </td>`;
+  });
+  return html`<tr>
+      <td class="answer ${answer?.badge}">${answer?.text}</td>
+      <th scope="row">${href === undefined ? label : html`<a href="${href}">${label}</a>`}</th>
+      ${values}
+    </tr>
+    ${
+      note === undefined
+        ? undefined
+        : html`<tr class="note">
+            <td></td>
+            <td colspan="${columns.length + 1}">${note}</td>
+          </tr>`
+    }`;
+}
+
+function barHtml({ ms, isOpen, limitMs }: CostCell, scaleMs: number): Html {
+  const percent = (value: number): string => `${((100 * value) / scaleMs).toFixed(1)}%`;
+  const hasMark = ms !== undefined && ms > 0 && limitMs !== undefined && limitMs <= scaleMs;
+  const isOver = ms !== undefined && ms > (limitMs ?? Infinity);
+  return html`<span class="track" aria-hidden="true">
+    ${isOpen ? html`<i class="open"></i>` : undefined}
+    ${ms ? html`<i class="${isOver ? 'over' : 'bar'}" style="width:${percent(ms)}"></i>` : undefined}
+    ${hasMark ? html`<i class="limit" style="left:${percent(limitMs)}"></i>` : undefined}
+  </span>`;
+}

@@ -1,0 +1,36 @@
+// The one thing that the reader of a report should do first.
+import { counts } from '../../../judge/result.ts';
+import { lintTopology } from '../../../judge/rules/cluster/topology.ts';
+import { bySeverity } from '../../../model/finding.ts';
+import type { RunReport } from '../../report.ts';
+import { nameOf, reproduceCommand } from '../digest.ts';
+import type { FailureRow } from '../failure-rows.ts';
+import type { Action } from './blocks.ts';
+
+/** undefined if there is nothing to do. @param rows the worst first */
+export function actionOf({ result, topology }: RunReport, rows: readonly FailureRow[]): Action | undefined {
+  const { verdict, cleanliness, causes: [cause] = [] } = result;
+  if (cleanliness === 'dirty')
+    return {
+      why: 'The cluster was not fully restored',
+      what: 'See what is left with holdfast status, and undo it with holdfast heal.',
+    };
+  if (cause) return { why: cause.title, what: cause.remedy };
+  const failed = result.scenarios.find((one) => counts(one) && one.verdict === 'fail');
+  if (failed?.checks.every(({ name, verdict: own }) => own !== 'fail' || name === 'limits-kept'))
+    return {
+      why: `${nameOf(failed)} kept the promises of the design, but not your limit`,
+      what: 'Change the design, or raise the limit. holdfast predict shows what other timers would gain.',
+    };
+  if (failed)
+    return {
+      why: `${nameOf(failed)} failed without a known cause`,
+      what: 'Read its timeline in the report.',
+    };
+  if (verdict !== 'pass')
+    return { why: 'The run has no clear result', what: `Run it again: ${reproduceCommand(result)}` };
+  const [finding] = bySeverity(lintTopology(topology)).filter(({ severity }) => severity !== 'note');
+  if (!finding || !rows.some(({ outcome }) => outcome === 'weakness')) return undefined;
+  const { what, remedy } = finding;
+  return { why: what, what: `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.` };
+}

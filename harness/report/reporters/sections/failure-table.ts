@@ -1,0 +1,109 @@
+// The table that opens a report: what each kind of failure cost, beside the limit and the previous run.
+import type { Cost, Failure } from '../../../judge/failure-schema.ts';
+import type { ScenarioResult } from '../../../judge/result.ts';
+import { readableTime } from '../../../util/text.ts';
+import type { RunReport } from '../../report.ts';
+import { nameOf } from '../digest.ts';
+import { type FailureRow, lastTime, rowsOf, untriedRows } from '../failure-rows.ts';
+import { byCost, costText } from '../failures.ts';
+import { type CostCell, type Costs, type MarkedText, slug } from './blocks.ts';
+
+const ANSWERS: Readonly<Record<Failure['outcome'], MarkedText>> = {
+  fails: { text: 'Fails', badge: 'fail' },
+  weakness: { text: 'Known weakness', badge: 'inconclusive' },
+  impaired: { text: 'Impaired', badge: 'inconclusive' },
+  unclear: { text: 'Unclear', badge: 'unknown' },
+  survives: { text: 'Survives', badge: 'pass' },
+  expected: { text: 'Expected', badge: 'pass' },
+};
+
+const WORSE = { times: 1.5, plusMs: 1500 };
+
+/** The measured rows, then the weaknesses that no scenario tried. */
+export function allRows({ result, topology, scenarios }: RunReport): FailureRow[] {
+  return [...rowsOf(result.scenarios), ...untriedRows(result.design ?? [], topology, scenarios)];
+}
+
+export function failureTable(rows: readonly FailureRow[], { earlier = [] }: RunReport): Costs {
+  return {
+    kind: 'costs',
+    head: ['failure', 'API outage', 'application outage'],
+    rows: rows.map((row) => {
+      const { scenario, api, application } = row;
+      const last = lastTime(row, earlier);
+      return {
+        label: labelText(row),
+        href: scenario && `#${slug(nameOf(scenario))}`,
+        answer: answerOf(row),
+        note: noteOf(row),
+        cells: scenario
+          ? [api && cellOf(api, last.api), application && cellOf(application, last.application)]
+          : [{ text: 'not tried' }, undefined],
+      };
+    }),
+  };
+}
+
+function answerOf({ outcome, scenario }: FailureRow): MarkedText {
+  const verdict = scenario?.verdict;
+  if (verdict === 'invalid') return { text: 'Invalid', badge: verdict };
+  return verdict === 'inconclusive' ? { text: 'Inconclusive', badge: verdict } : ANSWERS[outcome];
+}
+
+function labelText({ label, labels: { length }, outcome }: FailureRow): string {
+  return length > 1 && outcome === 'survives' ? `${length} combinations of faults` : label;
+}
+
+function noteOf({
+  outcome,
+  because,
+  share,
+  scenario,
+  labels: [, ...others],
+}: FailureRow): string | undefined {
+  if (outcome === 'survives' || outcome === 'expected') return undefined;
+  if (outcome === 'unclear' && scenario?.verdict === 'pass')
+    return because === undefined ? 'repaired too early to tell' : 'no limit applies';
+  const times = share && `${share.times} of ${share.of} times`;
+  const also = others.length === 0 ? undefined : `same cause: ${others.join('; ')}`;
+  return [because, times, also].filter((note) => note !== undefined).join('; ') || undefined;
+}
+
+function cellOf(cost: Cost, previous: Cost | undefined): CostCell {
+  const { kind, lowerMs, upperMs = lowerMs, limitMs } = cost;
+  return {
+    text: costText(cost),
+    ...(kind === 'until repair' || kind === 'no recovery' ? { isOpen: true } : { ms: upperMs }),
+    limitMs: upperMs === 0 ? undefined : limitMs,
+    previous:
+      previous && `${previousText(previous, cost)}${isMuchWorse(cost, previous) ? ', now worse' : ''}`,
+  };
+}
+
+/** Only its length, if it is of the same kind as the figure beside it. */
+function previousText(previous: Cost, { kind }: Cost): string {
+  const { upperMs } = previous;
+  if (previous.kind !== kind || kind === 'partial' || !upperMs)
+    return costText({ ...previous, of: undefined });
+  return `${kind === 'until repair' ? '+ ' : ''}${readableTime(upperMs)}`;
+}
+
+/** More than the phase of the timers explains. Smaller differences take the many runs that `trend` compares. */
+function isMuchWorse(cost: Cost, previous: Cost): boolean {
+  const beforeMs = previous.upperMs ?? Infinity;
+  return byCost(cost, { ...previous, upperMs: WORSE.times * beforeMs + WORSE.plusMs }) < 0;
+}
+
+/** One line for each row: "Survives – VIP holder: power off (API outage: 2.9–3.1 s)". */
+export function rowLines(rows: readonly FailureRow[]): string[] {
+  return rows.map((row) => {
+    const details = [row.api && `API outage: ${costText(row.api)}`, noteOf(row)].filter(
+      (one) => one !== undefined,
+    );
+    return `${answerOf(row).text} – ${labelText(row)}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
+  });
+}
+
+export function scenarioLines(result: ScenarioResult): string[] {
+  return rowLines(rowsOf([result]));
+}
