@@ -6,7 +6,7 @@
 <property name="verdict" value="inconclusive"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Inconclusive – VIP holder: apiserver killed (API outage: 14.0–14.2 s; api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed)"/>
+<property name="survival" value="Inconclusive – VIP holder: apiserver killed (API outage: 14.0–14.2 s; api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s)"/>
 </properties>
 <testcase classname="kill-apiserver" name="scenario-completed" time="0.000">
 <properties>
@@ -1196,7 +1196,7 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="verdict" value="inconclusive"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Inconclusive – VIP holder: apiserver killed (API outage: at least 19.1 s; api-vip-new was still down 19.1 s after the fault, when it was healed)"/>
+<property name="survival" value="Inconclusive – VIP holder: apiserver killed (API outage: at least 19.1 s; api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s)"/>
 </properties>
 <testcase classname="kill-apiserver-on-vip-holder" name="scenario-completed" time="0.000">
 <properties>

@@ -23,7 +23,7 @@ const cost = z
   .readonly();
 
 /** From worst to best. */
-export const OUTCOMES = ['fails', 'weakness', 'impaired', 'unclear', 'survives', 'expected'] as const;
+export const OUTCOMES = ['fails', 'unclear', 'weakness', 'impaired', 'survives', 'expected'] as const;
 
 const failure = z
   .object({

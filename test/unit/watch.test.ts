@@ -115,7 +115,7 @@ test('credentials of a plugin are renewed, and Ctrl-C ends the watch', LIMIT, as
   });
   child.kill('SIGINT');
   const { code, out } = await ended;
-  expect(out).toContain('WATCHED prod\n');
+  expect(out).toContain('WATCHED prod: no outage\n');
   expect(out).toContain('Clients saw no outage.');
   expect(code).toBe(0);
 });
@@ -201,7 +201,7 @@ test.each(Object.entries(JOBS))('measures the commands of a job on %s', LIMIT, a
   const child = spawn('bash', ['-eo', 'pipefail', '-c', scriptOf()], { cwd, env });
   const [out, [code]] = await Promise.all([text(child.stdout), once(child, 'exit') as Promise<unknown[]>]);
   expect(out).toMatch(/^a {2}b$/m);
-  expect(out).toMatch(/^[A-Z]+ prod; the command failed with exit code 7$/m);
+  expect(out).toMatch(/^[A-Z]+ prod: no outage; the command failed with exit code 7$/m);
   expect(code).toBe(7);
   expect(existsSync(join(cwd, 'holdfast-reports/latest/report.html'))).toBe(true);
 });

@@ -15,6 +15,7 @@ export function followRun(url: string): void {
   // The verdict so far is not the verdict of the run.
   const verdict = document.querySelector('main > header h1 strong');
   if (verdict) verdict.textContent = 'RUNNING';
+  document.querySelector('main > header .action')?.remove();
   let view: ChartView | undefined;
 
   const source = new EventSource(url);

@@ -68,9 +68,9 @@ export function firstSentence(text: string): string {
 }
 
 /** The beginning of a check's explanation, as a note in a table. */
-export function reasonIn(explanation: string): string {
-  const [sentence = ''] = withReadableTimes(explanation).split(/[.;](?=\s|$)/, 1);
-  return shortened(sentence, 200);
+export function reasonIn(explanation: string, sentences = 1): string {
+  const first = withReadableTimes(explanation).split(/(?<=\.) /, sentences);
+  return shortened(first.join(' ').replace(/\.$/, ''), 240 * sentences);
 }
 
 export function apiProbes({ probes }: ScenarioResult): readonly ProbeResult[] {

@@ -11,6 +11,7 @@ import type { RunReport } from '../report.ts';
 import { nightOf } from '../trend/measures.ts';
 import { rowsOf } from './failure-rows.ts';
 import { allRows, failureTable, rowLines } from './sections/failure-table.ts';
+import { renderTerminal } from './terminal.ts';
 
 const textOf = (results: readonly ScenarioResult[]): string[] => rowLines(rowsOf(results));
 const resultsOf = (events: readonly JournalEvent[]) => reportOf(events).result.scenarios;
@@ -106,7 +107,7 @@ test('a weakness that the design predicts has a row until a scenario has shown i
 test('the last run is the newest one that tried the same failure', () => {
   const [report, other] = [storedReport('scenarios/hang-apiserver-on-vip-holder'), reportOf(goodRun())];
   const night = nightOf(report.result);
-  const previous = (upperMs: number): string | undefined => {
+  const after = (upperMs: number): RunReport => {
     const scenarios = night.scenarios.map((one) => ({
       ...one,
       failures: one.failures?.map((failure) => ({
@@ -114,10 +115,13 @@ test('the last run is the newest one that tried the same failure', () => {
         api: { kind: 'outage', lowerMs: 0, upperMs } as const,
       })),
     }));
-    const earlier = [nightOf(other.result), { ...night, scenarios }, night];
-    return failureTable(allRows(report), { ...report, earlier }).rows[0]?.cells[0]?.previous;
+    return { ...report, earlier: [nightOf(other.result), { ...night, scenarios }, night] };
   };
+  const previous = (upperMs: number) =>
+    failureTable(allRows(report), after(upperMs)).rows[0]?.cells[0]?.previous;
   expect([previous(6_000), previous(2_000)]).toEqual(['6.0 s', '2.0 s, now worse']);
+  expect(renderTerminal(after(2_000))).toContain('Slower than last time: VIP holder: apiserver hangs.');
+  expect(renderTerminal(after(6_000))).not.toContain('Slower');
 });
 
 test.each([

@@ -32,7 +32,8 @@ function failuresIn(scenario: ScenarioResult): FailureRow[] {
   const whole: Failure = {
     label: nameOf(scenario),
     outcome: verdict === 'fail' ? 'fails' : 'unclear',
-    because: reasonIn(explanation),
+    // Without figures, the row has only this to say. The second sentence often has the remedy.
+    because: reasonIn(explanation, 2),
   };
   return (failures.length === 0 && verdict !== 'pass' ? [whole] : failures).map((failure) => ({
     ...failure,

@@ -21,11 +21,12 @@ const CHARACTERS_MAX = 60_000;
 
 export function reportMd(report: RunReport): string {
   const { verdict, headline, about, action, summary, scenarios, run } = sectionsOf(report);
-  const first = action
-    ? [{ text: 'Do first:', badge: 'unknown' as const }, `${action.why}.`, action.what]
-    : [];
-  const opening = [paragraph(...about), paragraph(...first), ...summary];
-  const before = `# ${verdict.toUpperCase()}: ${escapeMarkdown(headline)}\n\n${blocksMd(opening)}`;
+  const before = [
+    `# ${verdict.toUpperCase()}: ${escapeMarkdown(headline)}\n`,
+    blocksMd([paragraph(...about)]),
+    ...(action ? [`**Do first:** ${escapeMarkdown(`${action.why}. ${action.what}`)}\n`] : []),
+    blocksMd(summary),
+  ].join('\n');
   const after = blocksMd(run);
   const kept = fitting(scenarios, CHARACTERS_MAX - before.length - after.length);
   const left = scenarios.length - kept.length;

@@ -15,6 +15,7 @@ export function actionOf({ result, topology }: RunReport, rows: readonly Failure
       why: 'The cluster was not fully restored',
       what: 'See what is left with holdfast status, and undo it with holdfast heal.',
     };
+  if (result.cleanupFailures) return { why: 'The cleanup failed', what: 'Finish it with the command below.' };
   if (cause) return { why: cause.title, what: cause.remedy };
   const failed = result.scenarios.find((one) => counts(one) && one.verdict === 'fail');
   if (failed?.checks.every(({ name, verdict: own }) => own !== 'fail' || name === 'limits-kept'))
@@ -27,8 +28,16 @@ export function actionOf({ result, topology }: RunReport, rows: readonly Failure
       why: `${nameOf(failed)} failed without a known cause`,
       what: 'Read its timeline in the report.',
     };
+  if (result.run.interrupted !== undefined)
+    return {
+      why: 'The run is incomplete',
+      what: `Read the reason below, and run it again: ${reproduceCommand(result)}`,
+    };
   if (verdict !== 'pass')
-    return { why: 'The run has no clear result', what: `Run it again: ${reproduceCommand(result)}` };
+    return {
+      why: 'The run has no clear result',
+      what: `Remove the reason that the table names, and run it again: ${reproduceCommand(result)}`,
+    };
   const [finding] = bySeverity(lintTopology(topology)).filter(({ severity }) => severity !== 'note');
   if (!finding || !rows.some(({ outcome }) => outcome === 'weakness')) return undefined;
   const { what, remedy } = finding;

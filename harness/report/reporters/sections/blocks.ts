@@ -71,6 +71,8 @@ export interface CostCell {
   readonly isOpen?: boolean;
   readonly limitMs?: number | undefined;
   readonly previous?: string | undefined;
+  /** Much worse than in the previous run. */
+  readonly isWorse?: boolean;
 }
 
 export interface Section {

@@ -21,7 +21,8 @@ const WORSE = { times: 1.5, plusMs: 1500 };
 
 /** The measured rows, then the weaknesses that no scenario tried. */
 export function allRows({ result, topology, scenarios }: RunReport): FailureRow[] {
-  return [...rowsOf(result.scenarios), ...untriedRows(result.design ?? [], topology, scenarios)];
+  const measured = rowsOf(result.scenarios);
+  return measured.length === 0 ? [] : [...measured, ...untriedRows(result.design ?? [], topology, scenarios)];
 }
 
 export function failureTable(rows: readonly FailureRow[], { earlier = [] }: RunReport): Costs {
@@ -71,12 +72,13 @@ function noteOf({
 
 function cellOf(cost: Cost, previous: Cost | undefined): CostCell {
   const { kind, lowerMs, upperMs = lowerMs, limitMs } = cost;
+  const isWorse = previous !== undefined && isMuchWorse(cost, previous);
   return {
     text: costText(cost),
     ...(kind === 'until repair' || kind === 'no recovery' ? { isOpen: true } : { ms: upperMs }),
     limitMs: upperMs === 0 ? undefined : limitMs,
-    previous:
-      previous && `${previousText(previous, cost)}${isMuchWorse(cost, previous) ? ', now worse' : ''}`,
+    previous: previous && `${previousText(previous, cost)}${isWorse ? ', now worse' : ''}`,
+    isWorse,
   };
 }
 

@@ -14,12 +14,14 @@ import {
   appendix,
   type Block,
   code,
+  type Costs,
   facts,
   type Opening,
   paragraph,
   type Section,
   section,
   table,
+  type Text,
 } from './blocks.ts';
 import { briefOf, howItEnded } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
@@ -49,14 +51,10 @@ export function openingOfFaults(report: RunReport, shared: readonly string[]): O
   const costs = failureTable(rows, report);
   const counting = scenarios.filter((scenario) => counts(scenario.result));
   const results = counting.map((scenario) => scenario.result);
-  const compared = sinceLastTime(nightOf(result), report.earlier).texts;
   return {
     verdict,
     headline: [tally(report), ...mainFindings(rows, results)].join('; '),
-    about: [
-      RESTORED[cleanliness],
-      ...(compared.length > 0 || counting.length < 2 ? compared : ['No earlier run to compare with.']),
-    ],
+    about: [RESTORED[cleanliness], ...comparison(report, costs)],
     action: actionOf(report, rows),
     brief: briefOf(report, costs),
     summary: [
@@ -76,6 +74,19 @@ export function openingOfFaults(report: RunReport, shared: readonly string[]): O
       diagrams(report),
     ],
   };
+}
+
+/** Whether the run is worse than last time: by the trend, or else by a large step in the table. */
+function comparison({ result, earlier, plan }: RunReport, { rows }: Costs): readonly Text[] {
+  const { isWorse, texts } = sinceLastTime(nightOf(result), earlier);
+  const [first, ...others] = rows.filter(({ cells }) => cells.some((cell) => cell?.isWorse));
+  if (first && !isWorse) {
+    const more = others.length === 0 ? '' : `, and ${others.length} more`;
+    return [{ text: 'Slower than last time:', badge: 'inconclusive' }, `${first.label}${more}.`];
+  }
+  return texts.length === 0 && plan.length > 1 && rows.length > 0
+    ? ['No earlier run to compare with.']
+    : texts;
 }
 
 function diagrams({ topology, result }: RunReport): Section {
