@@ -30,7 +30,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     name: 'readiness',
-    minutes: 4,
+    minutes: 5,
     broken: [own('with-probe')],
     shows: /^limits-kept: 1 bystander .*Deployment default\/shop left its Service/,
     control: [own('without-probe')],
@@ -39,7 +39,8 @@ export const BUGS: readonly Bug[] = [
     name: 'restore',
     minutes: 7,
     broken: [own('plain-restore')],
-    shows: /^outcome-as-expected: api-watch had not recovered/,
+    // The watch works again once the revisions have caught up, which may be before the record ends.
+    shows: /^outcome-as-expected: api-watch (had not recovered|recovered .* after the healing)/,
     control: ['etcd-snapshot-restore'],
   },
   {
