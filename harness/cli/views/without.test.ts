@@ -75,6 +75,9 @@ const term = (app: string) => ({
   topologyKey: HOST,
 });
 const LOCAL = [{ nodeTerms: [{ matchExpressions: [{ key: HOST, operator: 'In', values: ['w-3'] }] }] }];
+const ZONAL = [
+  { nodeTerms: [{ matchExpressions: [{ key: 'topology.gke.io/zone', operator: 'In', values: ['c'] }] }] },
+];
 const SPREAD = { ...term('a'), maxSkew: 1, minDomains: 1, honoursSelectors: true, honoursTaints: false };
 const big = (on: string, priority = 0): App => ({ on, requests: { cpu: 3500 }, priority });
 
@@ -83,6 +86,7 @@ test.each<[string, Record<string, App>]>([
     'No: without w-3, 1 workload stops serving. The control plane is not affected. shop/a down for about 6 min both pods run there → drain it first, and spread',
     { a: { on: 'w-3 w-3' } },
   ],
+  ['its volume is bound to that zone', { a: { on: 'w-3', volumes: ZONAL } }],
   ['down until it returns its volume is local', { a: { on: 'w-3', kind: 'StatefulSet', volumes: LOCAL } }],
   [
     'down until it returns a StatefulSet does not replace a pod on a dead node → drain it first',

@@ -8,6 +8,7 @@ import {
   type PodSpec,
   type PodWebhook,
   UNREACHABLE,
+  type Volume,
   type WorkloadFacts,
 } from '../../../model/pods.ts';
 import { matches } from '../../../model/selectors.ts';
@@ -167,7 +168,7 @@ class Replay {
     }
     const nodes = this.#board.nodesFor(one);
     if (typeof nodes === 'string') {
-      const isZonal = nodes === 'volume' && JSON.stringify(volumes).includes('zone"');
+      const isZonal = nodes === 'volume' && volumes.some(isInZone);
       const because = isZonal ? 'its volume is bound to that zone' : OBSTACLES[nodes];
       // No scheduler and no operator can move a volume.
       this.#fates.set(pod, {
@@ -232,6 +233,13 @@ class Replay {
       }
     }
   }
+}
+
+/** Each storage driver has its own label for the zone, such as topology.ebs.csi.aws.com/zone. */
+function isInZone({ nodeTerms = [] }: Volume): boolean {
+  return nodeTerms.some(({ matchExpressions = [] }) =>
+    matchExpressions.some(({ key }) => key.endsWith('zone')),
+  );
 }
 
 function controllerDoubt(workload: WorkloadFacts): string | undefined {
