@@ -1,6 +1,6 @@
 // The opening of a report about holdfast's own faults: what each kind of failure cost, and why scenarios failed.
 import { counts, type ScenarioResult } from '../../../judge/result.ts';
-import type { Verdict } from '../../../judge/verdict.ts';
+import { isUndecided, type Verdict } from '../../../judge/verdict.ts';
 import { count, readableTime } from '../../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../../report.ts';
 import { sinceLastTime } from '../../trend/last-time.ts';
@@ -80,10 +80,13 @@ export function openingOfFaults(report: RunReport, shared: readonly string[]): O
 function comparison({ result, earlier, plan }: RunReport, { rows }: Costs): readonly Text[] {
   const { isWorse, texts } = sinceLastTime(nightOf(result), earlier);
   const [first, ...others] = rows.filter(({ cells }) => cells.some((cell) => cell?.isWorse));
-  if (first && !isWorse) {
+  if (isWorse) return [{ text: 'Worse than last time:', badge: 'fail' }, ...texts.slice(1)];
+  if (first) {
     const more = others.length === 0 ? '' : `, and ${others.length} more`;
     return [{ text: 'Slower than last time:', badge: 'inconclusive' }, `${first.label}${more}.`];
   }
+  // A run without a result cannot be called as good as the last.
+  if (isUndecided(result.verdict)) return [];
   return texts.length === 0 && plan.length > 1 && rows.length > 0
     ? ['No earlier run to compare with.']
     : texts;
