@@ -140,3 +140,14 @@ test.each([
 ])('%s: %s', (name, text) => {
   expect(textOf(stored(name))).toEqual([expect.stringContaining(text)]);
 });
+
+test('an outage that no limit judged has a row of its own only if it is much longer than the survived one', () => {
+  const good = resultsOf(goodRun());
+  const beside = (lowerMs: number): string[] => {
+    const api = { kind: 'outage', lowerMs } as const;
+    const failures = [{ label: 'VIP holder: power off', outcome: 'unclear', api } as const];
+    return rowsOf([...good, ...good.map((one) => ({ ...one, failures }))]).map(({ outcome }) => outcome);
+  };
+  expect(beside(4_000)).toEqual(['survives']);
+  expect(beside(9_000)).toEqual(['survives', 'unclear']);
+});

@@ -5,7 +5,7 @@ import type { Description } from '../../model/description.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import type { ScenarioReport } from '../report.ts';
 import type { Night } from '../trend/measures.ts';
-import { nameOf, reasonIn } from './digest.ts';
+import { MUCH_LONGER_MS, nameOf, reasonIn } from './digest.ts';
 import { byCost, worstCost } from './failures.ts';
 import { labelOf, lossOf } from './loss.ts';
 
@@ -44,15 +44,24 @@ function failuresIn(scenario: ScenarioResult): FailureRow[] {
 }
 
 function ofOneKind(same: readonly FailureRow[]): FailureRow[] {
-  // A passed scenario that proves nothing about this failure does not outweigh one that does.
-  const telling = same.filter((row) => !isMerelyUntold(row));
-  const sorted = (telling.length > 0 ? telling : same).toSorted(byNews);
-  const alike = sorted.filter(({ outcome }) => outcome === sorted[0]?.outcome);
-  const share = alike.length < sorted.length ? { times: alike.length, of: sorted.length } : undefined;
-  return merged(alike).map((row) => (share ? { ...row, share } : row));
+  const sorted = same.toSorted(byNews);
+  const telling = sorted.filter((row) => !isMerelyUntold(row));
+  const alike = telling.filter(({ outcome }) => outcome === telling[0]?.outcome);
+  const share = alike.length < telling.length ? { times: alike.length, of: telling.length } : undefined;
+  // What proves nothing does not outweigh what does, but its outage must not be hidden behind a shorter one.
+  const untold = sorted.filter((row) => isMerelyUntold(row) && telling.every((one) => isMuchLonger(row, one)));
+  return [...merged(alike).map((row) => (share ? { ...row, share } : row)), ...merged(untold)];
 }
 
-function isMerelyUntold({ outcome, scenario }: FailureRow): boolean {
+function isMuchLonger({ api }: FailureRow, other: FailureRow): boolean {
+  return other.outcome === 'survives' && (api?.lowerMs ?? 0) > (other.api?.upperMs ?? 0) + MUCH_LONGER_MS;
+}
+
+/** The scenario passed, but proves nothing about this failure. */
+export function isMerelyUntold({
+  outcome,
+  scenario,
+}: Pick<Failure, 'outcome'> & { readonly scenario?: Pick<ScenarioResult, 'verdict'> }): boolean {
   return outcome === 'unclear' && scenario?.verdict === 'pass';
 }
 
@@ -61,7 +70,7 @@ function causeOf(row: FailureRow): string {
   const { label, outcome, because } = row;
   if (because !== undefined && (outcome === 'fails' || outcome === 'weakness'))
     return `${outcome} ${because}`;
-  return isUnnoticed(row) && label.includes(' + ') ? 'harmless combinations' : `label ${label}`;
+  return isUnnoticed(row) && label.includes(' + ') ? 'harmless combinations' : `label ${outcome} ${label}`;
 }
 
 function isUnnoticed({ outcome, api, application }: FailureRow): boolean {
@@ -115,14 +124,14 @@ export function untriedRows(
 
 /** What the same failures cost in the last run that tried any of them. @param earlier the newest first */
 export function lastTime(
-  { labels }: FailureRow,
+  row: FailureRow,
   earlier: readonly Night[],
 ): Readonly<Record<'api' | 'application', Cost | undefined>> {
-  const same = earlier
+  const same = (isMerelyUntold(row) ? [] : earlier)
     .map(({ scenarios }) =>
-      scenarios.flatMap(({ failures = [], verdict }) =>
-        failures.filter(
-          ({ label, outcome }) => labels.includes(label) && (outcome !== 'unclear' || verdict !== 'pass'),
+      scenarios.flatMap((scenario) =>
+        (scenario.failures ?? []).filter(
+          ({ label, outcome }) => row.labels.includes(label) && !isMerelyUntold({ outcome, scenario }),
         ),
       ),
     )

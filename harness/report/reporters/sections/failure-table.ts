@@ -4,7 +4,7 @@ import type { ScenarioResult } from '../../../judge/result.ts';
 import { readableTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { nameOf } from '../digest.ts';
-import { type FailureRow, lastTime, rowsOf, untriedRows } from '../failure-rows.ts';
+import { type FailureRow, isMerelyUntold, lastTime, rowsOf, untriedRows } from '../failure-rows.ts';
 import { byCost, costText } from '../failures.ts';
 import { type CostCell, type Costs, type MarkedText, slug } from './blocks.ts';
 
@@ -55,15 +55,11 @@ function labelText({ label, labels: { length }, outcome }: FailureRow): string {
   return length > 1 && outcome === 'survives' ? `${length} combinations of faults` : label;
 }
 
-function noteOf({
-  outcome,
-  because,
-  share,
-  scenario,
-  labels: [, ...others],
-}: FailureRow): string | undefined {
+function noteOf(row: FailureRow): string | undefined {
+  const { outcome, because, share, labels } = row;
+  const others = labels.slice(1);
   if (outcome === 'survives' || outcome === 'expected') return undefined;
-  if (outcome === 'unclear' && scenario?.verdict === 'pass')
+  if (isMerelyUntold(row))
     return because === undefined ? 'repaired too early to tell' : 'no limit applies';
   const times = share && `${share.times} of ${share.of} times`;
   const also = others.length === 0 ? undefined : `same cause: ${others.join('; ')}`;
