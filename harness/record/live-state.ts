@@ -22,6 +22,11 @@ export function isApiClient({ capability, connection, httpVersion }: Requests): 
   return capability === 'api' && connection === 'new' && httpVersion === undefined;
 }
 
+/** Whether a series stands for clients of the test service: a new connection to one node for each request. */
+export function isServiceOfNode({ capability, from, connection }: ProbeDefinition): boolean {
+  return capability === 'service' && from === undefined && connection === 'new';
+}
+
 /** The series that stand for what clients do with the API. */
 export const API_CLIENTS = {
   api: isApiClient,

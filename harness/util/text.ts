@@ -145,3 +145,7 @@ export function named(all: readonly string[]): string {
       : names;
   return new Intl.ListFormat('en-GB').format(shown);
 }
+
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

@@ -49,7 +49,9 @@ function ofOneKind(same: readonly FailureRow[]): FailureRow[] {
   const alike = telling.filter(({ outcome }) => outcome === telling[0]?.outcome);
   const share = alike.length < telling.length ? { times: alike.length, of: telling.length } : undefined;
   // What proves nothing does not outweigh what does, but its outage must not be hidden behind a shorter one.
-  const untold = sorted.filter((row) => isMerelyUntold(row) && telling.every((one) => isMuchLonger(row, one)));
+  const untold = sorted.filter(
+    (row) => isMerelyUntold(row) && telling.every((one) => isMuchLonger(row, one)),
+  );
   return [...merged(alike).map((row) => (share ? { ...row, share } : row)), ...merged(untold)];
 }
 

@@ -3,6 +3,7 @@ import type { Description, HostPlan } from '../../model/description.ts';
 import { zoneTargets } from '../../model/zones.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
+import { capitalized } from '../../util/text.ts';
 
 /** Faults with the same event on hosts of the same kind are the same loss. */
 export interface Loss {
@@ -161,7 +162,7 @@ export function labelOf(losses: readonly Loss[]): string {
 
 function hostsLabel({ kind, hosts: { length }, total, zone }: Loss): string {
   const label = zone ?? (length === 1 ? kind : `${length === total ? 'all' : length} ${kind}s`);
-  return label.startsWith('etcd') ? label : label.charAt(0).toUpperCase() + label.slice(1);
+  return label.startsWith('etcd') ? label : capitalized(label);
 }
 
 /** A design is meant to survive the loss of one host or one zone, but not of more. */

@@ -6,7 +6,7 @@ import { longestOf } from '../../judge/timelines/series.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
 import { hasVipHolder } from '../../model/facts.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
-import { API_CLIENTS } from '../../record/live-state.ts';
+import { API_CLIENTS, isServiceOfNode } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { readableBounds, readableTime } from '../../util/text.ts';
 import { badStretchesOf } from './digest.ts';
@@ -64,10 +64,6 @@ function timesOf(record: ScenarioRecord): Pick<Context, 'injectedMs' | 'healedMs
     injectedMs: courses.length === 0 ? record.started.atMs : Math.min(...injections),
     healedMs: courses.length === 0 ? Infinity : Math.max(...healed),
   };
-}
-
-function isServiceOfNode({ capability, from, connection }: ProbeDefinition): boolean {
-  return capability === 'service' && from === undefined && connection === 'new';
 }
 
 /** The worst outage of these probes, with the limit that judged it. */

@@ -19,6 +19,7 @@ import { overlap, type Span } from '../../judge/timelines/span.ts';
 import { holdersAt } from '../../judge/timelines/vip-view.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
+import { isServiceOfNode } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { withReadableTimes } from '../../util/text.ts';
 import { MUCH_LONGER_MS, OF_API, reasonIn } from './digest.ts';
@@ -63,10 +64,7 @@ export interface Trial extends Wait {
 type Client = readonly [name: string, isIncluded: (series: ProbeDefinition) => boolean];
 
 const NEW_PODS: Client = ['new pods', ({ task }) => task === 'new-pod'];
-const SERVICE: Client = [
-  'service',
-  ({ capability, from, connection }) => capability === 'service' && !from && connection === 'new',
-];
+const SERVICE: Client = ['service', isServiceOfNode];
 
 /** Clients that retry do not notice a shorter outage. */
 const SHORT_MS = 1000;

@@ -1,13 +1,14 @@
 // The few lanes that a timeline opens with: fault, VIP holder, API, application.
 import { judgedPromises } from '../../../judge/promises/judged.ts';
 import { eventsOfType, type Series } from '../../../judge/scenario-view.ts';
-import { longestOf, outagesOf } from '../../../judge/timelines/series.ts';
+import { longestOf, type Outage } from '../../../judge/timelines/series.ts';
 import { vipTimelineOf } from '../../../judge/timelines/vip-view.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../../record/events.ts';
-import { API_CLIENTS } from '../../../record/live-state.ts';
+import { API_CLIENTS, isServiceOfNode } from '../../../record/live-state.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { readableBounds } from '../../../util/text.ts';
 import type { Lane, LaneSpan, SpanKind } from '../../chart.ts';
+import { MUCH_LONGER_MS } from '../digest.ts';
 import { type Axis, spansOf, type StateChange } from './axis.ts';
 
 export interface Details {
@@ -21,8 +22,6 @@ interface Probe extends Series {
   readonly spans: readonly LaneSpan[];
 }
 
-/** Reads and writes get a lane of their own if they failed for this much longer than new connections. */
-const LONGER_MS = 2000;
 const OWN_PROBES_MAX = 4;
 /** Failures with shorter pauses between them are drawn as one partial outage. */
 const PAUSE_MS = 1000;
@@ -32,7 +31,8 @@ export function overviewLanes(record: ScenarioRecord, axis: Axis, details: Detai
   const lane = (name: string, isIncluded: (probe: ProbeDefinition) => boolean): Lane => {
     const own = probes.filter(({ definition }) => isIncluded(definition));
     const spans = together(own.flatMap((probe) => markedIfGone(probe, record, axis)));
-    return { name, spans: spans.map((one) => labelled(one, own, axis)) };
+    const outages = own.length === 1 ? own.flatMap((probe) => probe.outages) : [];
+    return { name, spans: spans.map((one) => labelled(one, outages, axis)) };
   };
   const api = lane('API', API_CLIENTS.api);
   const nameOf = ({ name, partOf = name }: ProbeDefinition): string => partOf;
@@ -46,9 +46,9 @@ export function overviewLanes(record: ScenarioRecord, axis: Axis, details: Detai
     { name: 'VIP holder', spans: holderSpans(record, axis) },
     api,
     ...[lane('API reads', API_CLIENTS['api-read']), lane('API writes', API_CLIENTS['api-write'])].filter(
-      (one) => downMs(one) > downMs(api) + LONGER_MS,
+      (one) => downMs(one) > downMs(api) + MUCH_LONGER_MS,
     ),
-    lane('Application', (one) => one.capability === 'service' && !one.from && one.connection === 'new'),
+    lane('Application', isServiceOfNode),
     ...[...own.keys()].slice(0, OWN_PROBES_MAX).map((name) => lane(name, (one) => nameOf(one) === name)),
     ...stacked('Check', checks.map(labelledByName)).slice(0, 1),
   ].filter(({ spans }) => spans.length > 0);
@@ -78,11 +78,9 @@ function markedIfGone({ definition, spans }: Probe, record: ScenarioRecord, axis
 }
 
 /** The spans of a long series are coarse, so the length of an outage comes from its samples. */
-function labelled([fromMs, toMs, kind]: State, probes: readonly Probe[], { originMs }: Axis): LaneSpan {
+function labelled([fromMs, toMs, kind]: State, outages: readonly Outage[], { originMs }: Axis): LaneSpan {
   if (kind === 'good') return [fromMs, toMs, kind, 'ok'];
   if (kind !== 'bad') return [fromMs, toMs, kind, 'some requests fail'];
-  const [only, ...others] = probes;
-  const outages = only && others.length === 0 ? outagesOf(only.samples) : [];
   const { lowerMs = toMs - fromMs, upperMs } = longestOf(
     outages.filter(({ startMs, endMs = Infinity }) => startMs - originMs < toMs && endMs - originMs > fromMs),
   ) ?? { upperMs: toMs - fromMs };

@@ -2,6 +2,7 @@
 import { counts } from '../../../judge/result.ts';
 import { lintTopology } from '../../../judge/rules/cluster/topology.ts';
 import { bySeverity } from '../../../model/finding.ts';
+import { capitalized } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { nameOf, reproduceCommand } from '../digest.ts';
 import type { FailureRow } from '../failure-rows.ts';
@@ -21,7 +22,7 @@ export function actionOf({ result, topology }: RunReport, rows: readonly Failure
   if (failed?.checks.every(({ name, verdict: own }) => own !== 'fail' || name === 'limits-kept'))
     return {
       why: `${nameOf(failed)} kept the promises of the design, but not your limit`,
-      what: 'Change the design, or raise the limit. holdfast predict shows what other timers would gain.',
+      what: 'Change the design, or raise the limit. For a failover, holdfast predict shows what other timers would gain.',
     };
   if (failed)
     return {
@@ -41,5 +42,5 @@ export function actionOf({ result, topology }: RunReport, rows: readonly Failure
   const [finding] = bySeverity(lintTopology(topology)).filter(({ severity }) => severity !== 'note');
   if (!finding || !rows.some(({ outcome }) => outcome === 'weakness')) return undefined;
   const { what, remedy } = finding;
-  return { why: what, what: `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.` };
+  return { why: what, what: `${capitalized(remedy)}.` };
 }

@@ -59,8 +59,7 @@ function noteOf(row: FailureRow): string | undefined {
   const { outcome, because, share, labels } = row;
   const others = labels.slice(1);
   if (outcome === 'survives' || outcome === 'expected') return undefined;
-  if (isMerelyUntold(row))
-    return because === undefined ? 'repaired too early to tell' : 'no limit applies';
+  if (isMerelyUntold(row)) return because === undefined ? 'repaired too early to tell' : 'no limit applies';
   const times = share && `${share.times} of ${share.of} times`;
   const also = others.length === 0 ? undefined : `same cause: ${others.join('; ')}`;
   return [because, times, also].filter((note) => note !== undefined).join('; ') || undefined;
