@@ -128,7 +128,6 @@ test.each([
     await writeFile(join(cwd, 'imports.mjs'), IMPORTS);
     const { stdout } = await promisify(execFile)(process.execPath, ['--no-warnings', 'imports.mjs'], { cwd });
     const [names, ...others] = JSON.parse(stdout) as [string[], ...unknown[]];
-    // If one is missing, add it to bin/library.mjs.
     expect(names).toEqual(expect.arrayContaining(Object.keys(index)));
     expect(others).toEqual([true, 'object', 'object', 'holdfast']);
   },

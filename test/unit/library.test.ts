@@ -1,4 +1,4 @@
-// Programs that use the library end by themselves, although connections to hosts can stay open.
+// Programs that use the library find all its names, and end by themselves although connections to hosts can stay open.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,12 +10,19 @@ import { fileURLToPath } from 'node:url';
 import ssh2 from 'ssh2';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { STACKED } from '../../fixtures/runs/found-topology.ts';
+import * as index from '../../harness/index.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 
 const LIBRARY = fileURLToPath(new URL('../../bin/library.mjs', import.meta.url));
 const PASSWORD = 'secret';
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-library-'));
 afterAll(() => rmSync(folder, { recursive: true }));
+
+test('bin/library.mjs lists every name that harness/index.ts exports', () => {
+  const program = `console.log(JSON.stringify(Object.keys(await import(${JSON.stringify(LIBRARY)}))))`;
+  const names = execFileSync(process.execPath, ['--input-type=module', '--eval', program]).toString();
+  expect(JSON.parse(names)).toEqual(Object.keys(index).toSorted());
+}, 60_000);
 
 /** An SSH server on loopback on which every command succeeds without output. */
 async function startServer(): Promise<{ readonly port: number; readonly connections: () => number }> {
