@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { changed, failed, isBetween } from '../../../fixtures/runs/altered.ts';
 import { BAD_RUNS } from '../../../fixtures/runs/bad-runs.ts';
-import { goodRun, MOMENTS, NODES } from '../../../fixtures/runs/good-run.ts';
+import { goodRun, MOMENTS, NODES, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
 import { reportOf, reportOfText } from '../../../fixtures/runs/record-of.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import type { JournalEvent } from '../../record/events.ts';
@@ -82,6 +82,25 @@ test('faults are not blamed for an outage that came before them, and one without
   const hang = rowsOf(stored('scenarios/soak')).find(({ label }) => label.endsWith('apiserver hangs'));
   expect(hang?.outcome).toBe('unclear');
   expect(hang?.api?.upperMs).toBeLessThan(4_000);
+});
+
+test('a second fault on the host that took over is a fault of the VIP holder', () => {
+  const [id, atMs] = ['second', MOMENTS.healedMs - 3_000];
+  const second: JournalEvent[] = [
+    { type: 'fault.prepared', atMs, id, kind: 'cpu-hog', target: SUCCESSOR, params: {}, effect: {} },
+    { type: 'fault.injected', atMs: atMs + 100, id, fromMs: atMs, toMs: atMs + 100 },
+    {
+      type: 'fault.evidence',
+      atMs: atMs + 200,
+      id,
+      evidence: [{ witness: 'load', holds: true, detail: 'busy' }],
+    },
+    { type: 'fault.healed', atMs: MOMENTS.healedMs, fromMs: MOMENTS.healedMs - 860, id, by: 'scenario' },
+  ];
+  const events = goodRun().flatMap((event) => (event.type === 'fault.healed' ? [...second, event] : event));
+  expect(rowsOf(resultsOf(events))).toMatchObject([
+    { label: 'VIP holder: power off + VIP holder: CPU overload' },
+  ]);
 });
 
 test('failures with one cause are one row', () => {

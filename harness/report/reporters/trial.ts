@@ -85,9 +85,11 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
     const because =
       judged.because ?? (judged.outcome === 'lost' ? reasonOf(faults, judged, seen) : undefined);
     const losses = combined(
-      faults.map(({ prepared, beganMs }) =>
-        lossOf(prepared, record.run.topology, holdersAt(record, Math.min(beganMs, fromMs))),
-      ),
+      faults.map(({ prepared, beganMs }) => {
+        // A later fault can hit the host that has taken over.
+        const holders = [Math.min(beganMs, fromMs), beganMs].flatMap((atMs) => holdersAt(record, atMs));
+        return lossOf(prepared, record.run.topology, holders);
+      }),
     );
     return { ...judged, because, losses, api: together(api, pods), applications: applicationsIn(seen) };
   });
