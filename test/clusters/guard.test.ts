@@ -234,15 +234,17 @@ describe('beside a run', () => {
   const undos = (): Promise<readonly string[]> => pendingUndosOn(lab.host('worker-1'));
 
   test('that has switched a host off, another machine is refused but can watch, and the run passes', async () => {
-    const first = await untilFault(nightly.reports, () => nightly.run('power-off-master'));
-    const second = await engineer.run('kill-kubelet-on-standby').ended;
-    expect([second.exitCode, second.stderr]).toEqual([3, expect.stringMatching(IN_USE)]);
-    const watched = await withKubeconfig(lab, (flags) =>
-      engineer.holdfast('watch', ...flags, '--reports', join(folder, 'watches'), '--', 'sleep', '3'),
-    );
-    expect(watched.exitCode, watched.stderr).toBe(0);
-    await first.ended;
-    expect(problemsIn(first.journal, ['power-off-master'])).toEqual([]);
+    // The kubeconfig comes from a host that the run may switch off.
+    await withKubeconfig(lab, async (flags) => {
+      const first = await untilFault(nightly.reports, () => nightly.run('power-off-master'));
+      const second = await engineer.run('kill-kubelet-on-standby').ended;
+      const watch = ['watch', ...flags, '--reports', join(folder, 'watches'), '--', 'sleep', '3'];
+      const watched = await engineer.holdfast(...watch);
+      await first.ended;
+      expect([second.exitCode, second.stderr]).toEqual([3, expect.stringMatching(IN_USE)]);
+      expect(watched.exitCode, watched.stderr).toBe(0);
+      expect(problemsIn(first.journal, ['power-off-master'])).toEqual([]);
+    });
   });
 
   test('nothing is injected or healed, lint works, and heal --force stops the run', async () => {
