@@ -182,6 +182,17 @@ ${links}
     expect(findings).toContain(`etcd members reach each other: ${answer}`);
   });
 
+  test('does not wait for members of etcd between which the path is closed', async () => {
+    const what = 'the etcd members on cp-2 and cp-3 cannot reach each other';
+    const defect = { id: 'path-between-members', severity: 'weakness', where: 'cp-3', what } as const;
+    const defects = [{ ...defect, proof: '', consequence: '', remedy: '' }];
+    const topology = { ...STACKED, cluster: { ...STACKED.cluster, defects } };
+    const links = { 'cp-2': '  12: 5C660A0A:094C 5D660A0A:D2F4 01 00000F3A:00000000 01:00000B12 00000008' };
+    const { ok, findings } = await inspectSteadyState(clusterWith(topology, { links }).cluster);
+    expect(findings).toContain(`etcd members reach each other: not checked, ${what}`);
+    expect(ok).toBe(true);
+  });
+
   test('does not wait for a connection of etcd from the VIP, which its former holder keeps for minutes', async () => {
     const topology = { ...STACKED, vip: { address: '10.10.102.21', prefixLength: 24 } };
     const links = { 'cp-2': '  12: 15660A0A:E0FC 5B660A0A:094C 01 0000006E:00000000 04:000006A4 00000000' };

@@ -153,6 +153,9 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       const where = (links: EtcdLinks): readonly string[] =>
         members.filter((name) => hosts.get(name)?.etcdLinks === links);
       const [stuck, unknown] = [where('stuck'), where('unknown')];
+      // No waiting opens it. The guard refuses the faults that would cost the quorum then.
+      const closed = topology.cluster.defects?.find(({ id }) => id === 'path-between-members');
+      if (closed) return { because: closed.what };
       if (stuck.length > 0) return { instead: `messages are stuck on ${stuck.join(', ')}`, hosts: stuck };
       if (unknown.length === 0) return undefined;
       return { because: `no connection on port ${ETCD_PEER_PORT} on ${unknown.join(', ')}` };
