@@ -5,6 +5,18 @@ import { dirname, join, relative } from 'node:path';
 const CHECKOUT = join(import.meta.dirname, '../..');
 const REPOSITORY = `https://github.com/${process.env.GITHUB_REPOSITORY ?? 'OWNER/holdfast'}`;
 
+/** Their Markdown files are no pages of the site. */
+const SOURCE_FOLDERS = [
+  '.github',
+  'bench',
+  'docs/example',
+  'fixtures',
+  'harness',
+  'reports',
+  'test',
+  'vagrant',
+];
+
 const pages = (folder, titles) =>
   Object.entries(titles).map(([name, text]) => ({ text, link: `/${folder}${name}` }));
 
@@ -13,7 +25,7 @@ export default {
   description: 'Chaos and availability tests for Kubernetes control planes',
   base: process.env.DOCS_BASE ?? '/',
   srcDir: '..',
-  srcExclude: ['{bench,fixtures,harness,reports,test,vagrant}/**', 'docs/example/**', '.github/**'],
+  srcExclude: SOURCE_FOLDERS.map((folder) => `${folder}/**`),
   rewrites: { 'README.md': 'index.md' },
   themeConfig: {
     search: { provider: 'local' },
@@ -98,12 +110,18 @@ export default {
 function linkSources({ tokens, env }) {
   for (const token of tokens.flatMap(({ children }) => children ?? [])) {
     const href = token.attrGet('href');
-    if (token.type !== 'link_open' || /^(\w+:|#|\/)|\.md(#|$)/.test(href)) continue;
-    const path = join(dirname(env.path), href);
+    if (token.type !== 'link_open' || /^(\w+:|#|\/)/.test(href)) continue;
+    const [file, anchor] = href.split(/(?=#)/);
+    const path = join(dirname(env.path), file);
+    if (isPage(relative(CHECKOUT, path))) continue;
     if (!existsSync(path)) throw new Error(`${env.relativePath} links to ${href}, which does not exist`);
     const kind = statSync(path).isDirectory() ? 'tree' : 'blob';
-    token.attrSet('href', `${REPOSITORY}/${kind}/main/${relative(CHECKOUT, path)}`);
+    token.attrSet('href', `${REPOSITORY}/${kind}/main/${relative(CHECKOUT, path)}${anchor ?? ''}`);
   }
+}
+
+function isPage(file) {
+  return file.endsWith('.md') && !SOURCE_FOLDERS.some((folder) => file.startsWith(`${folder}/`));
 }
 
 function slugOfGitHub(heading) {
