@@ -1,5 +1,6 @@
-// The part `defects` of the night; by itself: npx tsx test/defects/main.ts [name[,name]…] [--write]. Tries each defect of the catalogue on the test
-// cluster. --write puts its row into results.md. Exit code 1 unless each is named, caught, and given as the cause.
+// The parts `defects/…` of the night; by itself: npx tsx test/defects/main.ts [name[,name]…] [--control] [--write]. Tries each defect of the
+// catalogue on the test cluster. --control first runs a scenario without any defect, as a run without names does. --write puts the rows into
+// results.md. Exit code 1 unless each is named, caught, and given as the cause.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -47,7 +48,7 @@ async function writeRows(rows: readonly string[]): Promise<void> {
 process.exitCode = await runLabProgram(() => {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { write: { type: 'boolean' } },
+    options: { control: { type: 'boolean' }, write: { type: 'boolean' } },
   });
   const names = positionals.map((round) =>
     round.split(',').map((name) => oneOf(Object.keys(CATALOGUE), 'defect', name)),
@@ -64,7 +65,8 @@ process.exitCode = await runLabProgram(() => {
       await user.attach();
       await user.requireNoDefects();
       await withKubeconfig(cluster.lab, (flags) => user.requireNoDefects(flags));
-      if (names.length === 0) await user.run('every-master-takes-over', '--allow-hosts', '2');
+      if (values.control || names.length === 0)
+        await user.run('every-master-takes-over', '--allow-hosts', '2');
       const missed = user.journals.flatMap((journal) => problemsIn(journal, undefined));
       console.log(HEAD.join('\n'));
       for (const round of rounds) {

@@ -1,5 +1,6 @@
 // The parts of the night: everything that `npm test` leaves out.
 import { BUGS } from '../bugs/bugs.ts';
+import { ROUNDS } from '../defects/catalogue.ts';
 import { HALVES } from '../degraded/states.ts';
 import { SUBJECTS } from '../distributions/clusters.ts';
 import { SCENARIOS_PER_CLUSTER } from '../drawn/designs.ts';
@@ -79,6 +80,16 @@ const DISTRIBUTIONS = SUBJECTS.map(({ name, program: real, needsProgram }): Nigh
   };
 });
 
+/** The whole catalogue does not fit into a night. */
+const DEFECTS = [0, 1].map((half): NightPart => {
+  const rounds = ROUNDS.filter((_, index) => index % 2 === half).map((names) => names.join(','));
+  return {
+    name: `defects/${half + 1}`,
+    minutes: 38,
+    argv: program('test/defects/main.ts', '--control', ...rounds),
+  };
+});
+
 const onCluster = (name: string, minutes: number, ...files: readonly string[]): NightPart => ({
   name,
   minutes,
@@ -113,7 +124,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('macos', 4, 'clusters/macos'),
   { ...onCluster('cgroup-v2', 10, 'clusters/cgroup-v2'), packages: OWN_KERNEL },
   { name: 'remedies-on-cluster', minutes: 14, argv: program('test/advice/running/main.ts') },
-  { name: 'defects', minutes: 45, argv: program('test/defects/main.ts') },
+  ...DEFECTS,
   ...Object.entries(HALVES).map(([half, states]) => ({
     name: `degraded/${half}`,
     minutes: 22,
