@@ -2,7 +2,7 @@
 import { hostsWithRole } from '../../model/description.ts';
 import { hasVrrp, isServedByHolder } from '../../model/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
-import type { ScenarioRecord } from '../../record/events.ts';
+import type { ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
 import { damageBy } from '../expectations/damage.ts';
 import { predictorAt } from '../expectations/fault-spans.ts';
@@ -20,10 +20,11 @@ import type { Allowance, Subject } from './promise.ts';
 const NEARBY_MS = 1_500;
 /** kube-vip repeats its gratuitous ARP (kube-vip, pkg/vip: arpBroadcastRate). */
 const KUBE_VIP_ARP_MS = 3_000;
+const UNTIL_ANNOUNCED = 'clients learn the remaining holder of the VIP from its next gratuitous ARP';
 
 export function allowancesOfReturn(subject: Subject): readonly Allowance[] {
   if (!THROUGH_VIP.has(subject.series.definition.capability)) return [];
-  return [vipReturn, endOfSplit, reconnection, election, rejoiningApiserver].flatMap(
+  return [vipReturn, endOfSplit, silentEndsOfSplits, reconnection, election, rejoiningApiserver].flatMap(
     (of) => of(subject) ?? [],
   );
 }
@@ -129,11 +130,39 @@ function endOfSplit(subject: Subject): Allowance | undefined {
   const staleMs = Math.min(longestMs, arp ? totalMs(stale) : Infinity);
   if (staleMs <= handoverMs(subject.phase.instances)) return undefined;
   const ms = Math.min(longestMs, staleMs + splitBeforeMs(subject, stale[0]));
-  return {
-    ms,
-    times: 1,
-    because: 'clients learn the remaining holder of the VIP from its next gratuitous ARP',
-  };
+  return { ms, times: 1, because: UNTIL_ANNOUNCED };
+}
+
+/**
+ * A split can also end while the fault lasts, as when a flapping link comes up. If the link is down again when the remaining holder
+ * repeats its gratuitous ARP, clients wait until it is replaced (fixtures/runs/cases/split-ends-during-the-fault.jsonl.gz).
+ */
+function silentEndsOfSplits(subject: Subject): readonly Allowance[] {
+  const { record, phase, prediction } = subject;
+  const longestMs = announcedMs(subject) + (prediction.atWorst?.ms ?? 0);
+  const maySplit = splitsOf(record).some((fault) => phase.inForce.includes(fault));
+  if (!hasVrrp(record.run.topology) || longestMs === Infinity || !maySplit || wasSplit(subject)) return [];
+  const stretches = arpTimelineOf(record)?.stretches ?? [];
+  return eventsOfType(record.events, 'vip.address')
+    .filter(({ present, atMs }) => !present && isWithin(atMs, { ...phase, toMs: phase.untilMs }))
+    .filter((release) => isUnannounced(subject, release))
+    .flatMap(({ host, atMs }) => {
+      const next = stretches.find((one) => one.toMs > atMs && (one.state !== 'stale' || one.host !== host));
+      const ms = Math.min(next?.fromMs ?? Infinity, phase.untilMs, atMs + longestMs) - atMs;
+      return ms > handoverMs(phase.instances) ? { ms, times: 1, because: UNTIL_ANNOUNCED } : [];
+    });
+}
+
+/** Whether one of two holders gave way, and the other announced nothing. One that announces in vain is the cause brief-takeover. */
+function isUnannounced({ record, phase }: Subject, { host, source, atMs }: VipAddress): boolean {
+  const nearMs = handoverMs(phase.instances);
+  const sent = eventsOfType(record.events, 'arp.gratuitous').filter((one) => one.atMs <= atMs + nearMs);
+  return (
+    source === 'event' &&
+    holdersAt(record, atMs - 1).length > 1 &&
+    sent.at(-1)?.host === host &&
+    sent.every((one) => one.host === host || one.atMs < atMs - nearMs)
+  );
 }
 
 /**
