@@ -3,10 +3,11 @@ import { giveBackBudget } from '../expectations/departure.ts';
 import { guardStops } from '../expectations/guard.ts';
 import { eventsOfType, seriesOf, vrrpInstancesAt } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
+import { holdersAt } from '../timelines/vip-view.ts';
 import { seenAt, stampedBy, type Term } from './decomposition-term.ts';
 import type { FailureView } from './decomposition-view.ts';
 
-/** Empty when the VIP does not move back: the fault is in force, the VIP stayed, or the old holder does not preempt. */
+/** Empty when the VIP does not move back: the fault is in force, the VIP stayed or is back already, or the old holder does not preempt. */
 export function returnTerms(view: FailureView): Term[] {
   const { departure, healedMs, record, injection, endMs } = view;
   const instances = vrrpInstancesAt(record, injection.fromMs);
@@ -18,7 +19,10 @@ export function returnTerms(view: FailureView): Term[] {
     ({ atMs }) => atMs > injection.fromMs,
   );
   const hasLeft = after.some(({ host, present }) => present && host !== holder);
-  if (!budget || !hasLeft) return [];
+  const isBack =
+    holdersAt(record, healedMs).includes(holder) &&
+    !after.some(({ host, source, atMs }) => host === holder && source === 'event' && atMs > healedMs);
+  if (!budget || !hasLeft || isBack) return [];
 
   const ready = readyAgain(view, holder, healedMs);
   const readyMs = ready?.moment?.toMs ?? healedMs;

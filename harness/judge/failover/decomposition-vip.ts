@@ -22,7 +22,7 @@ export function vipTerms(view: FailureView): Term[] {
   const { departure } = view;
   if (!departure) return [];
   const taker = takerIn(view, departure);
-  const word = lastAdvert(view, departure);
+  const word = lastAdvert(view, departure, firstSign(view, taker));
   const lastAdvertMoment = word.moment
     ? widened(word.moment, word.stamped?.uncertaintyMs)
     : estimatedLastAdvert(view, departure);
@@ -53,7 +53,7 @@ function advertsOf({ record }: FailureView, host: string): VrrpAdvert[] {
 }
 
 /** The last advert that restarted the taker's timer, or the one with priority 0 that shortened it. */
-function lastAdvert(view: FailureView, departure: Departure): Term {
+function lastAdvert(view: FailureView, departure: Departure, takeover: Stamp | undefined): Term {
   const { kind, holder, taker, announced, noticeMs } = departure;
   const name = announced ? `priority-0 advert of ${holder} seen` : `last advert of ${holder} seen`;
   const { injection } = view;
@@ -74,7 +74,8 @@ function lastAdvert(view: FailureView, departure: Departure): Term {
   const isFull = ({ priority }: VrrpAdvert): boolean => priority >= effectivePriority(taker);
   const before = (limitMs: number): VrrpAdvert | undefined =>
     adverts.findLast((advert) => isFull(advert) && advert.atMs <= limitMs);
-  const last = before(kind === 'priority-drop' ? capture : injection.toMs);
+  // A holder that recovers during the fault advertises again after the takeover.
+  const last = before(kind === 'priority-drop' ? (takeover?.atMs ?? capture) : injection.toMs);
   if (!last) return notSeen(name, `no earlier advert of ${holder} was captured`);
   // An isolated holder keeps advertising; adverts sent during the injection may or may not have arrived.
   const first = kind === 'isolated' ? (before(injection.fromMs) ?? last) : last;
