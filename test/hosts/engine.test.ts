@@ -11,6 +11,7 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { takeLease } from '../../harness/hosts/leases.ts';
 import { familyOf } from '../../harness/hosts/processes.ts';
+import { runLabels } from '../../harness/lab/providers/containers/labels.ts';
 import { cgroupArguments, type EngineMachine } from '../../harness/lab/providers/engine/engine-daemon.ts';
 import { ensureEngine, hasEngineDied, releaseEngine } from '../../harness/lab/providers/engine/engine.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
@@ -131,6 +132,13 @@ describe('an engine that holdfast starts itself', () => {
     });
     expect(await releaseEngine(machine)).toBe(false);
     await container.remove();
+  });
+
+  test('it keeps running while the network of a lab is left', async () => {
+    const docker = await ensureEngine({ progress: silentProgress }, machine);
+    const network = await docker.createNetwork({ Name: 'left', Internal: true, Labels: runLabels('left') });
+    expect(await releaseEngine(machine)).toBe(false);
+    await network.remove();
   });
 
   test('it is left alone by a process that uses another engine', async () => {

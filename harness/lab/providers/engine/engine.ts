@@ -11,6 +11,7 @@ import { asError, EnvironmentError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { proxyVariables } from '../../../util/proxy.ts';
 import { waitFor } from '../../../util/wait.ts';
+import { labelFilter } from '../containers/labels.ts';
 import { engineFolder, type EngineMachine, hasDaemon, startDaemon, stopDaemon } from './engine-daemon.ts';
 
 interface EnsureEngineOptions {
@@ -95,7 +96,7 @@ function usesOwnDaemon(machine: EngineMachine): boolean {
 }
 
 /**
- * Releases the lease. With the last lease, an engine that holdfast started is stopped, unless it has containers.
+ * Releases the lease. With the last lease, an engine that holdfast started is stopped, unless it has containers or a lab's network.
  * @returns whether it was stopped
  */
 export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
@@ -103,14 +104,17 @@ export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
   return withLock(engineFolder(machine), LOCK_TIMEOUT_MS, async () => {
     const holders = await returnLease(leaseFolder(machine));
     if (holders.length > 0 || !usesOwnDaemon(machine)) return false;
-    return (await hasContainers(machine)) ? false : stopDaemon(machine);
+    return (await isInUse(machine)) ? false : stopDaemon(machine);
   });
 }
 
-async function hasContainers(machine: EngineMachine): Promise<boolean> {
+/** An interrupted removal can leave only the network of a lab, and `down` finds that only while the engine runs. */
+async function isInUse(machine: EngineMachine): Promise<boolean> {
   try {
-    const containers = await (await machine.find())?.listContainers({ all: true });
-    return containers !== undefined && containers.length > 0;
+    const docker = await machine.find();
+    if (!docker) return false;
+    if ((await docker.listContainers({ all: true })).length > 0) return true;
+    return (await docker.listNetworks({ filters: labelFilter() })).length > 0;
   } catch (thrown) {
     // The engine may have died since it was found.
     if (await machine.find()) throw thrown;
