@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { SharedLab } from './shared-lab.ts';
 
 /** @param parts whether each shares the lab, and whether it fails. @returns what happened, in order */
@@ -28,6 +28,18 @@ test('consecutive parts get one lab, which is gone before a part with its own cl
 
 test('no part inherits the lab of a part that failed', async () => {
   expect(await night([true, 'failed'], [true, 'passed'])).toBe('up failed down up passed down');
+});
+
+test('a removal that was interrupted is finished at the end of the night', async () => {
+  const remove = vi.fn<() => Promise<void>>().mockRejectedValueOnce(new Error('SIGINT')).mockResolvedValue();
+  const shared = new SharedLab(
+    () => Promise.resolve({ remove }),
+    () => undefined,
+  );
+  await shared.prepare(true, undefined);
+  await expect(shared.prepare(false, { state: 'passed' })).rejects.toThrow('SIGINT');
+  await shared.remove();
+  expect(remove).toHaveBeenCalledTimes(2);
 });
 
 test('a lab that cannot be created does not end the night', async () => {

@@ -28,9 +28,9 @@ export class SharedLab {
     }
   }
 
+  /** Ctrl-C also ends a removal that is under way, so the lab is forgotten only once it is gone. */
   async remove(): Promise<void> {
-    const lab = this.#lab;
+    await this.#lab?.remove();
     this.#lab = undefined;
-    await lab?.remove();
   }
 }
