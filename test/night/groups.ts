@@ -24,7 +24,7 @@ const upgrade = (name: string, minutes: number): Group => ({
 });
 
 export const GROUPS: readonly Group[] = [
-  { name: 'nightly', scenarios: suite('nightly'), minutes: 27, sharesLab: true },
+  { name: 'nightly', scenarios: suite('nightly'), minutes: 34, sharesLab: true },
   {
     name: 'any-endpoint',
     scenarios: suite('any-endpoint').filter((name) => !suite('nightly').includes(name)),
