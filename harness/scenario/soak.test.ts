@@ -66,7 +66,10 @@ describe('performing a schedule', () => {
   ];
 
   /** Performs it on a clock of its own. Returns what was done, and at which millisecond. */
-  async function perform(schedule: Schedule, unhealable?: string): Promise<readonly string[]> {
+  async function perform(
+    schedule: Schedule,
+    { unhealable, healingMs = 0 }: { readonly unhealable?: string; readonly healingMs?: number } = {},
+  ): Promise<readonly string[]> {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const startedMs = performance.now();
@@ -76,10 +79,10 @@ describe('performing a schedule', () => {
       {
         inject: (fault, host) => {
           log(`inject ${fault} on ${host}`);
-          const heal = (): Promise<void> => {
-            if (fault === unhealable) return Promise.reject(new Error('no'));
+          const heal = async (): Promise<void> => {
+            if (fault === unhealable) throw new Error('no');
+            if (healingMs > 0) await new Promise((resolve) => setTimeout(resolve, healingMs));
             log(`heal ${fault}`);
-            return Promise.resolve();
           };
           return Promise.resolve({ id: fault, targets: [], leadMs: 0, heal });
         },
@@ -100,11 +103,23 @@ describe('performing a schedule', () => {
   });
 
   it('continues after a fault that cannot be healed, and reports it at the end', async () => {
-    expect(await perform(planned, 'freeze')).toEqual([
+    expect(await perform(planned, { unhealable: 'freeze' })).toEqual([
       ...injected,
       '90 ms: heal delay',
       '90 ms: AggregateError: some faults could not be healed',
     ]);
+  });
+
+  it.each([
+    ['waits for a slow healing on the same host', 'x', 60, '100 ms: inject kill on x'],
+    ['does not wait for a healing on another host', 'y', 60, '70 ms: inject kill on y'],
+    ['does not wait for a fault that is meant to overlap', 'x', 80, '70 ms: inject kill on x'],
+  ])('%s', async (_, host, untilMs, expected) => {
+    const close = [
+      { fault: 'freeze', host: 'x', fromMs: 0, untilMs },
+      { fault: 'kill', host, fromMs: 70, untilMs: 200 },
+    ];
+    expect(await perform(close, { healingMs: 40 })).toContain(expected);
   });
 
   it('accepts schedules of holdfast 0.1', async () => {

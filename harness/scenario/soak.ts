@@ -63,7 +63,7 @@ export function soakSchedule(
   return schedule;
 }
 
-/** Follows the schedule; a late fault does not delay the next ones. Returns when the last fault is healed. */
+/** Follows the schedule; a late fault does not postpone the rest. Returns when the last fault is healed. */
 export async function performSchedule(
   {
     inject,
@@ -76,18 +76,20 @@ export async function performSchedule(
 ): Promise<void> {
   const startedMs = performance.now();
   const until = (atMs: number): Promise<void> => observe(Math.max(0, startedMs + atMs - performance.now()));
-  const ends: Promise<Error | undefined>[] = [];
+  const begun: { host: string; untilMs: number; healed: Promise<Error | undefined> }[] = [];
   for (const { fault, params, fromMs, untilMs, ...where } of schedule) {
     const host = 'host' in where ? where.host : where.target;
     await until(fromMs);
+    // Healing takes seconds, so the host's previous fault can be in force after its planned end.
+    for (const earlier of begun) if (earlier.host === host && earlier.untilMs <= fromMs) await earlier.healed;
     note(`${(fromMs / 1000).toFixed(1)} s: ${fault} on ${host} until ${(untilMs / 1000).toFixed(1)} s`);
     const injection = await inject(fault, host, params);
-    ends.push(
-      until(untilMs)
-        .then(() => injection.heal())
-        .then(() => undefined, asError),
-    );
+    const healed = until(untilMs)
+      .then(() => injection.heal())
+      .then(() => undefined, asError);
+    begun.push({ host, untilMs, healed });
   }
-  const failed = (await Promise.all(ends)).filter((error) => error !== undefined);
+  const errors = await Promise.all(begun.map(({ healed }) => healed));
+  const failed = errors.filter((error) => error !== undefined);
   if (failed.length > 0) throw new AggregateError(failed, 'some faults could not be healed');
 }
