@@ -64,6 +64,20 @@ describe('a fault', () => {
     ]);
   });
 
+  it('that holdfast has healed is not reported as having ended by itself', async () => {
+    const lab = fakeLab(topology);
+    lab.observer.when('sh -c', {});
+    const { events, injections } = injecting(lab);
+    await injections.inject(POWER_OFF);
+    const { inForce } = injections;
+    const confirmAll = () => Promise.all(inForce.map((one) => injections.confirm(one)));
+    await confirmAll();
+    await injections.healAll();
+    await confirmAll();
+    const confirmed = events.filter(({ type }) => type === 'fault.remained');
+    expect(confirmed).toMatchObject([{ evidence: [{ holds: true }] }]);
+  });
+
   it('cannot be injected after healAll', async () => {
     const lab = fakeLab(topology);
     const { injections } = injecting(lab);

@@ -143,6 +143,8 @@ export class Injections {
       (evidence) => ({ evidence }),
       (thrown: unknown) => ({ evidence: [], unread: asError(thrown).message }),
     );
+    // If the scenario has ended early and healed the fault meanwhile, the evidence shows only that healing.
+    if (this.#ended.has(call.id)) return;
     this.#recorder.append({ type: 'fault.remained', atMs: this.#clock.now(), id: call.id, ...found });
   }
 
