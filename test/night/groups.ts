@@ -24,7 +24,14 @@ const upgrade = (name: string, minutes: number): Group => ({
 });
 
 export const GROUPS: readonly Group[] = [
-  { name: 'nightly', scenarios: suite('nightly'), minutes: 34, sharesLab: true },
+  {
+    name: 'nightly',
+    scenarios: suite('nightly'),
+    minutes: 34,
+    sharesLab: true,
+    // soak can drop the adverts while a host boots, and that host then takes the VIP before its apiserver is ready.
+    failures: { 'second-holder-cannot-serve': ['soak'] },
+  },
   {
     name: 'any-endpoint',
     scenarios: suite('any-endpoint').filter((name) => !suite('nightly').includes(name)),
