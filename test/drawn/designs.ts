@@ -37,8 +37,12 @@ const stacked = (name: string): Design => ({
 export const SCENARIOS_PER_CLUSTER = 5;
 
 export const DESIGNS: readonly Design[] = [
-  // Its etcd has two members.
-  { name: 'reference', topology: 'reference', causes: [...EVERYWHERE, ...KEEPALIVED, 'etcd-without-quorum'] },
+  // Its etcd has two members, and its VIP is a /24 on a /23 network.
+  {
+    name: 'reference',
+    topology: 'reference',
+    causes: [...EVERYWHERE, ...KEEPALIVED, 'etcd-without-quorum', 'holders-lose-each-other'],
+  },
   stacked('stacked-five'),
   stacked('stacked-three'),
   {

@@ -29,8 +29,8 @@ export const GROUPS: readonly Group[] = [
     scenarios: suite('nightly'),
     minutes: 34,
     sharesLab: true,
-    // soak can drop the adverts while a host boots, and that host then takes the VIP before its apiserver is ready.
-    failures: { 'second-holder-cannot-serve': ['soak'] },
+    // soak can give the VIP to two hosts at once, which reveals the weighted health check and the mask of the VIP.
+    failures: { 'second-holder-cannot-serve': ['soak'], 'holders-lose-each-other': ['soak'] },
   },
   {
     name: 'any-endpoint',

@@ -31,6 +31,7 @@ import { briefTakeover } from './vip/brief-takeover.ts';
 import { connectionOutlastsCheck } from './vip/connection-outlasts-check.ts';
 import { connectionsFromTheVip } from './vip/connections-from-the-vip.ts';
 import { hangingHealthCheck } from './vip/hanging-health-check.ts';
+import { holdersLoseEachOther } from './vip/holders-lose-each-other.ts';
 import { impairedHolderKeepsVip } from './vip/impaired-holder-keeps-vip.ts';
 import { kubeVipAsksLostMember } from './vip/kube-vip-asks-lost-member.ts';
 import { kubeVipKeepsLease } from './vip/kube-vip-keeps-lease.ts';
@@ -64,6 +65,7 @@ export const CAUSES: readonly Cause[] = [
   missedGratuitousArp,
   briefTakeover,
   secondHolderCannotServe,
+  holdersLoseEachOther,
   impairedHolderKeepsVip,
   connectionsFromTheVip,
   connectionOutlastsCheck,

@@ -57,6 +57,7 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     says: 'only the etcd member of its own host',
     nothingToSet: 'the test cluster begins so',
   },
+  'holders-lose-each-other': { says: 'Configure the VIP as', like: 'vip-mask' },
   'etcd-connects-from-the-vip': { says: 'Configure the VIP as', like: 'vip-mask' },
   'member-returns-without-leader': {
     says: 'only the etcd member of its own host',

@@ -1,0 +1,47 @@
+// Two hosts have the VIP, and the apiserver on one of them cannot reach the kubelet on the other.
+//
+// A VIP with a longer prefix than its network adds a more specific route, so a holder connects to the other control-plane nodes
+// from the VIP. Linux drops a packet from the network whose source is one of its own addresses.
+import { BlockList } from 'node:net';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { lintTopology } from '../../rules/cluster/topology.ts';
+import { eventsOfType } from '../../scenario-view.ts';
+import { holdersAt } from '../../timelines/vip-view.ts';
+import { type Cause, faultsDuring, injection } from '../cause.ts';
+
+export const holdersLoseEachOther: Cause = {
+  name: 'holders-lose-each-other',
+  title: 'Two holders of the VIP cannot reach each other',
+  explanation:
+    "The mask of the VIP makes it the source address of connections that a holder opens to the other control-plane nodes. A second holder drops packets from its own address, so the first holder's apiserver cannot reach its kubelet.",
+  prove(record) {
+    const { topology } = record.run;
+    if (!lintTopology(topology).some(({ id }) => id === 'vip-mask')) return undefined;
+    const { address, prefixLength } = topology.vip;
+    const [proof] = eventsOfType(record.events, 'survivor.asked').flatMap(({ fromMs, atMs, answers }) => {
+      const holders = holdersAt(record, fromMs).filter((host) => isInNetworkOfVip(record, host));
+      const failed = answers.filter(({ outcome }) => outcome !== 'ok');
+      const isExplained = failed.every(
+        ({ kind, outcome, about }) => kind === 'kubelet' && outcome === 'silent' && holders.includes(about),
+      );
+      if (holders.length < 2 || !failed[0] || !isExplained) return [];
+      return {
+        steps: [
+          ...faultsDuring(record, { fromMs, toMs: fromMs }).map((fault) => injection(fault)),
+          { atMs: fromMs, text: `${holders.join(' and ')} have the VIP` },
+          { atMs, text: `the API gets no answer from the kubelet of ${failed[0].about}` },
+        ],
+        remedy: `Configure the VIP as ${address}/32 (now /${prefixLength}): its holder then connects from its own address.`,
+        effectMs: atMs - fromMs,
+      };
+    });
+    return proof;
+  },
+};
+
+function isInNetworkOfVip({ run: { topology } }: ScenarioRecord, host: string): boolean {
+  const network = new BlockList();
+  const family = topology.vip.address.includes(':') ? 'ipv6' : 'ipv4';
+  network.addSubnet(topology.vip.address, topology.vip.prefixLength, family);
+  return topology.hosts.some(({ name, address }) => name === host && network.check(address, family));
+}
