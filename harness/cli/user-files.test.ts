@@ -139,7 +139,7 @@ describe('a scenario', () => {
 
 test.each<[RunRequest, RegExp]>([
   [{ scenarios: ['soak'], durationMs: 7_200_000 }, /duration +about 2 h 1 min/],
-  [{ scenarios: ['power-off-vip-holder'], repeat: 100 }, /duration +about 46 min/],
+  [{ scenarios: ['power-off-vip-holder'], repeat: 100 }, /duration +about 1 h 18 min/],
   [{ scenarios: [input('cut.scenario.yaml')] }, /duration +about 3 min/],
   [
     { scenarios: ['etcd-member-down', 'renew-certificates'] },
