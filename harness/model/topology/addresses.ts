@@ -11,6 +11,17 @@ export function contains(network: string, other: string): boolean {
   return ipaddr.IPv4.parse(address).match(ipaddr.IPv4.parseCIDR(network));
 }
 
+/** The names of the hosts that the VIP's own prefix covers. Only for IPv4. */
+export function hostsInNetworkOfVip({ vip, hosts }: Pick<Topology, 'vip' | 'hosts'>): readonly string[] {
+  if (!ipaddr.IPv4.isValid(vip.address)) return [];
+  return hosts
+    .filter(
+      ({ address }) =>
+        ipaddr.IPv4.isValid(address) && contains(`${vip.address}/${vip.prefixLength}`, address),
+    )
+    .map(({ name }) => name);
+}
+
 /** The last usable address of an IPv4 network, which no host of the reference design uses. */
 export function gatewayOf(network: string): string {
   return belowBroadcast(network, 1);

@@ -2,8 +2,7 @@
 //
 // A VIP with a longer prefix than its network adds a more specific route, so a holder connects to the other control-plane nodes
 // from the VIP. Linux drops a packet from the network whose source is one of its own addresses.
-import { BlockList } from 'node:net';
-import type { ScenarioRecord } from '../../../record/events.ts';
+import { hostsInNetworkOfVip } from '../../../model/topology/addresses.ts';
 import { lintTopology } from '../../rules/cluster/topology.ts';
 import { eventsOfType } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
@@ -18,8 +17,9 @@ export const holdersLoseEachOther: Cause = {
     const { topology } = record.run;
     if (!lintTopology(topology).some(({ id }) => id === 'vip-mask')) return undefined;
     const { address, prefixLength } = topology.vip;
+    const neighbours = hostsInNetworkOfVip(topology);
     const [proof] = eventsOfType(record.events, 'survivor.asked').flatMap(({ fromMs, atMs, answers }) => {
-      const holders = holdersAt(record, fromMs).filter((host) => isInNetworkOfVip(record, host));
+      const holders = holdersAt(record, fromMs).filter((host) => neighbours.includes(host));
       const failed = answers.filter(({ outcome }) => outcome !== 'ok');
       const isExplained = failed.every(
         ({ kind, outcome, about }) => kind === 'kubelet' && outcome === 'silent' && holders.includes(about),
@@ -38,10 +38,3 @@ export const holdersLoseEachOther: Cause = {
     return proof;
   },
 };
-
-function isInNetworkOfVip({ run: { topology } }: ScenarioRecord, host: string): boolean {
-  const network = new BlockList();
-  const family = topology.vip.address.includes(':') ? 'ipv6' : 'ipv4';
-  network.addSubnet(topology.vip.address, topology.vip.prefixLength, family);
-  return topology.hosts.some(({ name, address }) => name === host && network.check(address, family));
-}
