@@ -57,8 +57,16 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     says: 'only the etcd member of its own host',
     nothingToSet: 'the test cluster begins so',
   },
-  'holders-lose-each-other': { says: 'Configure the VIP as', like: 'vip-mask' },
-  'etcd-connects-from-the-vip': { says: 'Configure the VIP as', like: 'vip-mask' },
+  'holders-lose-each-other': {
+    says: 'Configure the VIP as 10.10.102.21/32',
+    shownBy: ['../cases/two-holders-and-a-mask'],
+    like: 'vip-mask',
+  },
+  'etcd-connects-from-the-vip': {
+    says: 'Configure the VIP as 10.10.102.21/32',
+    shownBy: ['../cases/etcd-from-the-vip'],
+    like: 'vip-mask',
+  },
   'member-returns-without-leader': {
     says: 'only the etcd member of its own host',
     shownBy: ['v1.34.3-member-returns'],

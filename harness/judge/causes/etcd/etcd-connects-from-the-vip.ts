@@ -13,6 +13,7 @@ import {
   timeOfProof,
   vipReleases,
 } from '../cause.ts';
+import { maskRemedy } from '../vip/mask.ts';
 
 /** Until the member misses its leader, and the next look at it. */
 const NOTICED_MS = 4_000;
@@ -31,10 +32,10 @@ export const etcdConnectsFromTheVip: Cause = {
 };
 
 function leaderlessAfter(record: ScenarioRecord, { host, atMs: releasedMs }: VipAddress): Proof | undefined {
-  const { address, prefixLength } = record.run.topology.vip;
+  const { vip } = record.run.topology;
   const reports = eventsOfType(record.events, 'etcd.member').filter(({ atMs }) => atMs > releasedMs);
   const lost = reports.find(({ leaderId, atMs }) => leaderId === undefined && atMs < releasedMs + NOTICED_MS);
-  const fromVip = new RegExp(`tcp ${address.replaceAll('.', '\\.')}:\\d+->[\\d.]+:${ETCD_PEER_PORT}\\b`);
+  const fromVip = new RegExp(`tcp ${vip.address.replaceAll('.', '\\.')}:\\d+->[\\d.]+:${ETCD_PEER_PORT}\\b`);
   const line = record.logs?.lines.find(
     (one) => one.host === host && one.program === 'etcd' && one.atMs > releasedMs && fromVip.test(one.text),
   );
@@ -50,7 +51,7 @@ function leaderlessAfter(record: ScenarioRecord, { host, atMs: releasedMs }: Vip
       { atMs: lost.atMs, text: `etcd on ${lost.host} has lost its leader` },
       logged(line),
     ],
-    remedy: `Configure the VIP as ${address}/32 (now /${prefixLength}): its holder then connects from its own address.`,
+    remedy: maskRemedy(vip),
     effectMs: (led?.atMs ?? recordEndMs(record)) - releasedMs,
   };
 }

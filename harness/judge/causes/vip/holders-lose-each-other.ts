@@ -3,10 +3,11 @@
 // A VIP with a longer prefix than its network adds a more specific route, so a holder connects to the other control-plane nodes
 // from the VIP. Linux drops a packet from the network whose source is one of its own addresses.
 import { hostsInNetworkOfVip } from '../../../model/topology/addresses.ts';
-import { lintTopology } from '../../rules/cluster/topology.ts';
+import { lintVipMask } from '../../rules/cluster/topology.ts';
 import { eventsOfType } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, faultsDuring, injection } from '../cause.ts';
+import { maskRemedy } from './mask.ts';
 
 export const holdersLoseEachOther: Cause = {
   name: 'holders-lose-each-other',
@@ -15,8 +16,7 @@ export const holdersLoseEachOther: Cause = {
     "The mask of the VIP makes it the source address of connections that a holder opens to the other control-plane nodes. A second holder drops packets from its own address, so the first holder's apiserver cannot reach its kubelet.",
   prove(record) {
     const { topology } = record.run;
-    if (!lintTopology(topology).some(({ id }) => id === 'vip-mask')) return undefined;
-    const { address, prefixLength } = topology.vip;
+    if (lintVipMask(topology).length === 0) return undefined;
     const neighbours = hostsInNetworkOfVip(topology);
     const [proof] = eventsOfType(record.events, 'survivor.asked').flatMap(({ fromMs, atMs, answers }) => {
       const holders = holdersAt(record, fromMs).filter((host) => neighbours.includes(host));
@@ -31,7 +31,7 @@ export const holdersLoseEachOther: Cause = {
           { atMs: fromMs, text: `${holders.join(' and ')} have the VIP` },
           { atMs, text: `the API gets no answer from the kubelet of ${failed[0].about}` },
         ],
-        remedy: `Configure the VIP as ${address}/32 (now /${prefixLength}): its holder then connects from its own address.`,
+        remedy: maskRemedy(topology.vip),
         effectMs: atMs - fromMs,
       };
     });

@@ -97,7 +97,7 @@ export function lintTopology(topology: Description): LintFinding[] {
       remedy: 'add a second worker',
     });
   }
-  return [...findings, ...vipFindings(topology)];
+  return [...findings, ...lintVipMask(topology)];
 }
 
 /** Without members, etcd is elsewhere, or the database is another one. */
@@ -120,7 +120,7 @@ export function lintMemberCount(members: number): LintFinding[] {
 }
 
 /** Linux adds a route for the network of every address, except for /32. */
-function vipFindings({ vip, network }: Description): LintFinding[] {
+export function lintVipMask({ vip, network }: Description): LintFinding[] {
   if (network === undefined) return [];
   const hostsPrefix = Number(network.split('/')[1]);
   if (vip.prefixLength <= hostsPrefix || vip.prefixLength === 32) return [];
