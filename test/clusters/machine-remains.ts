@@ -45,6 +45,11 @@ export function watchesOn({ hosts, observer }: Testbed): Promise<readonly string
   return linesOn([...hosts, observer], "pgrep -af '^(ip .* monitor|tcpdump|node .*prober)'");
 }
 
+/** Pods of the probe `new-pod` that still have a network on their node, also if the API no longer lists them. */
+export function probePodsOn({ hosts }: Testbed): Promise<readonly string[]> {
+  return linesOn(hosts, "grep -rhos 'holdfast-new-pod-[a-z0-9-]*' /var/lib/cni/results | sort -u");
+}
+
 async function linesOn(hosts: Testbed['hosts'], script: string): Promise<readonly string[]> {
   const found = hosts.map(async (host) => {
     const { stdout } = await host.run(['sh', '-c', `${script}; true`]);

@@ -14,7 +14,7 @@ import { SUITES } from '../../scenarios/suites.ts';
 import { untilFault } from '../clusters/during-fault.ts';
 import { expectPassed, NO_RETRIES } from '../clusters/expect-passed.ts';
 import { type Ended, type Started, startHoldfast } from '../clusters/holdfast-command.ts';
-import { faultsOn, remains, requireNoLab, watchesOn } from '../clusters/machine-remains.ts';
+import { faultsOn, probePodsOn, remains, requireNoLab, watchesOn } from '../clusters/machine-remains.ts';
 import { stateOf } from '../clusters/out-of-band.ts';
 import { settleStranger, type Stranger } from '../clusters/stranger.ts';
 import { openToSsh } from '../hosts/ssh-lab.ts';
@@ -43,6 +43,7 @@ describe("a user's day", () => {
   const expectNothingOnHosts = async (): Promise<void> => {
     expect(await faultsOn(lab)).toEqual([]);
     await expect.poll(() => watchesOn(lab), SOON).toEqual([]);
+    await expect.poll(() => probePodsOn(lab), SOON).toEqual([]);
   };
 
   beforeAll(async () => {

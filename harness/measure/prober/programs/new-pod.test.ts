@@ -95,4 +95,12 @@ describe('a new pod', () => {
     await program.stop?.();
     expect(api.pods.size).toBe(0);
   });
+
+  test('is gone when the program has stopped, even if its sample has only just ended', async () => {
+    const api = new PodApi();
+    const { program, take } = await api.start(10_000);
+    await take();
+    await program.stop?.();
+    expect(api.pods.size).toBe(0);
+  });
 });

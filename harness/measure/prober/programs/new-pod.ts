@@ -28,7 +28,7 @@ export function newPodProgram(setting: SeriesSetting): SeriesProgram {
   const target: RequestTarget = { ...targetOf(setting), timeoutMs: REQUEST_TIMEOUT_MS, keepsBody: true };
   const run = randomBytes(3).toString('hex');
   let number = 0;
-  /** Pods that could not be deleted. */
+  /** Pods whose deletion the API has not confirmed. */
   const left = new Set<string>();
 
   const send = (
@@ -43,9 +43,9 @@ export function newPodProgram(setting: SeriesSetting): SeriesProgram {
     return ask(process.hrtime.bigint(), requestTo(client, path, json && JSON.stringify(json), method));
   };
   const remove = async (name: string, ask = onOneConnection(target)): Promise<void> => {
+    left.add(name);
     const { failure, status } = await send(ask, `${pathname}/${name}`, 'DELETE');
     if (failure === undefined || status === 404) left.delete(name);
-    else left.add(name);
   };
   const untilItRuns = async (ask: Ask, name: string, startNs: bigint): Promise<Partial<Reading>> => {
     let phase = 'Pending';
