@@ -11,6 +11,11 @@ export function toleratedFailures(members: number): number {
   return Math.max(0, members - quorumOf(members));
 }
 
+/** The smallest number of members that keeps its quorum after so many failures. */
+export function sizeThatTolerates(failures: number): number {
+  return 2 * failures + 1;
+}
+
 /** undefined for an odd number of members that tolerates a failure, and for none. */
 export function weaknessOfSize(members: number): string | undefined {
   const tolerated = toleratedFailures(members);

@@ -2,6 +2,7 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Description, type HostRole, hostsWithRole } from '../model/description.ts';
 import { hasVipHolder, missingRequirement } from '../model/facts.ts';
+import { toleratedFailures } from '../model/quorum.ts';
 import { hostAliases } from '../model/topology/host-names.ts';
 import { isZoneTarget, zoneTargets } from '../model/zones.ts';
 import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
@@ -173,7 +174,7 @@ async function etcdFollower(context: TargetContext): Promise<readonly string[]> 
 
 function minority(context: TargetContext): readonly string[] {
   const all = members(context);
-  return all.slice(0, Math.max(1, Math.ceil(all.length / 2) - 1));
+  return all.slice(0, Math.max(1, toleratedFailures(all.length)));
 }
 
 async function leaseHolder(context: TargetContext, lease: string): Promise<readonly string[]> {

@@ -14,6 +14,7 @@
 import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
 import { missingRequirement } from '../../model/facts.ts';
 import { ETCD_PEER_PORT } from '../../model/ports.ts';
+import { toleratedFailures } from '../../model/quorum.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, type HostAction, onEachTarget } from '../fault.ts';
 import { pidsOf, startUnit } from '../process/processes.ts';
@@ -84,7 +85,7 @@ fi`,
 /** Shell, idempotent: makes an empty host a member again. */
 function rejoin(topology: Description, plan: HostPlan, id: string): string {
   const { lost, dropIn } = pathsOf(plan, id);
-  const hasOthers = hostsWithRole(topology, 'etcd').length > 2;
+  const hasOthers = toleratedFailures(hostsWithRole(topology, 'etcd').length) > 0;
   return `${hasOthers ? replaceMember(topology, plan) : ''}
 [ ! -e ${dropIn}.next ] || mv ${dropIn}.next ${dropIn}
 systemctl daemon-reload

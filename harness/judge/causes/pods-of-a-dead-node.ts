@@ -80,8 +80,9 @@ function hasServingPod({ events }: ScenarioRecord, host: string, atMs: number): 
   );
 }
 
-function remedyFor({ run: { topology } }: ScenarioRecord, { fault, node }: Failures): string | undefined {
-  const quorum = quorumLostBy(topology, fault);
+function remedyFor(record: ScenarioRecord, { fault, node }: Failures): string | undefined {
+  const { topology } = record.run;
+  const quorum = quorumLostBy(record, fault);
   if (quorum) {
     const { members, needed } = quorum;
     return `Run ${needed} etcd members (now ${members}) on hosts that fail independently: without a quorum, Kubernetes cannot take ${node} out of the Service, however long it is silent.`;

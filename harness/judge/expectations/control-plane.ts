@@ -9,7 +9,7 @@ import type { Damage } from './damage.ts';
 import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
 import { guardedDamage } from './guard.ts';
 import { leaseOutcomes } from './lease-election.ts';
-import { etcdQuorum, type Quorum, quorumInWords } from './quorum.ts';
+import { type Quorum, quorumInWords } from './quorum.ts';
 import { reroutedMs, routedAnswers } from './routers.ts';
 import { etcdElectionMs } from './timers.ts';
 
@@ -56,16 +56,12 @@ export interface ControlPlane {
   readonly checkSucceeds: ScriptOutcome;
 }
 
-/** @param quorum default: that of the topology's members */
 export function controlPlaneOf(
   topology: Description,
   instances: readonly VrrpInstance[],
   damage: Damage,
   knownHolder: string | undefined,
-  quorum = etcdQuorum(
-    hostsWithRole(topology, 'etcd').map(({ name }) => name),
-    damage,
-  ),
+  quorum: Quorum,
 ): ControlPlane {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   const isLeased = ['kube-vip', 'Talos'].includes(topology.cluster.vip.by);

@@ -10,8 +10,7 @@ import {
   type VrrpInstance,
 } from '../../model/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
-import { controlPlaneOf } from './control-plane.ts';
-import { damageOf } from './damage.ts';
+import { planeUnder } from './impact.ts';
 import {
   type Departure,
   departureBudget,
@@ -27,7 +26,7 @@ function departureBy(
   effect: FaultEffect,
   instances: readonly VrrpInstance[] = VRRP_INSTANCES,
 ): Departure | undefined {
-  const plane = controlPlaneOf(TOPOLOGY, instances, damageOf([effect]), HOLDER);
+  const plane = planeUnder({ design: TOPOLOGY, vrrp: instances, holder: HOLDER }, [effect]);
   return departureOf(plane);
 }
 

@@ -1,6 +1,4 @@
 // Divides a scenario into spans with the same faults in force, each with its expectations.
-import { hostsWithRole } from '../../model/description.ts';
-import { type DescribedSnapshot, type EtcdMember, ifRead, isBroken } from '../../model/snapshot.ts';
 import { electMaster, type VrrpInstance } from '../../model/vrrp.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
@@ -21,6 +19,7 @@ import { holdersAt } from '../timelines/vip-view.ts';
 import { impact } from './impact.ts';
 import { etcdLeaderAt, placementAt } from './placement.ts';
 import { asExpectation, type Prediction } from './prediction.ts';
+import { recordedCluster } from './recorded-cluster.ts';
 import { NEW_POD } from './workload.ts';
 import { limitOf, worstOfLosses } from './worst-case.ts';
 
@@ -117,25 +116,6 @@ export function predictorAt(
     const all = impact({ ...recorded, vrrp: instances, holder: vipOn, etcdLeader: leader }, effects);
     return startsPods ? all : all.filter(({ capability }) => capability !== NEW_POD);
   };
-}
-
-/**
- * With etcd's members as they were before the first fault. The steady state has shown that those of the topology are healthy, but it knows
- * nothing of votes and of other members.
- */
-function recordedCluster({ run: { topology: design }, events }: ScenarioRecord): DescribedSnapshot {
-  const hosts = hostsWithRole(design, 'etcd').map(({ name }) => name);
-  const members = ifRead(eventsOfType(events, 'snapshot')[0]?.snapshot.etcd) ?? [];
-  const own = hosts.map((host) => {
-    const here = members.filter((member) => member.host === host);
-    return here.find(({ health }) => health === 'healthy') ?? here[0];
-  });
-  if (hosts.length === 0 || own.includes(undefined)) return { design };
-  const etcd = members.map((member): EtcdMember => {
-    const isWorking = own.includes(member) || !isBroken(member.health);
-    return { ...member, unreached: [], health: isWorking ? 'healthy' : member.health };
-  });
-  return { design, etcd };
 }
 
 /** Healing a fault that does not separate the peers changes nothing. */

@@ -13,7 +13,7 @@ import { expectationsOf } from '../../../test/support/expectations.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
-import { controlPlaneOf } from './control-plane.ts';
+import { planeUnder } from './impact.ts';
 import { damageOf } from './damage.ts';
 import { type Departure, departureBudget, departureOf, giveBackBudget } from './departure.ts';
 import { GUARD_NOTICE_MS, GUARD_RETURN_MS, guardStops } from './guard.ts';
@@ -93,7 +93,7 @@ describe('with a guard', () => {
     }
     // The standby no longer takes part in the election.
     const both = [kubeletDown(SUCCESSOR), { hostsDown: [HOLDER] }];
-    const plane = controlPlaneOf(GUARDED, VRRP_INSTANCES, damageOf(both), HOLDER);
+    const plane = planeUnder({ design: GUARDED, vrrp: VRRP_INSTANCES, holder: HOLDER }, both);
     expect(plane.vip.map(({ holders }) => holders)).toEqual([[THIRD]]);
   });
 
@@ -152,7 +152,7 @@ describe('with a guard', () => {
 });
 
 function departureBy(effect: FaultEffect, topology: Plan = GUARDED): Departure | undefined {
-  const plane = controlPlaneOf(topology, VRRP_INSTANCES, damageOf([effect]), HOLDER);
+  const plane = planeUnder({ design: topology, vrrp: VRRP_INSTANCES, holder: HOLDER }, [effect]);
   return departureOf(plane);
 }
 

@@ -10,7 +10,7 @@ import { nodeLossIn, recoveryIn } from './pods/nodes.ts';
 import { type NodeLoss, type WorkloadLoss, workloadLosses } from './pods/workloads.ts';
 import { combined, type Prediction } from './prediction.ts';
 import { type Present, presentDamage, withUnlistedMembers } from './present-damage.ts';
-import { etcdQuorum } from './quorum.ts';
+import { etcdQuorum, type Quorum } from './quorum.ts';
 import { REDUNDANCIES, type Situation } from './redundancy.ts';
 import { worstCaseOfApi } from './worst-case.ts';
 
@@ -76,14 +76,20 @@ export function nodeLossOf(snapshot: DescribedSnapshot, effects: readonly FaultE
 
 /** A program that its supervisor restarts is back before its node is missed. A host that reboots is not. */
 function lastingPlane(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): ControlPlane {
+  const lasting = effects.map(({ processesDown = [], ...effect }) => ({
+    ...effect,
+    processesDown: processesDown.filter(({ comesBack }) => !comesBack),
+  }));
+  return planeUnder(snapshot, lasting);
+}
+
+/**
+ * The control plane and its quorum before anything has come back by itself. Parts that could not be read count as working, so use `impact`
+ * to decide whether a fault is safe.
+ */
+export function planeUnder(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): ControlPlane {
   const present = presentDamage(snapshot, 'working');
-  const faults = effects.map(({ processesDown = [], ...effect }) =>
-    withUnlistedMembers(
-      { ...effect, processesDown: processesDown.filter(({ comesBack }) => !comesBack) },
-      present.voters,
-      snapshot.design,
-    ),
-  );
+  const faults = effects.map((effect) => withUnlistedMembers(effect, present.voters, snapshot.design));
   const damage = damageOf([...faults, present.damage]);
   return planeIn(snapshot, present, damage, damage.with({ cuts: present.cuts }));
 }
@@ -100,12 +106,17 @@ function planeIn(
   return { ...plane, etcdLeader, placement };
 }
 
-/** Whether the effects take a member from etcd, or a path between its members. */
-export function hitsEtcd(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): boolean {
+/** The quorum of etcd's voters if nothing but these effects harms them. */
+export function quorumIfHealthy(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): Quorum {
   const { voters } = presentDamage(snapshot, 'working');
   const all = effects.map((effect) => withUnlistedMembers(effect, voters, snapshot.design));
-  const { state, serving } = etcdQuorum(voters, damageOf(all));
-  return state !== 'kept' || serving.length < voters.length;
+  return etcdQuorum(voters, damageOf(all));
+}
+
+/** Whether the effects take a member from etcd, or a path between its members. */
+export function hitsEtcd(snapshot: DescribedSnapshot, effects: readonly FaultEffect[]): boolean {
+  const { state, serving, members } = quorumIfHealthy(snapshot, effects);
+  return state !== 'kept' || serving.length < members.length;
 }
 
 function hasUnread({ etcd = [], apiservers = [], holders = [] }: DescribedSnapshot): boolean {

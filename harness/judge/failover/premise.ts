@@ -2,15 +2,11 @@
 import { vipHosts } from '../../model/description.ts';
 import { holderLease } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import {
-  balancerMs,
-  type ControlPlane,
-  controlPlaneOf,
-  electionWithin,
-} from '../expectations/control-plane.ts';
-import { damageOf } from '../expectations/damage.ts';
+import { balancerMs, type ControlPlane, electionWithin } from '../expectations/control-plane.ts';
 import { type Departure, departureBudget, departureOf, firstInLine } from '../expectations/departure.ts';
+import { planeUnder } from '../expectations/impact.ts';
 import { leaseBudget, leaseTakers } from '../expectations/lease-election.ts';
+import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import type { Budget } from '../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
@@ -79,7 +75,7 @@ export function failoverPremise(
   const instances = vrrpInstancesAt(record, injected.fromMs);
   if (!instances) return { missing: 'The keepalived configuration was not read before the fault.' };
 
-  const plane = controlPlaneOf(record.run.topology, instances, damageOf([effect]), holder);
+  const plane = planeUnder({ ...recordedCluster(record), vrrp: instances, holder }, [effect]);
   const move = moveOf(plane, holder);
   if (move) return { fault, holder, ...move, apiMs: Math.max(move.budget.totalMs, balancerMs(plane)) };
   const hasSettings = !holderLease(plane.topology) && vipHosts(plane.topology).length > 1;

@@ -1,7 +1,7 @@
 // What clients saw while something was lost: faults that were active at the same time, usually one. The outcome follows from the
 // verdicts on the promises, so that it cannot contradict the verdict of the scenario.
 import { damageBy } from '../../judge/expectations/damage.ts';
-import { etcdQuorum } from '../../judge/expectations/quorum.ts';
+import { recordedQuorum } from '../../judge/expectations/recorded-cluster.ts';
 import { schedulingReturnsMs } from '../../judge/expectations/timers.ts';
 import { type Allowed, allowedBy, type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
 import { dueMs } from '../../judge/promises/promise.ts';
@@ -322,8 +322,7 @@ function reasonOf(
     damage.runsProcess(name, 'kube-apiserver'),
   );
   if (!isServing) return 'no apiserver is left';
-  const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
-  const { needed, alive } = etcdQuorum(members, damage);
+  const { members, needed, alive } = recordedQuorum(record, faults);
   if (alive.length < needed || members.some((member) => damage.impairment(member) !== undefined))
     return `etcd needs ${needed} of its ${members.length} members`;
   const reason = result.expectations?.find(({ capability }) => capability === 'api-write')?.reason;

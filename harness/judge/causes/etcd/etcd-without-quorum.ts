@@ -1,14 +1,13 @@
 // etcd loses its quorum, and writes fail until a member is back.
 // https://etcd.io/docs/v3.5/faq/ ("What is failure tolerance?")
-import { type Description, hostsWithRole } from '../../../model/description.ts';
+import { sizeThatTolerates } from '../../../model/quorum.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { count, formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
-import { etcdQuorum } from '../../expectations/quorum.ts';
+import { recordedQuorum } from '../../expectations/recorded-cluster.ts';
 import { etcdElectionMs } from '../../expectations/timers.ts';
 import { type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
 import type { Outage } from '../../timelines/series.ts';
-import { type Cause, hasFailed, injection } from '../cause.ts';
+import { type Cause, faultsDuring, hasFailed, injection } from '../cause.ts';
 
 export const etcdWithoutQuorum: Cause = {
   name: 'etcd-without-quorum',
@@ -50,17 +49,20 @@ interface Loss extends LostQuorum {
   readonly outage: Outage;
 }
 
-/** @returns undefined also when the network separates the members: more of them would not help */
-export function quorumLostBy(topology: Description, fault: InjectedFault): LostQuorum | undefined {
-  const hosts = hostsWithRole(topology, 'etcd').map(({ name }) => name);
-  const { state, alive, members } = etcdQuorum(hosts, damageBy(fault));
+/**
+ * Counts the faults that were already in force too.
+ * @returns undefined also when the network separates the members: more of them would not help
+ */
+export function quorumLostBy(record: ScenarioRecord, fault: InjectedFault): LostQuorum | undefined {
+  const { toMs } = fault.injected;
+  const { state, alive, members } = recordedQuorum(record, faultsDuring(record, { fromMs: toMs, toMs }));
   const lost = members.filter((member) => !alive.includes(member));
   if (state !== 'lost' || lost.length === 0) return undefined;
-  return { members: members.length, lost, needed: 2 * lost.length + 1 };
+  return { members: members.length, lost, needed: sizeThatTolerates(lost.length) };
 }
 
 function lossBy(record: ScenarioRecord, fault: InjectedFault): Loss[] {
-  const quorum = quorumLostBy(record.run.topology, fault);
+  const quorum = quorumLostBy(record, fault);
   if (!quorum) return [];
   const { fromMs } = fault.injected;
   const healedMs = fault.healed?.atMs ?? Infinity;

@@ -7,11 +7,11 @@ import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
 import { impact } from '../../expectations/impact.ts';
-import { etcdQuorum } from '../../expectations/quorum.ts';
+import { recordedCluster, recordedQuorum } from '../../expectations/recorded-cluster.ts';
 import type { OutageResult, ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, forbiddenOutages, injection } from '../cause.ts';
+import { type Cause, faultsDuring, forbiddenOutages, injection } from '../cause.ts';
 import { priceOfAllMembers } from '../vip/kube-vip-settings.ts';
 
 export const lostOwnEtcdMember: Cause = {
@@ -57,11 +57,10 @@ function lossBy(record: ScenarioRecord, result: ScenarioResult, fault: InjectedF
       damage.runsProcess(holder, 'kube-apiserver') &&
       !damage.runsProcess(holder, 'etcd'),
   );
-  const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
   const outage = forbiddenOutages(record, result).find(
     ({ startMs }) => startMs >= fromMs && startMs <= (fault.healed?.atMs ?? Infinity),
   );
-  const isQuorumKept = etcdQuorum(members, damage).state === 'kept';
+  const isQuorumKept = recordedQuorum(record, faultsDuring(record, fault.injected)).state === 'kept';
   return host !== undefined && outage && isQuorumKept ? [{ fault, host, outage }] : [];
 }
 
@@ -70,7 +69,7 @@ function remedyFor(record: ScenarioRecord, { fault, host }: Loss): string | unde
   const instances = vrrpInstancesAt(record, fault.injected.fromMs) ?? [];
   const waitMs = (some: Description): number => {
     const [api] = impact(
-      { design: some, vrrp: instances, holder: host },
+      { ...recordedCluster(record), design: some, vrrp: instances, holder: host },
       fault.effect ? [fault.effect] : [],
       ['api'],
     );

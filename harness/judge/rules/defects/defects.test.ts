@@ -176,3 +176,22 @@ test.each([
 ])('a node that flannel knows as %s', (tunnelAddress, expected) => {
   expect(found({ nodes: [{ name: 'a', isReady: true, addresses: [], tunnelAddress }] })).toEqual(expected);
 });
+
+test('a learner does not help etcd to survive the loss of a zone', () => {
+  const nodes = HOSTS.map((name) => ({ name, zone: `zone-${name}`, addresses: [addressOf(name)] }));
+  const zonesWith = (learner?: string): string[] => {
+    const etcd = HOSTS.map((host) => ({
+      id: host,
+      name: host,
+      host,
+      isVoter: host !== learner,
+      health: 'healthy' as const,
+    }));
+    return found({ nodes, etcd }).filter((one) => one.includes('zone-must-not-be-lost'));
+  };
+  expect(zonesWith()).toEqual([]);
+  expect(zonesWith('c')).toEqual([
+    'weakness zone-must-not-be-lost zone-a',
+    'weakness zone-must-not-be-lost zone-b',
+  ]);
+});

@@ -14,6 +14,9 @@ import type {
 } from '../../../model/inspection.ts';
 import { ifRead, isBroken, type Snapshot } from '../../../model/snapshot.ts';
 import type { VrrpInstance } from '../../../model/vrrp.ts';
+import type { FaultEffect } from '../../../record/events.ts';
+import { quorumIfHealthy } from '../../expectations/impact.ts';
+import type { Quorum } from '../../expectations/quorum.ts';
 
 export interface Inspected {
   /** The URL that clients use. */
@@ -22,6 +25,8 @@ export interface Inspected {
   readonly holder: string | undefined;
   readonly apiservers: readonly AskedApiserver[];
   readonly etcdHosts: readonly string[];
+  /** The quorum of etcd's voters under this effect alone; undefined without a design. */
+  readonly quorumUnder: (effect: FaultEffect) => Quorum | undefined;
   readonly programs: readonly ProgramFacts[];
   readonly users: readonly ApiUser[];
   readonly tied: readonly TiedWorkload[];
@@ -63,6 +68,7 @@ export function inspectedIn(snapshot: Snapshot): Inspected {
       answers: isUp(one) ? one.answers.filter(hasBackend) : [],
     })),
     etcdHosts: design ? hostsWithRole(design, 'etcd').map(({ name }) => name) : [],
+    quorumUnder: (effect) => design && quorumIfHealthy({ ...snapshot, design }, [effect]),
     programs: (ifRead(snapshot.programs) ?? []).filter(isUp),
     users,
     tied,

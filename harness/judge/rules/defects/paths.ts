@@ -69,7 +69,7 @@ function isNeeded({ paths, holder, apiservers }: Inspected, { kind, from, to }: 
 }
 
 function meaningOf(
-  { etcdHosts }: Inspected,
+  { etcdHosts, quorumUnder }: Inspected,
   { kind, from, to, target }: NetworkPath,
   senders: readonly string[],
 ): Omit<Defect, 'severity' | 'where'> {
@@ -95,9 +95,15 @@ function meaningOf(
         consequence: 'it has one member fewer to fall back on',
       };
     case 'etcd-peer': {
-      const others = etcdHosts.filter((host) => host !== from && host !== to);
+      const cuts = [{ from, to, traffic: 'all' } as const];
+      // The closed path is to blame only for losses that the quorum would otherwise survive.
+      const others = etcdHosts.filter(
+        (host) =>
+          quorumUnder({ hostsDown: [host], cuts })?.state === 'lost' &&
+          quorumUnder({ hostsDown: [host] })?.state === 'kept',
+      );
       // Members also send over the connections that their peer has opened.
-      const isFatal = others.length === 1 && senders.length > 1;
+      const isFatal = others.length > 0 && senders.length > 1;
       return {
         ...{ id: 'path-between-members', proof },
         what:

@@ -1,6 +1,5 @@
 // What runs on one node or in one zone, and nodes that others reach by an address that moves.
 import type { Defect } from '../../../model/finding.ts';
-import { quorumOf } from '../../../model/quorum.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { hostOf } from '../../../util/host-of-url.ts';
 import { named } from '../../../util/text.ts';
@@ -46,19 +45,22 @@ function pinnedWorkloads({ tied, apiservers }: Inspected): Defect[] {
     }));
 }
 
-function zones({ nodes, etcdHosts, apiservers, dnsNodes }: Inspected): Defect[] {
+function zones({ nodes, quorumUnder, apiservers, dnsNodes }: Inspected): Defect[] {
   const labelled = groupedBy(
     nodes.filter(({ zone }) => zone),
     ({ zone = '' }) => zone,
   );
   return [...labelled].flatMap(([zone, members]) => {
-    const outside = (hosts: readonly string[]): number =>
-      hosts.filter((host) => !members.some(({ name }) => name === host)).length;
-    const [lost] = [
-      { what: 'etcd loses its quorum', hosts: etcdHosts, needed: quorumOf(etcdHosts.length) },
-      { what: 'no apiserver is left', hosts: apiservers.map(({ host }) => host), needed: 1 },
-      { what: 'no pod of DNS is left', hosts: dnsNodes, needed: 1 },
-    ].filter(({ hosts, needed }) => hosts.length > 0 && outside(hosts) < needed);
+    const hostsDown = members.map(({ name }) => name);
+    const isInside = (host: string): boolean => hostsDown.includes(host);
+    const quorum = quorumUnder({ hostsDown });
+    const lost =
+      quorum?.state === 'lost'
+        ? { what: 'etcd loses its quorum', hosts: quorum.members }
+        : [
+            { what: 'no apiserver is left', hosts: apiservers.map(({ host }) => host) },
+            { what: 'no pod of DNS is left', hosts: dnsNodes },
+          ].find(({ hosts }) => hosts.length > 0 && hosts.every(isInside));
     if (!lost) return [];
     return {
       id: 'zone-must-not-be-lost',
@@ -67,7 +69,7 @@ function zones({ nodes, etcdHosts, apiservers, dnsNodes }: Inspected): Defect[] 
       where: zone,
       what: `the zone ${zone} must not be lost`,
       consequence: lost.what,
-      proof: `it has ${named(lost.hosts.filter((host) => outside([host]) === 0))}`,
+      proof: `it has ${named(lost.hosts.filter(isInside).toSorted())}`,
       remedy: 'spread them over three zones',
     };
   });

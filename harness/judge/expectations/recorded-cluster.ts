@@ -1,0 +1,34 @@
+// The cluster of a recorded scenario, as the model needs it.
+import { hostsWithRole } from '../../model/description.ts';
+import { type DescribedSnapshot, type EtcdMember, ifRead, isBroken } from '../../model/snapshot.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
+import { eventsOfType, type InjectedFault } from '../scenario-view.ts';
+import { planeUnder } from './impact.ts';
+import type { Quorum } from './quorum.ts';
+
+/**
+ * With etcd's members as they were before the first fault. The steady state has shown that those of the topology are healthy, but it knows
+ * nothing of votes and of other members.
+ */
+export function recordedCluster({ run: { topology: design }, events }: ScenarioRecord): DescribedSnapshot {
+  const hosts = hostsWithRole(design, 'etcd').map(({ name }) => name);
+  const members = ifRead(eventsOfType(events, 'snapshot')[0]?.snapshot.etcd) ?? [];
+  const own = hosts.map((host) => {
+    const here = members.filter((member) => member.host === host);
+    return here.find(({ health }) => health === 'healthy') ?? here[0];
+  });
+  if (hosts.length === 0 || own.includes(undefined)) return { design };
+  const etcd = members.map((member): EtcdMember => {
+    const isWorking = own.includes(member) || !isBroken(member.health);
+    return { ...member, unreached: [], health: isWorking ? 'healthy' : member.health };
+  });
+  return { design, etcd };
+}
+
+/** etcd's quorum while these faults of the scenario are in force. */
+export function recordedQuorum(record: ScenarioRecord, faults: readonly InjectedFault[]): Quorum {
+  return planeUnder(
+    recordedCluster(record),
+    faults.flatMap(({ effect }) => effect ?? []),
+  ).quorum;
+}
