@@ -60,6 +60,12 @@ export interface FaultEffect {
     /** vrrp: only VRRP adverts. */
     readonly traffic: 'all' | 'vrrp';
   }[];
+  /** Links on which connections to some TCP ports fail. The target of the fault, `from`, is also listed as impaired. */
+  readonly portCuts?: readonly {
+    readonly from: string;
+    readonly to: string;
+    readonly ports: readonly number[];
+  }[];
   /** Hosts that are too slow or unreliable to expect anything of them. */
   readonly impaired?: readonly { readonly host: string; readonly by: string }[];
   /** etcd answers reads, but refuses every write. */

@@ -11,8 +11,9 @@ import {
 } from '../model/description.ts';
 import { DEFAULT_TIMERS_MS } from '../model/facts.ts';
 import { releaseFacts } from '../model/release-facts.ts';
+import { hostsMeant } from '../model/topology/hosts-meant.ts';
 import { describePlan, type Topology } from '../model/topology/topology.ts';
-import type { FaultHealed, JournalEvent } from './events.ts';
+import type { FaultHealed, FaultPrepared, JournalEvent } from './events.ts';
 import type { ProbeDefinition } from './observations.ts';
 
 // Records of clusters. Those of labs had only a topology, and those of attached clusters their description under `found`.
@@ -148,6 +149,7 @@ export function upgradedScenario(
   return events.map((event) => {
     if (event.type === 'fault.healed' && event.fromMs === undefined)
       return { ...event, fromMs: healingBegan(event, events) };
+    if (event.type === 'fault.prepared') return withPortCuts(event, description);
     if (event.type !== 'fingerprint' || CONTROL_PLANE_PODS in event.parts) return event;
     // Their state is taken from the watch on the API. Of several entries with one key a Map keeps the last.
     const seen = events.flatMap((one) => (one.type === 'pod' ? [[one.pod, one.ready] as const] : []));
@@ -159,6 +161,16 @@ export function upgradedScenario(
       ? event
       : { ...event, parts: { [CONTROL_PLANE_PODS]: ready.join('\n'), ...event.parts } };
   });
+}
+
+/** The effect of a cut of some ports named only its targets. */
+function withPortCuts(event: FaultPrepared, description: Description): FaultPrepared {
+  const { kind, effect, params } = event;
+  if (kind !== 'cut-link' || !effect?.impaired || effect.portCuts) return event;
+  const ports = String(params['ports']).split(',').map(Number);
+  const others = hostsMeant(description, String(params['to']));
+  const portCuts = effect.impaired.flatMap(({ host: from }) => others.map((to) => ({ from, to, ports })));
+  return { ...event, effect: { ...effect, portCuts } };
 }
 
 function healingBegan({ id, atMs }: FaultHealed, events: readonly JournalEvent[]): number {

@@ -1,11 +1,12 @@
 // Cuts the links between two groups of hosts, or only some TCP ports on them: for example control-plane nodes from etcd.
 import { inUrl } from '../../model/facts.ts';
+import { hostsMeant } from '../../model/topology/hosts-meant.ts';
 import type { Evidence } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { type FaultCall, type FaultPlan, impaired } from '../fault.ts';
 import { type Cut, cutFault, cutsBetween, cutsInEffect, DIRECTION_PARAMETER } from './network-cuts.ts';
 import { runningHosts } from './network-evidence.ts';
-import { addressOf, hostsMeant, ownTargets } from './network-hosts.ts';
+import { addressOf, ownTargets } from './network-hosts.ts';
 
 const NEEDS_CURL =
   'command -v curl > /dev/null || { echo "it has no curl to try the ports with" >&2; exit 127; }';
@@ -29,9 +30,10 @@ export const cutLink = cutFault({
   effect: (plan) => {
     const ports = portsOf(plan);
     if (ports.length === 0) return cutsInEffect(cutsOf(plan));
-    // Expectations cannot model a link that is cut for some ports only.
+    // The model follows only etcd's ports, so it expects nothing of the targets.
     const by = `TCP traffic with ${othersOf(plan).join(', ')} is lost on port ${ports.join(', ')}`;
-    return impaired(ownTargets(plan), by);
+    const portCuts = plan.targets.flatMap((from) => othersOf(plan).map((to) => ({ from, to, ports })));
+    return { ...impaired(ownTargets(plan), by), portCuts };
   },
   witnesses: (call) => (portsOf(call).length === 0 ? undefined : checkConnections(call)),
 });

@@ -9,6 +9,7 @@ import { type Cause, failureTimes, timeOfProof } from './cause.ts';
 import { etcdConnectsFromTheVip } from './etcd/etcd-connects-from-the-vip.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
+import { holderCutFromEtcd } from './etcd/holder-cut-from-etcd.ts';
 import { lostOwnEtcdMember } from './etcd/lost-own-etcd-member.ts';
 import { memberReturnsWithoutLeader } from './etcd/member-returns-without-leader.ts';
 import { ownApiserverWithoutEtcd } from './etcd/own-apiserver-without-etcd.ts';
@@ -54,6 +55,7 @@ export const CAUSES: readonly Cause[] = [
   etcdElectsNoLeader,
   slowEtcdLeader,
   lostOwnEtcdMember,
+  holderCutFromEtcd,
   memberReturnsWithoutLeader,
   etcdConnectsFromTheVip,
   ownApiserverWithoutEtcd,

@@ -170,7 +170,7 @@ function predicted(
       return isOfClients(name) ? { ...one, ...worstCaseOfApi(one, planes, some) } : one;
     });
   };
-  return withLimitsAtWorst(effects, { design: snapshot.design, holder: holderOf(snapshot) }, under);
+  return withLimitsAtWorst(effects, { ...snapshot, holder: holderOf(snapshot) }, under);
 }
 
 /** As recorded, else as read from the hosts, else by keepalived's files. */

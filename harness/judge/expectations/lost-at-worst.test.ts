@@ -97,3 +97,17 @@ test('scheduling waits for a new leader only if the lost host may have led', () 
     )[0]?.transitionMs;
   expect([waitMs([HOLDER, HOLDER]), waitMs([HOLDER, standby]), waitMs()]).toEqual([0, 23_800, 23_800]);
 });
+
+test('a cut of ports costs a failover only if it separates the member of the holder from the leader', () => {
+  const [, from = '', third = ''] = STACKED.hosts.map(({ name }) => name);
+  const limitMs = (port: number, etcdLeader?: string): number | undefined =>
+    impact(
+      { design: STACKED, vrrp: VRRP_INSTANCES, holder: HOLDER, etcdLeader },
+      [{ impaired: [{ host: from, by: 'a port is cut' }], portCuts: [{ from, to: HOLDER, ports: [port] }] }],
+      ['api-write'],
+    ).map(limitOf)[0];
+  const failoverMs = writes(STACKED, { processesDown: [{ host: HOLDER, process: 'etcd' }] }).transitionMs;
+  expect([limitMs(2380, from), limitMs(2380)]).toEqual([failoverMs, failoverMs]);
+  for (const other of [limitMs(10250, from), limitMs(2380, third), limitMs(2380, HOLDER)])
+    expect(other).toBeLessThan(failoverMs);
+});

@@ -1,7 +1,9 @@
 // The limit for clients under faults that the model cannot predict: a host that is slow, frozen, deaf, mute or half connected is at
 // worst lost.
 import { type Description, hostsWithRole } from '../../model/description.ts';
+import type { DescribedSnapshot } from '../../model/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
+import { membersCutFromLeader } from './cut-from-etcd.ts';
 import type { Prediction } from './prediction.ts';
 import { limitOf, worstOfLosses } from './worst-case.ts';
 
@@ -16,10 +18,11 @@ const OF_CLIENTS = /^(api|service|dns)\b/;
  */
 export function withLimitsAtWorst(
   effects: Faults,
-  { design, holder }: { readonly design: Description; readonly holder: string | undefined },
+  snapshot: DescribedSnapshot,
   predict: (some: Faults) => readonly Prediction[],
 ): readonly Prediction[] {
-  const ofImpaired = impairedAsLost(effects).map(predict);
+  const { design, holder } = snapshot;
+  const ofImpaired = impairedAsLost(effects, snapshot).map(predict);
   let ofDoubtful: readonly (readonly Prediction[])[] | undefined;
   return predict(effects).map((one, index) => {
     if (one.works !== undefined) return one;
@@ -33,12 +36,19 @@ export function withLimitsAtWorst(
   });
 }
 
-/** With each impaired host switched off, and with its apiserver hung. Empty if no host is impaired. */
-function impairedAsLost(effects: Faults): readonly Faults[] {
+/**
+ * With each impaired host switched off, and with its apiserver hung. A cut of etcd's peer port can also take the member at the other end of
+ * the link (fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz). Empty if no host is impaired.
+ */
+function impairedAsLost(effects: Faults, snapshot: DescribedSnapshot): readonly Faults[] {
   const hosts = effects.flatMap(({ impaired = [] }) => impaired.map(({ host }) => host));
   if (hosts.length === 0) return [];
   const others = effects.map((effect) => ({ ...effect, impaired: [] }));
-  return [{ hostsDown: hosts }, hung(hosts)].map((loss) => [...others, loss]);
+  const members = effects.some(({ portCuts }) => portCuts) ? membersCutFromLeader(snapshot, effects) : [];
+  const leaderless = members.map((host): FaultEffect => ({
+    processesDown: [{ host, process: 'etcd', how: 'paused' }],
+  }));
+  return [{ hostsDown: hosts }, hung(hosts), ...leaderless].map((loss) => [...others, loss]);
 }
 
 function limitedBy(losses: readonly Prediction[], one: Prediction): Prediction {

@@ -13,6 +13,8 @@ export interface Quorum {
    * member can reach a quorum.
    */
   readonly state: 'kept' | 'possible' | 'lost';
+  /** Members that may lead after the damage. */
+  readonly leaders: readonly string[];
   /** Members that can serve, because they can exchange messages with a possible leader. */
   readonly serving: readonly string[];
   /** Every read and write waits for the leader, whichever member it is sent to. */
@@ -26,7 +28,7 @@ export interface Quorum {
  */
 export function etcdQuorum(members: readonly string[], damage: Damage, leader?: string): Quorum {
   // All members run on hosts that holdfast does not know, so no fault affects them.
-  if (members.length === 0) return { members, needed: 0, alive: [], state: 'kept', serving: [] };
+  if (members.length === 0) return { members, needed: 0, alive: [], state: 'kept', leaders: [], serving: [] };
   const needed = quorumOf(members.length);
   const alive = members.filter((member) => damage.runsProcess(member, 'etcd'));
   const peersOf = (member: string): string[] => alive.filter((other) => damage.linked(member, other));
@@ -40,6 +42,7 @@ export function etcdQuorum(members: readonly string[], damage: Damage, leader?: 
     needed,
     alive,
     state: leaders.length === 0 ? 'lost' : state,
+    leaders: possible,
     serving,
     ...(isImpaired && { mayHaveImpairedLeader: true }),
   };

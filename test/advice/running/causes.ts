@@ -95,6 +95,10 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     shownBy: ['v1.34.3-hang-apiserver'],
     follow: onMasters(`edit ${CONF} 's/interval 2/interval 1/'`),
   },
+  'holder-cut-from-etcd': {
+    says: 'Shorten the health check',
+    follow: onMasters(`edit ${CONF} 's/interval 2/interval 1/'`),
+  },
   'slow-health-check': {
     says: 'advertInterval=1s (now 2s), keepalived.check.interval=1s (now 2s), keepalived.check.fall=2',
     shownBy: ['v1.33.4-upgrade'],

@@ -178,7 +178,12 @@ test.each([
 });
 
 test('a learner does not help etcd to survive the loss of a zone', () => {
-  const nodes = HOSTS.map((name) => ({ name, zone: `zone-${name}`, addresses: [addressOf(name)] }));
+  const nodes = HOSTS.map((name) => ({
+    name,
+    isReady: true,
+    zone: `zone-${name}`,
+    addresses: [addressOf(name)],
+  }));
   const zonesWith = (learner?: string): string[] => {
     const etcd = HOSTS.map((host) => ({
       id: host,

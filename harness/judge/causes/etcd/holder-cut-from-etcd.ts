@@ -1,0 +1,69 @@
+// keepalived: a cut link takes etcd from the apiserver with the VIP, and clients wait for the health check
+// (fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
+import { etcdMembersOf, hasVrrp, isServedByHolder } from '../../../model/facts.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { named } from '../../../util/text.ts';
+import { membersCutFrom, membersCutFromLeader } from '../../expectations/cut-from-etcd.ts';
+import { damageBy } from '../../expectations/damage.ts';
+import { effectsOf } from '../../expectations/fault-spans.ts';
+import { etcdLeaderAt } from '../../expectations/placement.ts';
+import { recordedCluster } from '../../expectations/recorded-cluster.ts';
+import type { ScenarioResult } from '../../result.ts';
+import type { InjectedFault } from '../../scenario-view.ts';
+import { type BrokenPhase, brokenPhases, type Cause, failedShare, injection, type Proof } from '../cause.ts';
+import { fasterCheck } from '../vip/slow-health-check.ts';
+
+export const holderCutFromEtcd: Cause = {
+  name: 'holder-cut-from-etcd',
+  title: 'The apiserver with the VIP was cut from etcd',
+  explanation:
+    'The apiserver keeps running, but it cannot reach an etcd member, or its member cannot reach the leader. Reads and writes hang until the apiserver reports the loss, its health check fails, and the VIP moves.',
+  consequences: ['hanging-health-check', 'slow-health-check', 'impaired-holder-keeps-vip'],
+  prove(record, result) {
+    const { topology } = record.run;
+    if (!hasVrrp(topology) || !isServedByHolder(topology)) return undefined;
+    return brokenPhases(record, result).flatMap((broken) => proofOf(record, result, broken) ?? [])[0];
+  },
+};
+
+function proofOf(
+  record: ScenarioRecord,
+  result: ScenarioResult,
+  { phase, fault, time }: BrokenPhase,
+): Proof | undefined {
+  const move = result.vip.moves.find(({ atMs }) => atMs > time.fromMs && atMs < phase.untilMs);
+  if (move?.from === undefined || move.to === undefined) return undefined;
+  const { from, to, atMs: movedMs } = move;
+  const cut = cutOf(record, fault, from);
+  const share = failedShare(record, { capability: 'apiserver', host: from }, { ...time, toMs: movedMs });
+  if (cut === undefined || !share) return undefined;
+  const faster = fasterCheck(record, { from, movedMs }, 'paused');
+  return {
+    steps: [
+      injection(fault, cut),
+      { atMs: time.fromMs, text: `requests to ${from}, which has the VIP, fail` },
+      { atMs: movedMs, text: `${to} takes the VIP` },
+    ],
+    remedy: faster
+      ? `Shorten the health check, which notices the cut like an apiserver that hangs. ${faster}`
+      : `Give etcd's traffic a redundant network path: the health check on ${from} is already fast.`,
+    effectMs: movedMs - time.fromMs,
+  };
+}
+
+/** How the fault separates the holder from etcd. A holder that clients do not reach either has a different problem. */
+function cutOf(record: ScenarioRecord, fault: InjectedFault, holder: string): string | undefined {
+  const { topology } = record.run;
+  if (!damageBy(fault).linked(topology.observer.name, holder)) return undefined;
+  const snapshot = { ...recordedCluster(record), etcdLeader: etcdLeaderAt(record, fault.beganMs) };
+  const effects = effectsOf([fault]);
+  const unreached = membersCutFrom(holder, snapshot, effects);
+  if (unreached.length > 0) return `the apiserver on ${holder} cannot reach etcd on ${named(unreached)}`;
+  const member = membersCutFromLeader(snapshot, effects).find((one) =>
+    etcdMembersOf(topology, holder)?.includes(one),
+  );
+  return (
+    member &&
+    `the etcd member on ${member} is cut from ${member === snapshot.etcdLeader ? 'its quorum' : 'the leader'}`
+  );
+}

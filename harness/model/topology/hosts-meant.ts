@@ -1,0 +1,26 @@
+// Resolves the hosts named in fault parameters: by name, by place (master1, node2, etcd01) or by role.
+import { unknownName } from '../../util/suggest.ts';
+import { type Description, type HostRole, hostsWithRole } from '../description.ts';
+import { hostAliases } from './host-names.ts';
+
+const ROLES: Readonly<Record<string, HostRole>> = { masters: 'master', nodes: 'node', etcd: 'etcd' };
+const ALL = 'all';
+
+/**
+ * @param text comma-separated names, roles or "all" (which excludes the observer)
+ * @returns host names without duplicates
+ * @throws UsageError for an unknown name
+ */
+export function hostsMeant(topology: Description, text: string): readonly string[] {
+  const aliases = hostAliases(topology);
+  const hosts = text.split(',').flatMap((part) => {
+    const name = part.trim();
+    if (name === ALL) return topology.hosts.map((host) => host.name);
+    const role = ROLES[name];
+    if (role !== undefined) return hostsWithRole(topology, role).map((host) => host.name);
+    const host = aliases.get(name);
+    if (host === undefined) throw unknownName('host', name, [...aliases.keys(), ...Object.keys(ROLES), ALL]);
+    return [host];
+  });
+  return [...new Set(hosts)];
+}
