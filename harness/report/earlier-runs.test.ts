@@ -42,6 +42,15 @@ test('a report knows the comparable runs before it, the newest first', () => {
   expect(ids).toEqual(['20260129-020000-0002', '20260128-020000-0001']);
 });
 
+test('a run counts although CI has kept only its result', () => {
+  const reports = reportsFolder();
+  rmSync(addRun(reports, '20260128-020000-0001'));
+  rmSync(addRun(reports, '20260128-030000-0002', { provider: 'vagrant' }));
+  expect(reportOfJournal(addRun(reports, '20260129-020000-0003')).earlier).toMatchObject([
+    { id: '20260128-020000-0001' },
+  ]);
+});
+
 test('a damaged result is left out, and the first run has no earlier ones', () => {
   const reports = reportsFolder();
   const first = addRun(reports, '20260128-020000-0001');

@@ -1,19 +1,26 @@
-// The runs before this one that can be compared with it, from the folder with all runs. Most folders are only looked at.
+// What a run is compared with: the earlier runs of its kind, from the folder with all runs, and the accepted baseline.
 import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { RunStarted } from '../record/events.ts';
 import { parseEvent } from '../record/journal.ts';
+import { baselinesForReports } from './baseline-file.ts';
 import { readResult, RUN_ID } from './history.ts';
+import { withReferenceRuns } from './reference-runs.ts';
 import type { RunReport } from './report.ts';
 import { kindOf, type Night, nightOf } from './trend/measures.ts';
 
-/** As many as `holdfast trend` compares. Reading a result takes some milliseconds. */
-const RUNS_MAX = 30;
 /** The first event of a journal is shorter. */
 const FIRST_LINE_MAX = 256 * 1024;
 
-/** @param folder of the run. @returns the newest first; undefined if there are none */
-export function earlierRuns(folder: string, report: RunReport): readonly Night[] | undefined {
+export type References = Pick<RunReport, 'earlier' | 'baseline'>;
+
+/** @param folder of the run */
+export function referencesOf(folder: string, report: RunReport): References {
+  return { earlier: earlierRuns(folder, report), baseline: baselinesForReports()[kindOf(report.result.run)] };
+}
+
+/** @returns the newest first; undefined if there are none */
+function earlierRuns(folder: string, report: RunReport): readonly Night[] | undefined {
   try {
     return comparableRuns(folder, report);
   } catch {
@@ -28,14 +35,15 @@ function comparableRuns(folder: string, { result, topology }: RunReport): readon
   const all = dirname(folder);
   const ids = readdirSync(all).filter((name) => RUN_ID.test(name) && name < id);
   const nights: Night[] = [];
-  for (const earlier of ids.sort().reverse()) {
-    if (nights.length === RUNS_MAX) break;
+  for (const earlier of ids) {
+    // The start of a journal is faster to read than a result, but CI keeps only the results.
     const run = runIn(join(all, earlier, 'journal.jsonl'));
-    if (!run || kindOf({ ...run, topology: run.topology.name }) !== kind) continue;
+    if (run && kindOf({ ...run, topology: run.topology.name }) !== kind) continue;
     const found = readResult(join(all, earlier, 'result.json'));
     if (!('missing' in found)) nights.push(nightOf(found));
   }
-  return nights.length === 0 ? undefined : nights;
+  const alike = withReferenceRuns(all, nights).filter((night) => night.id < id && kindOf(night) === kind);
+  return alike.length === 0 ? undefined : alike.reverse();
 }
 
 function runIn(journal: string): RunStarted | undefined {

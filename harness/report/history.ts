@@ -13,6 +13,8 @@ export interface History {
   readonly results: readonly RunResultFile[];
   /** Run folders without a readable result, each with the reason. */
   readonly unreadable: readonly string[];
+  /** The newest result.json cannot be read, so the last of the results is not that of the newest run. */
+  readonly isNewestDamaged: boolean;
 }
 
 /** @param read replaced by callers that cache results. @throws UsageError when the folder does not exist */
@@ -25,12 +27,15 @@ export function readHistory(reports: string, read: typeof readResult = readResul
   const results: RunResultFile[] = [];
   const unreadable: string[] = [];
   const ids = readdirSync(reports).filter((name) => RUN_ID.test(name));
+  let isNewestDamaged = false;
   for (const id of ids.sort()) {
-    const found = read(join(reports, id, 'result.json'));
+    const path = join(reports, id, 'result.json');
+    const found = read(path);
+    if (existsSync(path)) isNewestDamaged = 'missing' in found;
     if ('missing' in found) unreadable.push(`${id}: ${found.missing}`);
     else results.push(found);
   }
-  return { results, unreadable };
+  return { results, unreadable, isNewestDamaged };
 }
 
 /** The result of a run, or the reason why it is missing. */

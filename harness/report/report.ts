@@ -7,6 +7,7 @@ import type { HostLog } from './reporters/sections/blocks.ts';
 import type { ToleranceRow } from './reporters/tolerance.ts';
 import type { Trial } from './reporters/trial.ts';
 import type { Night } from './trend/measures.ts';
+import type { Baseline } from './trend/regressions.ts';
 
 /** One event of a scenario, as text. */
 export interface StoryLine {
@@ -50,6 +51,8 @@ export interface RunReport {
   readonly plan: readonly string[];
   /** Comparable runs before this one, the newest first. Absent if there are none. */
   readonly earlier?: readonly Night[] | undefined;
+  /** The state of this cluster that the user has accepted, if any. */
+  readonly baseline?: Baseline | undefined;
   /** Lines of the journal that could not be read. */
   readonly unreadableLines: number;
 }

@@ -7,7 +7,7 @@ import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
 import { asError } from '../util/errors.ts';
 import type { RunFolder } from '../record/run-folder.ts';
-import { earlierRuns } from './earlier-runs.ts';
+import { type References, referencesOf } from './earlier-runs.ts';
 import { hostLogReader } from './host-logs.ts';
 import { mergedReport } from './merged-report.ts';
 import { pageAssets } from './page-assets.ts';
@@ -36,7 +36,7 @@ export function reportOfJournal(path: string): RunReport {
     if (shards.length > 0 && OF_THE_MACHINE.has(event.type)) whole.add(event);
   }
   const report = whole.report(reader.unreadableLines);
-  const complete = { ...report, earlier: earlierRuns(dirname(path), report) };
+  const complete = { ...report, ...referencesOf(dirname(path), report) };
   if (shards.length === 0) return complete;
   return mergedReport(
     complete,
@@ -148,7 +148,7 @@ export class LiveReports {
   readonly #reader: JournalReader;
   readonly #builder: ReportBuilder;
   readonly #assets = pageAssets();
-  #earlier: { readonly runs: RunReport['earlier'] } | undefined;
+  #references: References | undefined;
 
   constructor({ path, journal }: RunFolder, warn: (error: Error) => void) {
     this.#path = path;
@@ -174,8 +174,8 @@ export class LiveReports {
     for (const event of this.#reader.read()) this.#builder.add(event);
     const report = this.#builder.report(this.#reader.unreadableLines);
     // They do not change during the run.
-    this.#earlier ??= { runs: earlierRuns(this.#path, report) };
-    return { ...report, earlier: this.#earlier.runs };
+    this.#references ??= referencesOf(this.#path, report);
+    return { ...report, ...this.#references };
   }
 
   async #write(report: RunReport): Promise<void> {

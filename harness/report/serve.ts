@@ -4,9 +4,12 @@ import { statSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import sirv from 'sirv';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
+import { baselinesForReports } from './baseline-file.ts';
 import { readHistory, readResult } from './history.ts';
 import { pageAssets } from './page-assets.ts';
+import { withReferenceRuns } from './reference-runs.ts';
 import { indexPage } from './trend/index-page.ts';
+import { nightOf } from './trend/measures.ts';
 
 const LOOPBACK = '127.0.0.1';
 /** Pages contain output of other programs; this policy keeps them from loading anything from elsewhere. */
@@ -42,7 +45,13 @@ export async function serveReports(reports: string, port: number): Promise<Serve
   };
   const index = async (): Promise<string> => {
     const { results, unreadable } = readHistory(reports, read);
-    return indexPage(results, { style: (await assets).style, unreadable });
+    const nights = withReferenceRuns(reports, results.map(nightOf));
+    return indexPage(results, {
+      style: (await assets).style,
+      unreadable,
+      nights,
+      baselines: baselinesForReports(),
+    });
   };
   return serveFolder(reports, port, ({ url }, response) => {
     if (url !== '/' && url !== '/index.html') return false;

@@ -4,7 +4,7 @@ import { durationOf } from '../../util/duration.ts';
 import type { OutputFormat } from '../terminal/outputs.ts';
 
 /** Consent has to be given in each command line. The others are read where an empty value has a meaning (choose-profile.ts). */
-const WITHOUT_VARIABLE = ['--yes-break', '--yes', '--kubernetes', '--mirror'];
+const WITHOUT_VARIABLE = ['--yes-break', '--yes', '--accept', '--kubernetes', '--mirror'];
 
 /** Flags that were renamed. The former names still work, and --help does not show them. */
 const FORMER_NAMES: Readonly<Record<string, string>> = { '--cluster': '--run' };

@@ -3,7 +3,6 @@ import { changed } from '../../../fixtures/runs/altered.ts';
 import { FOUND } from '../../../fixtures/runs/found-topology.ts';
 import { reportOf } from '../../../fixtures/runs/record-of.ts';
 import type { VrrpInstance } from '../../model/vrrp.ts';
-import { promisesLess } from './design.ts';
 import { sinceLastTime } from './last-time.ts';
 import { type Night, nightOf } from './measures.ts';
 import { trendOf } from './trend.ts';
@@ -18,9 +17,12 @@ function nightWith(change: Partial<VrrpInstance>): Night {
   return nightOf(reportOf(events).result);
 }
 
+const promisesLess = (before: Night, now: Night): string | undefined =>
+  sinceLastTime(now, [before]).regressions.find(({ kind }) => kind === 'design')?.text;
+
 const [usual, slow] = [nightWith({}), nightWith({ advertIntervalS: 5 })];
 const SLOWER =
-  /^The design promises less than last time: 3\.9 s, now 15\.9 s, because advert_int went from 1 to 5 /;
+  /^The design promises less than before: 3\.9 s, now 15\.9 s, because advert_int went from 1 to 5 /;
 
 test('a slower failover is noticed in the second run, with its setting', () => {
   expect(sinceLastTime(slow, [usual])).toMatchObject({

@@ -1,9 +1,7 @@
-// Whether the design promises less than in an earlier run. Limits follow the configuration, so no scenario fails when that gets worse.
+// Explains why the design promises less than its reference. Limits follow the configuration, so no scenario fails when that gets worse.
 import { readableTime } from '../../util/text.ts';
 import type { Night } from './measures.ts';
-
-/** Smaller differences come from the priority of the host that takes over. */
-const LEAST_MS = 200;
+import type { ComparedTime } from './regressions.ts';
 
 /** Timers whose setting has a name that users search for, with its value in seconds. */
 const SETTINGS: Readonly<Record<string, string>> = {
@@ -11,25 +9,13 @@ const SETTINGS: Readonly<Record<string, string>> = {
   'keepalived: preempt_delay': 'preempt_delay',
 };
 
-/** The largest loss, as a sentence; undefined if there is none. */
-export function promisesLess(before: Night, now: Night): string | undefined {
-  const [worst] = Object.entries(now.promisesMs)
-    .flatMap(([loss, nowMs]) => {
-      const beforeMs = before.promisesMs[loss];
-      const isWorse = typeof beforeMs === 'number' && (nowMs === 'never' || nowMs > beforeMs + LEAST_MS);
-      return isWorse
-        ? [{ loss, beforeMs, nowMs, growth: (nowMs === 'never' ? Infinity : nowMs) / beforeMs }]
-        : [];
-    })
-    .toSorted((one, other) => other.growth - one.growth);
-  if (!worst) return undefined;
-  const { loss, beforeMs, nowMs } = worst;
-  const changes = changedTimers(before, now);
+export function promisesLess({ name, referenceMs, referenceNight, last }: ComparedTime): string {
+  const changes = referenceNight ? changedTimers(referenceNight, last.night) : [];
   const why = changes.length === 0 ? '' : `, because ${changes.join(', and ')}`;
-  const [was, is] = [beforeMs, nowMs].map((ms) =>
-    ms === 'never' ? 'no API until the repair' : ms === 0 ? 'no outage' : readableTime(ms),
+  const [was, is] = [referenceMs, last.ms].map((ms) =>
+    ms === Infinity ? 'no API until the repair' : ms === 0 ? 'no outage' : readableTime(ms),
   );
-  return `The design promises less than last time: ${was ?? ''}, now ${is ?? ''}${why} (${loss}).`;
+  return `The design promises less than ${referenceNight ? 'before' : 'accepted'}: ${was ?? ''}, now ${is ?? ''}${why} (${name}).`;
 }
 
 function changedTimers({ timers: before }: Night, { timers: now }: Night): string[] {

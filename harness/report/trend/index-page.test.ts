@@ -25,7 +25,7 @@ describe('the index of all runs', () => {
   test('shows the history of each measure, and flaky scenarios', () => {
     expect(html.match(/title="([\d.]+ m?s(, )?){3}">[▁-█]{3}</g)?.length).toBeGreaterThan(2);
     expect(html).toContain('Flaky scenarios');
-    expect(html).toContain('not enough data');
+    expect(html).toContain('No regression in');
   });
 
   test('lists unreadable runs, escaped, and loads nothing from a network', () => {

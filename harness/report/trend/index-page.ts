@@ -4,10 +4,10 @@ import { VERDICTS } from '../../judge/verdict.ts';
 import { count, minute } from '../../util/text.ts';
 import { blocksHtml } from '../reporters/html/blocks.ts';
 import { html, pageHtml } from '../reporters/html/markup.ts';
-import { type Block, facts, paragraph, section, table } from '../reporters/sections/blocks.ts';
-import { kindOf, MEASURE_HELP, nightOf } from './measures.ts';
-import { flakyTable, trendTable } from './text.ts';
-import { trendOf } from './trend.ts';
+import { type Block, facts, section, table } from '../reporters/sections/blocks.ts';
+import { kindOf, MEASURE_HELP, type Night, nightOf } from './measures.ts';
+import { comparisonBlocks, flakyTable, trendTable } from './text.ts';
+import { trendOf, type TrendOptions } from './trend.ts';
 
 const NIGHTS = 30;
 
@@ -16,10 +16,16 @@ export interface IndexOptions {
   readonly style: string;
   /** Runs without a readable result, each with the reason. */
   readonly unreadable: readonly string[];
+  /** The runs to compare, if there are more than the results. */
+  readonly nights?: readonly Night[];
+  readonly baselines?: TrendOptions['baselines'];
 }
 
 /** @param results oldest first */
-export function indexPage(results: readonly RunResultFile[], { style, unreadable }: IndexOptions): string {
+export function indexPage(
+  results: readonly RunResultFile[],
+  { style, unreadable, nights = results.map(nightOf), baselines }: IndexOptions,
+): string {
   const newestFirst = results.toReversed();
   const kinds = [...new Set(newestFirst.map(({ run }) => kindOf(run)))];
   const body = html`<main>
@@ -37,7 +43,7 @@ export function indexPage(results: readonly RunResultFile[], { style, unreadable
     </form>
     <div id="runs">${blocksHtml([runTable(newestFirst)])}</div>
     ${blocksHtml([
-      ...kinds.map((kind) => trendSection(kind, results)),
+      ...kinds.map((kind) => trendSection(kind, nights, baselines)),
       section('Measures', facts(...Object.entries(MEASURE_HELP))),
       section(
         'Runs without a result',
@@ -81,15 +87,14 @@ function runTable(results: readonly RunResultFile[]): Block {
   );
 }
 
-function trendSection(kind: string, results: readonly RunResultFile[]): Block {
-  const nights = results.filter(({ run }) => kindOf(run) === kind).map(nightOf);
-  const trend = trendOf(nights, { last: NIGHTS, newest: 1 });
+function trendSection(kind: string, nights: readonly Night[], baselines: TrendOptions['baselines']): Block {
+  const alike = nights.filter((night) => kindOf(night) === kind);
+  const trend = trendOf(alike, { last: NIGHTS, newest: 1, baselines });
   if (!trend) return section(kind);
-  const { past, rows, flaky, worseDesign } = trend;
+  const { rows, flaky } = trend;
   return section(
     kind,
-    paragraph(`The latest run compared with ${count(past.length, 'earlier run')} (at most ${NIGHTS}).`),
-    paragraph(...(worseDesign === undefined ? [] : [worseDesign])),
+    ...comparisonBlocks(trend),
     trendTable(rows),
     section('Flaky scenarios', flakyTable(flaky)),
   );

@@ -29,25 +29,23 @@ describe('since last time', () => {
     const { isWorse } = sinceLastTime(runWith(3100, 'fail'), earlier([3100]));
     expect(isWorse).toBe(true);
     expect(textOf(runWith(3100, 'fail'), earlier([3100]))).toBe(
-      'Worse than last time power-off-vip-holder failed, but passed before.',
+      'Worse than last time power-off-vip-holder has a new failure (verdict).',
     );
   });
 
   test('a run is worse if clients waited significantly longer', () => {
     expect(textOf(runWith(4800), earlier(USUAL))).toBe(
-      'Worse than last time takeover in power-off-vip-holder 4.8 s, usually 3.2 s.',
+      'Worse than last time power-off-vip-holder: takeover went from 3.4 s to 4.8 s (tolerated: 4.4 s).',
     );
   });
 
   test('a run is not worse if it is as usual, or failed before too', () => {
-    expect(textOf(runWith(3100), earlier(USUAL))).toBe('Not worse than the last 19 runs.');
-    expect(textOf(runWith(3100, 'fail'), earlier(USUAL, 'fail'))).toBe('Not worse than the last 19 runs.');
+    expect(textOf(runWith(3100), earlier(USUAL))).toBe('Not worse than earlier runs.');
+    expect(textOf(runWith(3100, 'fail'), earlier(USUAL, 'fail'))).toBe('Not worse than earlier runs.');
   });
 
-  test('times are not compared with too few runs', () => {
-    expect(textOf(runWith(60_000), earlier([3100]))).toBe(
-      'No new failures since the last run (2026-01-30 06:27 UTC); too few runs for a trend.',
-    );
+  test('a lasting regression is still worse', () => {
+    expect(sinceLastTime(runWith(60_000), earlier([60_000, 60_000, 3100])).isWorse).toBe(true);
   });
 
   test('a failure of a scenario that no earlier run had is not compared', () => {
@@ -57,7 +55,7 @@ describe('since last time', () => {
       { name: 'soak', verdict: 'fail', retried: false, measures: {} } as const,
     ];
     expect(textOf({ ...now, scenarios }, earlier([3100]))).toBe(
-      'Not compared: no earlier run has a result for soak, which failed.',
+      'Not fully compared: soak. Nothing else is worse.',
     );
   });
 

@@ -32,6 +32,10 @@ const PROBES: Readonly<Partial<Record<Measure, (probe: ProbeResult) => boolean>>
 /** Measures of one scenario; absent: not measured. */
 export type Measures = Readonly<Partial<Record<Measure, number>>>;
 
+/** With a random target, or after a leader has moved, the same scenario costs a failover in one run and nothing in the next. */
+export const PREDICTIONS = ['no outage', 'outage', 'failover'] as const;
+type Prediction = (typeof PREDICTIONS)[number];
+
 export interface Night {
   readonly id: string;
   readonly startedAt: string;
@@ -51,6 +55,9 @@ export interface Night {
     readonly retried: boolean;
     readonly measures: Measures;
     readonly failures?: ScenarioResult['failures'];
+    readonly failedChecks?: readonly string[];
+    /** What the design predicted for the API. Times are compared only between runs with the same prediction. */
+    readonly predicted?: Prediction;
   }[];
 }
 
@@ -59,13 +66,31 @@ export function kindOf(run: Pick<Night, 'topology' | 'profile' | 'provider'>): s
   return `${currentName(run.topology)}, Kubernetes ${run.profile}, ${run.provider}`;
 }
 
+/** Oldest first. */
+export function inOrder(nights: readonly Night[]): Night[] {
+  return nights.toSorted(
+    (one, other) => one.startedAt.localeCompare(other.startedAt) || one.id.localeCompare(other.id),
+  );
+}
+
+/** The key of a scenario in `promisesMs`. Baseline files contain these keys. */
+export function takeoverPromise(scenario: string): string {
+  return `the takeover in ${scenario}`;
+}
+
+function predictionOf({ budget, expectations = [] }: ScenarioResult): Prediction {
+  const writes = expectations.find(({ capability }) => capability === 'api-write');
+  if (writes?.expected === 'must-not-fail') return 'no outage';
+  return budget ? 'failover' : 'outage';
+}
+
 export function nightOf({ run, verdict, cleanliness, scenarios, design = [], timers }: RunResultFile): Night {
   const promises = [
     ...design.map(({ lost, host, withinMs }) => {
       return [`the loss of ${lost === 'host' ? host : 'an apiserver'}`, withinMs ?? 'never'] as const;
     }),
     ...scenarios.flatMap(({ name, budget }) =>
-      budget ? [[`the takeover in ${name}`, budget.totalMs] as const] : [],
+      budget ? [[takeoverPromise(name), budget.totalMs] as const] : [],
     ),
   ];
   return {
@@ -84,6 +109,8 @@ export function nightOf({ run, verdict, cleanliness, scenarios, design = [], tim
       retried: (scenario.attempt ?? 1) > 1,
       measures: measuresOf(scenario),
       failures: scenario.failures,
+      failedChecks: scenario.checks.filter((check) => check.verdict === 'fail').map(({ name }) => name),
+      predicted: predictionOf(scenario),
     })),
   };
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { leastP, median, medianInterval, rankSumP } from './statistics.ts';
+import { median, medianInterval, rankSumP } from './statistics.ts';
 
 const values = fc.array(fc.integer({ min: 0, max: 5000 }), { minLength: 1, maxLength: 12 });
 
@@ -52,12 +52,12 @@ describe('the rank-sum test', () => {
     expect(rankSumP([1, 2, 4], [3, 5, 6])).toBeCloseTo(2 / 20, 12);
   });
 
-  test('returns a probability between leastP and 1, and 1 for equal values', () => {
+  test('returns a probability above 0 and up to 1, and 1 for equal values', () => {
     fc.assert(
       fc.property(values, values, (past, fresh) => {
         const p = rankSumP(past, fresh);
         expect(p).toBeLessThanOrEqual(1 + 1e-9);
-        expect(p).toBeGreaterThanOrEqual(leastP(past.length, fresh.length) - 1e-12);
+        expect(p).toBeGreaterThan(0);
       }),
     );
     expect(rankSumP([5, 5, 5], [5, 5])).toBe(1);

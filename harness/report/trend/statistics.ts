@@ -60,14 +60,6 @@ export function rankSumP(past: readonly number[], fresh: readonly number[]): num
   return asHigh / all;
 }
 
-/** The smallest possible result of rankSumP for lists of these lengths. */
-export function leastP(past: number, fresh: number): number {
-  if (past === 0 || fresh === 0) return 1;
-  let p = 1;
-  for (let k = 1; k <= fresh; k += 1) p *= k / (past + k);
-  return p;
-}
-
 /** Twice the rank of each value, so that shared ranks are integers. */
 function doubledRanks(values: readonly number[]): number[] {
   const sorted = values.toSorted((one, other) => one - other);

@@ -1,35 +1,46 @@
 // The trend as tables, and as terminal output.
 import { count, readableTime } from '../../util/text.ts';
-import { type Block, paragraph, section, table } from '../reporters/sections/blocks.ts';
+import { type Block, facts, paragraph, section, table } from '../reporters/sections/blocks.ts';
 import { blocksText } from '../reporters/terminal.ts';
-import { type Flake, nightsNeeded, type Trend, type TrendRow } from './trend.ts';
+import { kindOf } from './measures.ts';
+import { type Flake, type Trend, type TrendRow } from './trend.ts';
 
-/** @param all include rows that are not worse */
-export function trendText({ fresh, past, rows, flaky, worseDesign }: Trend, all: boolean): string {
-  const worse = rows.filter(({ state }) => state === 'worse');
-  const unknown = rows.filter(({ state }) => state === 'not enough data');
-  const newest = fresh.at(-1);
-  const total = count(rows.length, 'measure');
-  const others =
-    past.length === 0
-      ? 'no earlier runs to compare with'
-      : `compared with ${count(past.length, 'earlier run')}`;
+/** @param all include the history of each measure. @param notes further paragraphs */
+export function trendText(trend: Trend, all: boolean, notes: readonly string[]): string {
   return blocksText([
-    paragraph(
-      `${fresh.map(({ id }) => id).join(', ')}: ${others} (topology ${newest?.topology ?? ''}, Kubernetes ${newest?.profile ?? ''})`,
-    ),
-    paragraph(...(worseDesign === undefined ? [] : [worseDesign])),
-    trendTable(all ? rows : worse),
-    paragraph(`${worse.length === 0 ? 'None' : worse.length} of ${total} got significantly worse.`),
-    paragraph(
-      ...(unknown.length === 0
-        ? []
-        : [
-            `Not enough data for ${unknown.length} of ${total}: judging one run needs ${nightsNeeded(1)} earlier runs, judging three together (--newest 3) needs ${nightsNeeded(3)}.`,
-          ]),
-    ),
-    section('Flaky scenarios', flakyTable(flaky)),
+    paragraph(...trend.fresh.slice(-1).map((newest) => `${newest.id} (${kindOf(newest)})`)),
+    ...comparisonBlocks(trend),
+    trendTable(all ? trend.rows : []),
+    ...notes.map((note) => paragraph(note)),
+    section('Flaky scenarios', flakyTable(trend.flaky)),
   ]);
+}
+
+export function comparisonBlocks(trend: Trend): Block[] {
+  const { regressions, compared, notCompared } = trend;
+  const references = [
+    ...new Set(
+      regressions.flatMap(({ kind, referenceRun }) =>
+        kind === 'data' ? [] : (referenceRun ?? 'the baseline file'),
+      ),
+    ),
+  ];
+  return [
+    paragraph(headline(trend)),
+    facts(
+      ['Worse', ...regressions.map(({ text }) => text)],
+      ['Reference', ...references],
+      ['Not fully compared', ...(compared === 0 ? [] : notCompared)],
+    ),
+  ];
+}
+
+function headline({ regressions, compared, past, fresh }: Trend): string {
+  if (regressions.length > 0) return `Found ${count(regressions.length, 'regression')}.`;
+  if (compared > 0) return `No regression in ${count(compared, 'compared value')}.`;
+  return past.length + fresh.length > 1
+    ? 'Nothing was compared: this run has no value that an earlier run has too.'
+    : 'Nothing was compared: there are no earlier runs to compare with.';
 }
 
 export function trendTable(rows: readonly TrendRow[]): Block {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { goodRun } from '../../../fixtures/runs/good-run.ts';
 import { reportOf } from '../../../fixtures/runs/record-of.ts';
 import { type Night, nightOf } from './measures.ts';
-import { nightsNeeded, trendOf, type TrendRow } from './trend.ts';
+import { trendOf, type TrendRow } from './trend.ts';
 
 const night = nightOf(reportOf(goodRun()).result);
 
@@ -54,18 +54,12 @@ describe('the newest night', () => {
   });
 
   test('is steady if others were as slow', () => {
-    expect(rowOf([...USUAL.slice(1), 5000, 4800])?.state).toBe('steady');
+    expect(rowOf([3000, 5000, ...USUAL, 4800])?.state).toBe('steady');
   });
 
-  test('has not enough data with eighteen others, however slow it is', () => {
-    expect(rowOf([...USUAL.slice(1), 60_000])?.state).toBe('not enough data');
-    expect(rowOf([60_000])?.state).toBe('not enough data');
-    expect([nightsNeeded(1), nightsNeeded(2), nightsNeeded(3)]).toEqual([19, 5, 3]);
-  });
-
-  test('needs only three earlier nights when three are judged together', () => {
-    expect(rowOf([3000, 3200, 3400, 5000, 5100, 5200], 3)?.state).toBe('worse');
-    expect(rowOf([3000, 3200, 5150, 5000, 5100, 5200], 3)?.state).toBe('steady');
+  test.each([1, 3])('needs one earlier night, with --newest %i', (newest) => {
+    expect(rowOf([3000, 28_500], newest)?.state).toBe('worse');
+    expect(rowOf([28_500], newest)?.state).toBe('not enough data');
   });
 
   test.each([{ topology: 'three-etcd' }, { profile: 'release-v1.36.2' }, { provider: 'vagrant' }])(

@@ -1,17 +1,14 @@
 // Compares the newest runs with earlier ones, per scenario and measure. "Night" stands for one run of a nightly series.
-import { promisesLess } from './design.ts';
-import { kindOf, type Measure, MEASURES, type Night } from './measures.ts';
-import { type Interval, leastP, median, medianInterval, rankSumP } from './statistics.ts';
+import { inOrder, kindOf, type Measure, MEASURES, type Night } from './measures.ts';
+import { type Baseline, compareNights, type ComparedTime } from './regressions.ts';
+import { decidedIn } from './series.ts';
+import { type Interval, median, medianInterval, rankSumP } from './statistics.ts';
+import { type Summary, summaryOf } from './summary.ts';
 
-/** Significance level of the rank test. The minimum difference below removes most false alarms. */
-export const ALPHA = 0.05;
 /** For the interval that is shown; it does not decide the state. */
 const CONFIDENCE = 0.95;
-/** Smaller differences are ignored even if they are significant: two sampling intervals, or a fifth. */
-const LEAST_MS = 200;
-const LEAST_SHARE = 0.2;
 
-/** worse: significant and large enough to matter. steady: anything else. */
+/** The state of the last value, by the rule in regressions.ts. */
 export type TrendState = 'worse' | 'steady' | 'not enough data';
 
 export interface TrendRow {
@@ -25,17 +22,17 @@ export interface TrendRow {
   /** Confidence interval of the past median; undefined when there are too few nights. */
   readonly pastInterval: Interval | undefined;
   readonly freshMedian: number;
-  /** Result of the rank-sum test. */
+  /** Result of the rank-sum test, for scripts. It does not decide the state. */
   readonly p: number;
   readonly state: TrendState;
 }
 
-export interface Trend {
+export interface Trend extends Summary {
   readonly fresh: readonly Night[];
   readonly past: readonly Night[];
   readonly rows: readonly TrendRow[];
   readonly flaky: readonly Flake[];
-  /** How the design of the newest night promises less than that of the last earlier one, if it does. */
+  /** How the design of the newest night promises less than its reference, if it does. */
   readonly worseDesign?: string | undefined;
 }
 
@@ -48,12 +45,14 @@ export interface Flake {
 }
 
 export interface TrendOptions {
-  /** Maximum number of earlier nights. */
+  /** Maximum number of earlier nights in the rows. The reference may be older. */
   readonly last: number;
-  /** Number of newest nights judged together: three need only three earlier nights for a significant result. */
+  /** Number of newest nights whose median the rows show. */
   readonly newest: number;
-  /** Id of a single comparable run, instead of the earlier nights. */
+  /** Id of a single comparable run, instead of the earlier nights and the baseline. */
   readonly against?: string | undefined;
+  /** By the kind of run. */
+  readonly baselines?: Readonly<Record<string, Baseline>> | undefined;
 }
 
 /**
@@ -62,9 +61,9 @@ export interface TrendOptions {
  */
 export function trendOf(
   nights: readonly Night[],
-  { last, newest, against }: TrendOptions,
+  { last, newest, against, baselines }: TrendOptions,
 ): Trend | undefined {
-  const ordered = nights.toSorted((one, other) => one.startedAt.localeCompare(other.startedAt));
+  const ordered = inOrder(nights);
   const latest = ordered.at(-1);
   if (!latest) return undefined;
   const alike = ordered.filter((one) => kindOf(one) === kindOf(latest));
@@ -74,48 +73,54 @@ export function trendOf(
   const scenarios = [...new Set(fresh.flatMap((night) => night.scenarios.map(({ name }) => name)))];
   const values = (of: readonly Night[], scenario: string, measure: Measure): number[] =>
     of.flatMap((night) => valuesIn(night, scenario, measure));
-  const previous = past.at(-1);
+  const comparison =
+    against === undefined
+      ? compareNights(alike, baselines?.[kindOf(latest)])
+      : compareNights([...past, latest]);
+  const summary = summaryOf(comparison, latest);
   return {
     fresh,
     past,
-    worseDesign: previous && promisesLess(previous, latest),
+    ...summary,
+    worseDesign: summary.regressions.find(({ kind }) => kind === 'design')?.text,
     rows: scenarios.flatMap((scenario) =>
       MEASURES.flatMap((measure) => {
         const now = values(fresh, scenario, measure);
-        return now.length === 0 ? [] : [rowOf(scenario, measure, values(past, scenario, measure), now)];
+        const state = stateOf(
+          comparison.times.filter((one) => one.scenario === scenario && one.measure === measure),
+        );
+        return now.length === 0
+          ? []
+          : [{ scenario, measure, ...statisticsOf(values(past, scenario, measure), now), state }];
       }),
     ),
     flaky: scenarios.flatMap((scenario) => flakeOf(scenario, [...past, ...fresh]) ?? []),
   };
 }
 
-/** Inconclusive and invalid scenarios are left out. */
-function valuesIn({ scenarios }: Night, scenario: string, measure: Measure): number[] {
-  return scenarios
-    .filter(({ name, verdict }) => name === scenario && (verdict === 'pass' || verdict === 'fail'))
+function valuesIn(night: Night, scenario: string, measure: Measure): number[] {
+  return decidedIn(night)
+    .filter(({ name }) => name === scenario)
     .flatMap(({ measures }) => measures[measure] ?? []);
 }
 
-function rowOf(
-  scenario: string,
-  measure: Measure,
+function statisticsOf(
   past: readonly number[],
   fresh: readonly number[],
-): TrendRow {
-  const [pastMedian, freshMedian] = [median(past), median(fresh)];
-  const p = rankSumP(past, fresh);
-  const isWorse = p <= ALPHA && freshMedian > pastMedian + Math.max(LEAST_MS, LEAST_SHARE * pastMedian);
+): Omit<TrendRow, 'scenario' | 'measure' | 'state'> {
   return {
-    scenario,
-    measure,
     past,
     fresh,
-    pastMedian,
+    pastMedian: median(past),
     pastInterval: medianInterval(past, CONFIDENCE),
-    freshMedian,
-    p,
-    state: leastP(past.length, fresh.length) > ALPHA ? 'not enough data' : isWorse ? 'worse' : 'steady',
+    freshMedian: median(fresh),
+    p: rankSumP(past, fresh),
   };
+}
+
+function stateOf(times: readonly ComparedTime[]): TrendState {
+  if (times.some(({ state }) => state === 'worse')) return 'worse';
+  return times.some(({ state }) => state !== 'new') ? 'steady' : 'not enough data';
 }
 
 function flakeOf(scenario: string, nights: readonly Night[]): Flake | undefined {
@@ -123,9 +128,4 @@ function flakeOf(scenario: string, nights: readonly Night[]): Flake | undefined 
   const verdicts = seen.map(({ verdict }) => verdict);
   const retries = seen.filter(({ retried }) => retried).length;
   return new Set(verdicts).size > 1 || retries > 0 ? { scenario, verdicts, retries } : undefined;
-}
-
-/** Number of earlier nights needed for a significant result with this many fresh ones. */
-export function nightsNeeded(fresh: number): number {
-  for (let past = 1; ; past += 1) if (leastP(past, fresh) <= ALPHA) return past;
 }

@@ -1,0 +1,80 @@
+// holdfast-baseline.yaml: the accepted state of each cluster, which users commit.
+import { existsSync } from 'node:fs';
+import { Document, isPair, isScalar, visit } from 'yaml';
+import { z } from 'zod';
+import { LocatedYaml } from '../config/located-yaml.ts';
+import { readUserFile } from '../config/user-file.ts';
+import { UsageError } from '../util/errors.ts';
+import { type Baseline, DATA_CHECKS } from './trend/regressions.ts';
+
+export const BASELINE_FILE = 'holdfast-baseline.yaml';
+const ON_ONE_LINE_MAX = 5;
+
+/** By the kind of run: topology, release and provider. */
+export type Baselines = Readonly<Record<string, Baseline>>;
+
+const SECONDS = { error: 'a number of seconds that is not negative, or never' };
+const time = z.union([z.number().nonnegative(SECONDS), z.literal('never')], SECONDS);
+const check = z.string().refine((name) => !DATA_CHECKS.includes(name), {
+  error: 'another check: lost or wrong data cannot be accepted',
+});
+const schema = z.record(
+  z.string(),
+  z.strictObject({
+    failedChecks: z.record(z.string(), z.array(check)),
+    seconds: z.record(z.string(), z.record(z.string(), time)),
+  }),
+);
+
+/** Reads the file in the current folder, if there is one. @throws UsageError with every problem at its file:line:column */
+export function readBaselines(): Baselines {
+  if (!existsSync(BASELINE_FILE)) return {};
+  const file = new LocatedYaml(readUserFile(BASELINE_FILE, 'baseline'), BASELINE_FILE, {
+    what: 'baseline',
+    hint: 'correct the file, or delete it and run holdfast trend --accept',
+  });
+  return mapValues(file.parse(schema), ({ failedChecks, seconds }) => ({
+    failedChecks,
+    timesMs: mapValues(seconds, (group) =>
+      mapValues(group, (one) => (one === 'never' ? Infinity : one * 1000)),
+    ),
+  }));
+}
+
+/** An invalid file must not cost a run its report. Such a file accepts nothing, and `holdfast trend` prints the error. */
+export function baselinesForReports(): Baselines {
+  try {
+    return readBaselines();
+  } catch (thrown) {
+    if (thrown instanceof UsageError) return {};
+    throw thrown;
+  }
+}
+
+export function baselinesYaml(baselines: Baselines): string {
+  const content = mapValues(baselines, ({ failedChecks, timesMs }) => ({
+    failedChecks,
+    seconds: mapValues(timesMs, (group) =>
+      mapValues(group, (ms) => (ms === Infinity ? 'never' : Math.ceil(Math.round(ms) / 100) / 10)),
+    ),
+  }));
+  const document = new Document(content, { sortMapEntries: true, aliasDuplicateObjects: false });
+  document.commentBefore =
+    ' holdfast trend --gate fails if a run is worse than this. Update it with holdfast trend --accept.';
+  // One line for each scenario keeps the file short.
+  visit(document, {
+    Collection(_, node) {
+      node.flow =
+        node.items.length <= ON_ONE_LINE_MAX &&
+        node.items.every((item) => isScalar(isPair(item) ? item.value : item));
+    },
+  });
+  return document.toString({ lineWidth: 0 });
+}
+
+function mapValues<From, To>(
+  record: Readonly<Record<string, From>>,
+  map: (value: From) => To,
+): Record<string, To> {
+  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value)]));
+}

@@ -1,0 +1,100 @@
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { goodRun } from '../../../fixtures/runs/good-run.ts';
+import { reportOf, reportOfText } from '../../../fixtures/runs/record-of.ts';
+import { sinceLastTime } from './last-time.ts';
+import { type Night, nightOf } from './measures.ts';
+import { type Baseline, baselineOf, compareNights } from './regressions.ts';
+
+const GOOD = nightOf(reportOf(goodRun()).result);
+
+function night(outageS: number, change: Partial<Night['scenarios'][number]> = {}): Night {
+  const measures = { 'API outage': outageS * 1000 };
+  return { ...GOOD, scenarios: GOOD.scenarios.map((one) => ({ ...one, measures, ...change })) };
+}
+
+const nights = (...outagesS: number[]): Night[] => outagesS.map((seconds) => night(seconds));
+const failing = (...failedChecks: string[]): Night => night(3, { verdict: 'fail', failedChecks });
+
+/** One character for each night: X if it is worse. */
+function gate(all: readonly Night[], baseline?: Baseline): string {
+  return all
+    .map((one, index) => (sinceLastTime(one, all.slice(0, index).reverse(), baseline).isWorse ? 'X' : '.'))
+    .join('');
+}
+
+test('a longer outage is worse from the first night until it is gone', () => {
+  expect(gate(nights(3, ...Array<number>(50).fill(28), 3.4))).toBe(`.${'X'.repeat(50)}.`);
+});
+
+test('small steps add up, in outages and in promises', () => {
+  expect(gate(nights(3, 3.8, 4.6, 5.4, 6.2, 7))).toBe('....XX');
+  expect(gate([4000, 4150, 4300].map((loss) => ({ ...GOOD, promisesMs: { loss } })))).toBe('..X');
+});
+
+test('a clearly better night becomes the reference, unless it failed', () => {
+  expect(gate(nights(28, 3, 28))).toBe('..X');
+  expect(gate([night(3), night(0, { verdict: 'fail' }), night(3)])).toBe('.X.');
+});
+
+test('a new failure stays worse, and so does a further failed check', () => {
+  expect(gate([night(3), failing('a'), failing('a'), night(3)])).toBe('.XX.');
+  expect(gate([failing('a'), failing('a'), failing('a', 'b'), night(3), failing('a')])).toBe('..X.X');
+});
+
+test.each([
+  ['is inconclusive', night(3, { verdict: 'inconclusive' })],
+  ['is missing', { ...GOOD, scenarios: [] }],
+  ['did not measure the outage', night(3, { measures: {} })],
+  ['hit a standby', night(0, { predicted: 'no outage' })],
+])('a scenario that %s does not end a regression', (_, between) => {
+  expect(gate([...nights(3, 28), between, night(28)])).toBe('.XXX');
+});
+
+test('the times of soak are not compared', () => {
+  expect(gate([3, 28].map((seconds) => night(seconds, { name: 'soak' })))).toBe('..');
+});
+
+test('a baseline accepts its state and no more', () => {
+  const baseline = baselineOf(compareNights(nights(3, 28)));
+  expect(gate([...nights(3, 28, 60), failing('a')], baseline)).toBe('..XX');
+  expect(gate([failing('a'), failing('a', 'b')], baselineOf(compareNights([failing('a')])))).toBe('.X');
+});
+
+test('accepting again ignores noise, and records a clear improvement', () => {
+  const baseline = baselineOf(compareNights(nights(28)));
+  const after = (seconds: number): Baseline => baselineOf(compareNights(nights(seconds), baseline), baseline);
+  expect(after(30)).toEqual(baseline);
+  expect(gate(nights(28), after(3))).toBe('X');
+});
+
+test('deleting all but the decisive runs changes no later comparison', () => {
+  const outages = fc.array(fc.integer({ min: 0, max: 12 }), { maxLength: 30, size: 'max' });
+  fc.assert(
+    fc.property(outages, outages, (before, after) => {
+      const [old, later] = [nights(...before), nights(...after)];
+      const decisive = compareNights(old)
+        .times.filter(({ measure }) => measure)
+        .flatMap((one) => one.decisive);
+      const kept = old.filter((one) => decisive.includes(one));
+      expect(gate([...kept, ...later]).slice(kept.length)).toBe(gate([...old, ...later]).slice(old.length));
+    }),
+    { numRuns: 30 },
+  );
+});
+
+test.each([
+  ['scenarios/power-off-vip-holder', 'recorded/v1.36.2-power-off-vip-holder'],
+  ['scenarios/power-off-vip-holder', 'scenarios/power-off-master'],
+  ['scenarios/kill-apiserver-on-vip-holder', 'scenarios/kill-apiserver'],
+  ['scenarios/hang-apiserver-on-vip-holder', 'scenarios/hang-apiserver'],
+])('the recorded runs %s and %s differ only by noise or by their target', (...names) => {
+  const pair = names.map((name) => {
+    const packed = readFileSync(new URL(`../../../fixtures/runs/${name}.jsonl.gz`, import.meta.url));
+    const { scenarios } = nightOf(reportOfText(gunzipSync(packed).toString()).result);
+    return { ...GOOD, scenarios: scenarios.map((one) => ({ ...one, name: 'same' })) };
+  });
+  expect([gate(pair), gate(pair.toReversed())]).toEqual(['..', '..']);
+});

@@ -1,0 +1,156 @@
+// The one rule for "worse": the last value of each series is compared with a reference, and a worse run never becomes the reference.
+import type { Night } from './measures.ts';
+import { type Outcome, outcomeSeries, type Subject, type Time, timeSeries } from './series.ts';
+
+/** A failure of these checks is a regression whatever came before, and cannot be accepted. */
+export const DATA_CHECKS: readonly string[] = ['acknowledged-writes-kept', 'answers-right'];
+
+/** Smaller differences between promises come from the priority of the host that takes over. */
+const PROMISE_TOLERANCE_MS = 200;
+/** A failover depends on the phase of the timers at the fault. docs/ci.md has the recorded spread. */
+const TOLERANCE = { times: 1.5, timesWithRepair: 2, plusMs: 1500 };
+/** After this many good runs the spread is known, and a time may exceed the longest of them only a little. */
+const SETTLED = { runs: 10, share: 0.2, leastMs: 1000 };
+
+/** The state of one cluster that the user has accepted. It takes precedence over the history. */
+export interface Baseline {
+  /** By scenario; empty for a scenario that passes. */
+  readonly failedChecks: Readonly<Record<string, readonly string[]>>;
+  /** By group and name. */
+  readonly timesMs: Readonly<Record<string, Readonly<Record<string, number>>>>;
+}
+
+interface Compared<Value> {
+  /** better: clearly better than the baseline. new: there was nothing to compare with. */
+  readonly state: 'worse' | 'steady' | 'better' | 'new';
+  /** From the newest run that has a value, which may not be the newest run. */
+  readonly last: Value;
+  /** The run with the reference; undefined if the baseline has it. */
+  readonly referenceNight: Night | undefined;
+  /** The runs that give the same comparison without all other runs. */
+  readonly decisive: readonly Night[];
+}
+
+export interface ComparedTime extends Compared<Time>, Subject {
+  readonly referenceMs: number;
+  readonly limitMs: number;
+}
+
+export interface ComparedOutcome extends Compared<Outcome> {
+  readonly scenario: string;
+  readonly newlyFailed: readonly string[];
+  readonly losesData: boolean;
+}
+
+export interface Comparison {
+  readonly outcomes: readonly ComparedOutcome[];
+  readonly times: readonly ComparedTime[];
+}
+
+/** @param nights of one kind, oldest first */
+export function compareNights(nights: readonly Night[], baseline?: Baseline): Comparison {
+  return {
+    outcomes: [...outcomeSeries(nights)].flatMap(
+      ([scenario, outcomes]) => compareOutcomes(scenario, outcomes, baseline?.failedChecks[scenario]) ?? [],
+    ),
+    times: timeSeries(nights).flatMap(
+      ({ subject, times }) =>
+        compareTimes(subject, times, baseline?.timesMs[subject.group]?.[subject.name]) ?? [],
+    ),
+  };
+}
+
+function compareOutcomes(
+  scenario: string,
+  outcomes: readonly Outcome[],
+  accepted: readonly string[] | undefined,
+): ComparedOutcome | undefined {
+  const [first, last] = [outcomes[0], outcomes.at(-1)];
+  if (!first || !last) return undefined;
+  // A scenario that has passed once must keep passing.
+  const reference = outcomes.find(({ failedChecks }) => failedChecks.length === 0) ?? first;
+  const known = accepted ?? reference.failedChecks;
+  const newlyFailed = last.failedChecks.filter(
+    (check) => DATA_CHECKS.includes(check) || !known.includes(check),
+  );
+  return {
+    scenario,
+    state: stateOf({
+      isWorse: newlyFailed.length > 0,
+      isNew: !accepted && first === last,
+      isBetter: known.length > 0 && last.failedChecks.length === 0,
+    }),
+    last,
+    newlyFailed,
+    losesData: newlyFailed.some((check) => DATA_CHECKS.includes(check)),
+    referenceNight: accepted ? undefined : reference.night,
+    decisive: [reference.night, last.night],
+  };
+}
+
+function compareTimes(
+  subject: Subject,
+  times: readonly Time[],
+  acceptedMs: number | undefined,
+): ComparedTime | undefined {
+  const [first, ...later] = times;
+  if (!first) return undefined;
+  // The reference stays the first good run, so that small steps add up. Only a clearly better run replaces it.
+  let good: [Time, ...Time[]] = [first];
+  const decisive = [first.night];
+  for (const time of later) {
+    if (!time.hasFailed && good[0].ms > limitOf(subject, [time], good[0])) good = [time];
+    else if (good.length < SETTLED.runs && time.ms <= limitOf(subject, good, time)) good.push(time);
+    else continue;
+    decisive.push(time.night);
+  }
+  const last = later.at(-1) ?? first;
+  const referenceMs = acceptedMs ?? good[0].ms;
+  const limitMs = limitOf(subject, acceptedMs === undefined ? good : [{ ms: acceptedMs }], last);
+  return {
+    ...subject,
+    state: stateOf({
+      isWorse: last.ms > limitMs,
+      isNew: acceptedMs === undefined && first === last,
+      isBetter: acceptedMs !== undefined && acceptedMs > limitOf(subject, [last], last),
+    }),
+    last,
+    referenceMs,
+    limitMs,
+    referenceNight: acceptedMs === undefined ? good[0].night : undefined,
+    decisive: [...decisive, last.night],
+  };
+}
+
+/** The longest time that is not worse. @param good the reference, then the good runs after it */
+function limitOf({ measure }: Subject, good: readonly [Pick<Time, 'ms'>, ...Time[]], judged: Time): number {
+  const [{ ms }] = good;
+  if (measure === undefined) return ms + PROMISE_TOLERANCE_MS;
+  if (judged.includesRepair) return ms * TOLERANCE.timesWithRepair + TOLERANCE.plusMs;
+  const wideMs = ms * TOLERANCE.times + TOLERANCE.plusMs;
+  if (good.length < SETTLED.runs) return wideMs;
+  const longestMs = Math.max(...good.map((time) => time.ms));
+  return Math.min(wideMs, longestMs + Math.max(SETTLED.leastMs, SETTLED.share * longestMs));
+}
+
+function stateOf({
+  isWorse,
+  isNew,
+  isBetter,
+}: Record<'isWorse' | 'isNew' | 'isBetter', boolean>): ComparedTime['state'] {
+  if (isWorse) return 'worse';
+  if (isNew) return 'new';
+  return isBetter ? 'better' : 'steady';
+}
+
+/** The baseline that accepts the present state. Times that differ only by noise keep their value, so that a diff shows what changed. */
+export function baselineOf({ outcomes, times }: Comparison, former?: Baseline): Baseline {
+  const [failedChecks, timesMs] = [{ ...former?.failedChecks }, { ...former?.timesMs }];
+  for (const { scenario, state, last } of outcomes) {
+    const kept = state === 'better' ? [] : (failedChecks[scenario] ?? []);
+    failedChecks[scenario] = [...new Set([...kept, ...last.failedChecks])].sort();
+  }
+  for (const { group, name, state, last, referenceMs } of times)
+    timesMs[group] = { ...timesMs[group], [name]: state === 'steady' ? referenceMs : last.ms };
+  return { failedChecks, timesMs };
+}

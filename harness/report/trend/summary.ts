@@ -1,0 +1,80 @@
+// Describes a comparison for the gate and for reports: what is worse, and what was not compared.
+import { readableTime } from '../../util/text.ts';
+import { promisesLess } from './design.ts';
+import type { Measure, Night } from './measures.ts';
+import type { ComparedOutcome, ComparedTime, Comparison } from './regressions.ts';
+
+export interface Regression {
+  readonly kind: 'data' | 'failure' | 'design' | 'time';
+  readonly scenario?: string | undefined;
+  readonly measure?: Measure | undefined;
+  readonly referenceMs?: number;
+  /** The newest run that shows the regression. No later run has a value for it. */
+  readonly run: string;
+  /** Absent if the reference is in the baseline file. */
+  readonly referenceRun: string | undefined;
+  readonly text: string;
+}
+
+export interface Summary {
+  /** The gravest first. */
+  readonly regressions: readonly Regression[];
+  /** How many scenario outcomes and times of the newest run had a reference. */
+  readonly compared: number;
+  /** Scenarios of the newest run without a result, or with a value that has no reference. */
+  readonly notCompared: readonly string[];
+  /** How many values are clearly better than the baseline file. */
+  readonly betterThanAccepted: number;
+}
+
+export function summaryOf({ outcomes, times }: Comparison, newest: Night): Summary {
+  const current = [...outcomes, ...times].filter(({ last }) => last.night === newest);
+  const isCompared = (name: string): boolean => {
+    const own = current.filter(({ scenario }) => scenario === name);
+    return own.length > 0 && own.every(({ state }) => state !== 'new');
+  };
+  const failures = outcomes.filter(({ state }) => state === 'worse');
+  const longer = times
+    .filter(({ state }) => state === 'worse')
+    .toSorted((one, other) => other.last.ms / other.limitMs - one.last.ms / one.limitMs);
+  const regressions = [
+    ...failures.toSorted((one, other) => Number(other.losesData) - Number(one.losesData)).map(newFailure),
+    // One timer changes many promises, so the largest loss stands for all of them.
+    ...longer
+      .filter(({ measure }) => measure === undefined)
+      .slice(0, 1)
+      .map(weakerPromise),
+    ...longer.filter(({ measure }) => measure !== undefined).map(longerTime),
+  ];
+  return {
+    regressions: regressions.map((one) =>
+      one.run === newest.id ? one : { ...one, text: `${one.text} It was last measured in run ${one.run}.` },
+    ),
+    compared: current.filter(({ state }) => state !== 'new').length,
+    notCompared: [...new Set(newest.scenarios.map(({ name }) => name))].filter((name) => !isCompared(name)),
+    betterThanAccepted: current.filter(({ state }) => state === 'better').length,
+  };
+}
+
+function runsOf({
+  last,
+  referenceNight,
+}: ComparedOutcome | ComparedTime): Pick<Regression, 'run' | 'referenceRun'> {
+  return { run: last.night.id, referenceRun: referenceNight?.id };
+}
+
+function newFailure(outcome: ComparedOutcome): Regression {
+  const { scenario, newlyFailed, losesData } = outcome;
+  const text = `${scenario} ${losesData ? 'has lost or wrong data' : 'has a new failure'} (${newlyFailed.join(', ')}).`;
+  return { kind: losesData ? 'data' : 'failure', scenario, ...runsOf(outcome), text };
+}
+
+function weakerPromise(time: ComparedTime): Regression {
+  return { kind: 'design', ...runsOf(time), text: promisesLess(time) };
+}
+
+function longerTime(time: ComparedTime): Regression {
+  const { scenario = '', name, measure, last, referenceMs, limitMs } = time;
+  const text = `${scenario}: ${name} went from ${readableTime(referenceMs)} to ${readableTime(last.ms)} (tolerated: ${readableTime(limitMs)}).`;
+  return { kind: 'time', scenario, measure, referenceMs, ...runsOf(time), text };
+}
