@@ -23,7 +23,7 @@ inputs:
     description: Name of the artifact with the reports
     default: holdfast-report
   gate:
-    description: Also fail if the last three runs are worse than earlier ones
+    description: Also fail if the run is worse than earlier runs, or than holdfast-baseline.yaml in your checkout
     default: 'true'
 
 outputs:
@@ -114,7 +114,7 @@ runs:
         [ ! -f "$IMAGES" ] || sudo chown "$(id -u)" "$IMAGES"
     - if: ${{ !cancelled() && inputs.gate == 'true' && inputs.watch == '' && inputs.lint == '' }}
       shell: bash
-      run: node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" trend --reports holdfast-reports --newest 3 --gate
+      run: node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" trend --reports holdfast-reports --gate
     - if: ${{ always() && steps.images.outputs.cache-primary-key && steps.images.outputs.cache-hit != 'true' }}
       uses: actions/cache/save@v4
       with:
@@ -131,5 +131,6 @@ runs:
         name: ${{ inputs.artifact }}
         path: |
           holdfast-reports/index.html
+          holdfast-reports/proposed-baseline.yaml
           holdfast-reports/lint.xml
           holdfast-reports/latest/

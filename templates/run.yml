@@ -37,7 +37,7 @@ holdfast:
     - |
       verdict=0
       npx --yes --package "$[[ inputs.package ]]" holdfast run $[[ inputs.scenarios ]] $[[ inputs.arguments ]] || verdict=$?
-      npx --yes --package "$[[ inputs.package ]]" holdfast trend --newest 3 --gate || verdict=1
+      npx --yes --package "$[[ inputs.package ]]" holdfast trend --gate || verdict=1
       exit $verdict
   after_script:
     # Earlier runs need only their results, for the trend.
@@ -45,5 +45,5 @@ holdfast:
   artifacts:
     when: always
     expire_in: 30 days
-    paths: [holdfast-reports/index.html, holdfast-reports/latest/*]
+    paths: [holdfast-reports/index.html, holdfast-reports/proposed-baseline.yaml, holdfast-reports/latest/*]
     reports: { junit: holdfast-reports/latest/junit.xml }

@@ -9,5 +9,6 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
+      - uses: actions/checkout@v4 # for holdfast-baseline.yaml
       - uses: OWNER/holdfast@main
         with: { scenarios: nightly, kubernetes: v1.34.3 }
