@@ -6,11 +6,11 @@ import { rowsOf } from './failure-rows.ts';
 import { plain } from './sections/blocks.ts';
 import { rowLines } from './sections/failure-table.ts';
 
-export function badNews({ result, earlier }: RunReport): string[] {
+export function badNews({ result, earlier, baseline }: RunReport): string[] {
   const notSurvived = rowsOf(result.scenarios).filter(
     ({ outcome }) => outcome !== 'survives' && outcome !== 'expected',
   );
-  const { isWorse, texts } = sinceLastTime(nightOf(result), earlier);
+  const { isWorse, texts } = sinceLastTime(nightOf(result), earlier, baseline);
   return [
     ...rowLines(notSurvived),
     ...(result.causes ?? []).map(

@@ -129,6 +129,7 @@ test('the last run is the newest one that tried the same failure', () => {
   const after = (upperMs: number): RunReport => {
     const scenarios = night.scenarios.map((one) => ({
       ...one,
+      measures: { 'API outage': upperMs },
       failures: one.failures?.map((failure) => ({
         ...failure,
         api: { kind: 'outage', lowerMs: 0, upperMs } as const,
@@ -139,8 +140,8 @@ test('the last run is the newest one that tried the same failure', () => {
   const previous = (upperMs: number) =>
     failureTable(allRows(report), after(upperMs)).rows[0]?.cells[0]?.previous;
   expect([previous(6_000), previous(2_000)]).toEqual(['6.0 s', '2.0 s, now worse']);
-  expect(renderTerminal(after(2_000))).toContain('Slower than last time: VIP holder: apiserver hangs.');
-  expect(renderTerminal(after(6_000))).not.toContain('Slower');
+  expect(renderTerminal(after(2_000))).toContain('Worse than last time:');
+  expect(renderTerminal(after(6_000))).not.toContain('Worse');
 });
 
 test.each([

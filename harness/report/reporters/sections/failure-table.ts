@@ -3,9 +3,11 @@ import type { Cost, Failure } from '../../../judge/failure-schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { readableTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
+import { sinceLastTime } from '../../trend/last-time.ts';
+import { type Measure, nightOf } from '../../trend/measures.ts';
 import { nameOf } from '../digest.ts';
 import { type FailureRow, isMerelyUntold, lastTime, rowsOf, untriedRows } from '../failure-rows.ts';
-import { byCost, costText } from '../failures.ts';
+import { costText } from '../failures.ts';
 import { type CostCell, type Costs, type MarkedText, slug } from './blocks.ts';
 
 const ANSWERS: Readonly<Record<Failure['outcome'], MarkedText>> = {
@@ -17,28 +19,38 @@ const ANSWERS: Readonly<Record<Failure['outcome'], MarkedText>> = {
   expected: { text: 'Expected', badge: 'pass' },
 };
 
-const WORSE = { times: 1.5, plusMs: 1500 };
-
 /** The measured rows, then the weaknesses that no scenario tried. */
 export function allRows({ result, topology, scenarios }: RunReport): FailureRow[] {
   const measured = rowsOf(result.scenarios);
   return measured.length === 0 ? [] : [...measured, ...untriedRows(result.design ?? [], topology, scenarios)];
 }
 
-export function failureTable(rows: readonly FailureRow[], { earlier = [] }: RunReport): Costs {
+export function failureTable(
+  rows: readonly FailureRow[],
+  { result, earlier = [], baseline }: RunReport,
+): Costs {
+  const { regressions } = sinceLastTime(nightOf(result), earlier, baseline);
   return {
     kind: 'costs',
     head: ['failure', 'API outage', 'application outage'],
     rows: rows.map((row) => {
       const { scenario, api, application } = row;
       const last = lastTime(row, earlier);
+      const worseThanMs = (...measures: (Measure | undefined)[]): number | undefined =>
+        regressions.find(
+          (one) =>
+            one.run === result.run.id && one.scenario === scenario?.name && measures.includes(one.measure),
+        )?.referenceMs;
       return {
         label: labelText(row),
         href: scenario && `#${slug(nameOf(scenario))}`,
         answer: answerOf(row),
         note: noteOf(row),
         cells: scenario
-          ? [api && cellOf(api, last.api), application && cellOf(application, last.application)]
+          ? [
+              api && cellOf(api, last.api, worseThanMs('API outage', 'API write outage')),
+              application && cellOf(application, last.application, worseThanMs('service outage')),
+            ]
           : [{ text: 'not tried' }, undefined],
       };
     }),
@@ -65,14 +77,15 @@ function noteOf(row: FailureRow): string | undefined {
   return [because, times, also].filter((note) => note !== undefined).join('; ') || undefined;
 }
 
-function cellOf(cost: Cost, previous: Cost | undefined): CostCell {
+/** @param worseThanMs the reference of a regression, which is shown instead of a last run that may be as bad */
+function cellOf(cost: Cost, previous: Cost | undefined, worseThanMs: number | undefined): CostCell {
   const { kind, lowerMs, upperMs = lowerMs, limitMs } = cost;
-  const isWorse = previous !== undefined && isMuchWorse(cost, previous);
+  const isWorse = worseThanMs !== undefined && (cost.upperMs ?? Infinity) > 0;
   return {
     text: costText(cost),
     ...(kind === 'until repair' || kind === 'no recovery' ? { isOpen: true } : { ms: upperMs }),
     limitMs: upperMs === 0 ? undefined : limitMs,
-    previous: previous && `${previousText(previous, cost)}${isWorse ? ', now worse' : ''}`,
+    previous: isWorse ? `${readableTime(worseThanMs)}, now worse` : previous && previousText(previous, cost),
     isWorse,
   };
 }
@@ -83,12 +96,6 @@ function previousText(previous: Cost, { kind }: Cost): string {
   if (previous.kind !== kind || kind === 'partial' || !upperMs)
     return costText({ ...previous, of: undefined });
   return `${kind === 'until repair' ? '+ ' : ''}${readableTime(upperMs)}`;
-}
-
-/** More than the phase of the timers explains. Smaller differences take the many runs that `trend` compares. */
-function isMuchWorse(cost: Cost, previous: Cost): boolean {
-  const beforeMs = previous.upperMs ?? Infinity;
-  return byCost(cost, { ...previous, upperMs: WORSE.times * beforeMs + WORSE.plusMs }) < 0;
 }
 
 /** One line for each row: "Survives – VIP holder: power off (API outage: 2.9–3.1 s)". */

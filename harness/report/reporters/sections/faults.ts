@@ -76,15 +76,10 @@ export function openingOfFaults(report: RunReport, shared: readonly string[]): O
   };
 }
 
-/** Whether the run is worse than last time: by the trend, or else by a large step in the table. */
-function comparison({ result, earlier, plan }: RunReport, { rows }: Costs): readonly Text[] {
-  const { isWorse, texts } = sinceLastTime(nightOf(result), earlier);
-  const [first, ...others] = rows.filter(({ cells }) => cells.some((cell) => cell?.isWorse));
+/** Whether the run is worse than last time, by the rule of the gate. */
+function comparison({ result, earlier, baseline, plan }: RunReport, { rows }: Costs): readonly Text[] {
+  const { isWorse, texts } = sinceLastTime(nightOf(result), earlier, baseline);
   if (isWorse) return [{ text: 'Worse than last time:', badge: 'fail' }, ...texts.slice(1)];
-  if (first) {
-    const more = others.length === 0 ? '' : `, and ${others.length} more`;
-    return [{ text: 'Slower than last time:', badge: 'inconclusive' }, `${first.label}${more}.`];
-  }
   // A run without a result cannot be called as good as the last.
   if (isUndecided(result.verdict)) return [];
   return texts.length === 0 && plan.length > 1 && rows.length > 0
