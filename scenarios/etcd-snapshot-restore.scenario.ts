@@ -16,6 +16,7 @@ export default scenario({
     'etcd is restored from a snapshot, so everything written after it is lost; each member keeps its former data in member.before-restore',
   ],
   steps: ({ cluster }) => Promise.resolve([restoreEtcd(cluster)]),
+  order: [{ inject: 'loss' }, { inject: 'stop' }],
   async body({ cluster, inject, observe, perform }) {
     const snapshot = await saveEtcd(cluster);
     await observe(5_000);

@@ -9,6 +9,11 @@ export default scenario({
     crash: { fault: 'kill-process', oneOf: 'masters', params: { process: 'kube-apiserver', stays: true } },
   },
   needs: ['vip', 'vip apiserver', 'several masters'],
+  order: ({ hosts }) =>
+    hosts
+      .filter(({ roles }) => roles.includes('master'))
+      .slice(1)
+      .flatMap(() => [{ inject: 'crash', on: 'vip-holder' }, { waitMs: 28_000 }] as const),
   async body({ hosts, inject, observe, vipLeaves }) {
     const { length: standbys } = await hosts('standbys');
     const lost: string[] = [];

@@ -16,6 +16,7 @@ export default scenario({
     'node2 is deleted from the API and joins again with a new token',
     'the node labels are restored',
   ],
+  order: [{ inject: 'departure' }, { waitMs: 1_500 }, { inject: 'failover' }],
   async body({ cluster, demand, inject, observe, signal, vipLeaves }) {
     const departure = await inject('departure');
     const [node = ''] = departure.targets;

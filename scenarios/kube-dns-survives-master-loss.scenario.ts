@@ -20,6 +20,9 @@ export default scenario({
   },
   bodyTimeoutMs: 300_000,
   otherChanges: ['kube-dns is redeployed as a Deployment, then as a DaemonSet, and finally as before'],
+  order: LOSSES.flatMap(
+    ({ master }) => [{ inject: 'powerCut', on: master }, { heal: 'powerCut' }, 'steadyAgain'] as const,
+  ),
   async body({ cluster, hosts, inject, note, observe, steadyAgain }) {
     for (const { variant, master } of LOSSES) {
       await useDns(cluster, variant);

@@ -15,6 +15,7 @@ export default scenario({
   sameHost: true,
   losesQuorum: true,
   bodyTimeoutMs: 1_200_000,
+  order: [{ inject: 'drain' }, { inject: 'reboot' }],
   async body({ hosts, inject, observe, steadyAgain }) {
     for (const node of await hosts(NODES)) {
       const drain = await inject('drain', node);

@@ -12,6 +12,7 @@ export default scenario({
   needs: ['master reboots'],
   sameHost: true,
   bodyTimeoutMs: 600_000,
+  order: [{ inject: 'drain' }, { inject: 'reboot' }],
   async body({ hosts, inject, observe, steadyAgain }) {
     for (const master of await hosts('masters')) {
       const drain = await inject('drain', master);

@@ -16,6 +16,7 @@ export default scenario({
   checks: ['demands-kept'],
   // Pods stay on a lost node for 5 minutes, unless they say otherwise.
   bodyTimeoutMs: 600_000,
+  order: [{ inject: 'silence' }, { inject: 'nodeLoss' }],
   async body({ cluster, demand, hosts, inject, logapi, observe }) {
     const silence = await inject('silence');
     const before = await logapi.pods();

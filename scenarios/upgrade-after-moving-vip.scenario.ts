@@ -21,6 +21,7 @@ export default scenario({
     return holders.flatMap((holder) => [upgradePods(cluster, holder), upgradeKubelet(cluster, holder)]);
   },
   bodyTimeoutMs: 900_000,
+  order: [{ inject: 'drain' }, { inject: 'move' }],
   async body({ cluster, inject, perform, steadyAgain, vipLeaves }) {
     const drain = await inject('drain');
     const move = await inject('move');

@@ -22,6 +22,7 @@ export default scenario({
     return names.flatMap((master) => [upgradePods(cluster, master), upgradeKubelet(cluster, master)]);
   },
   bodyTimeoutMs: 1_200_000,
+  order: [{ inject: 'drain' }],
   async body({ cluster, inject, perform, steadyAgain }) {
     const { names } = await outdatedMasters(cluster);
     for (const master of names) {

@@ -30,6 +30,7 @@ export default scenario({
     return [upgradePods(cluster, master), upgradeKubelet(cluster, master)];
   },
   bodyTimeoutMs: 900_000,
+  order: [{ inject: 'powerCut' }, { heal: 'powerCut' }, { inject: 'drain' }],
   async body({ cluster, inject, observe, perform, steadyAgain }) {
     const { names } = await outdatedMasters(cluster);
     const [master = ''] = names;

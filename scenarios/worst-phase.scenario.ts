@@ -15,6 +15,7 @@ export default scenario({
   needs: ['vrrp'],
   checks: ['vip-moved-within-budget'],
   bodyTimeoutMs: 300_000,
+  order: [{ inject: 'isolation' }],
   async body({ cluster, hosts, inject, observe, sinceAdvertMs, steadyAgain, vipLeaves }) {
     const intervalMs = 1000 * cluster.topology.keepalived.advertIntervalS;
     let leadMs = LEAD_MS;

@@ -3,9 +3,6 @@ import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
 import { readState } from '../cluster/snapshot/state.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import { betterTimes } from '../judge/causes/vip/kube-vip-settings.ts';
-import { holderOf, impact } from '../judge/expectations/impact.ts';
-import type { Prediction } from '../judge/expectations/prediction.ts';
-import { limitOf } from '../judge/expectations/worst-case.ts';
 import { COMPARED } from '../judge/results/design-change.ts';
 import { plannedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
@@ -22,14 +19,12 @@ import {
 import type { Plan } from '../model/topology/topology.ts';
 import { zoneTargets } from '../model/zones.ts';
 import type { DesignChange } from '../record/design-change.ts';
-import type { FaultEffect } from '../record/events.ts';
-import { locateFaults } from '../run/scenario-preview.ts';
 import { findTestbeds, pickCluster, withCluster, withTestbed } from '../run/testbeds/find.ts';
-import { rolesByDesign } from '../scenario/by-design.ts';
-import { type DeclaredFaults, describeTarget } from '../scenario/declared-faults.ts';
+import type { DeclaredFaults } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { formatDuration } from '../util/text.ts';
+import { outagePredictor, type PlayedOutage, rehearseOnDesign } from './played-outages.ts';
 
 export interface ScenarioPrediction {
   readonly scenario: string;
@@ -154,43 +149,42 @@ export async function worstOutage(
   design: Design,
   scenarios: readonly string[],
 ): Promise<WorstOutage | undefined> {
-  const rows = (await predictionsOf(design, scenarios, ['api'])).flatMap(({ scenario, predictions }) => {
-    const worst = worstOf(predictions, 'api');
-    return worst ? [{ scenario, worst }] : [];
-  });
+  const rows = (await predictionsOf(design, scenarios, ['api', 'api-write'])).flatMap(
+    ({ scenario, predictions, isComplete }) =>
+      predictions.map((one) => ({ scenario, worst: isComplete ? one : { ...one, limitMs: Infinity } })),
+  );
   const [first] = rows.sort((one, other) => byOutage(one.worst, other.worst));
   return first && { scenario: first.scenario, outage: outageOf(first.worst) };
+}
+
+interface Row {
+  readonly scenario: string;
+  readonly predictions: readonly PlayedOutage[];
+  /** false if the faults may overlap in ways that were not played. */
+  readonly isComplete: boolean;
 }
 
 async function predictionsOf(
   { topology: whole, instances, state }: Design,
   scenarios: readonly string[] | undefined,
   capabilities: readonly string[],
-): Promise<readonly { readonly scenario: string; readonly predictions: readonly Prediction[] }[]> {
-  const rows: { scenario: string; predictions: readonly Prediction[] }[] = [];
+): Promise<readonly Row[]> {
+  const rows: Row[] = [];
   const named = (scenarios ?? EVERY_SCENARIO).map(async (name) => [name, await loadScenario(name)] as const);
   const loaded = [...(await Promise.all(named)), ...(scenarios ? [] : zoneLosses(whole))];
   const topology = withFewWorkers(
     whole,
     loaded.map(([, { faults }]) => faults),
   );
-  // Many scenarios have the same effect.
-  const known = new Map<string, readonly Prediction[]>();
-  const predicted = (effect: FaultEffect): readonly Prediction[] => {
-    const key = JSON.stringify(effect);
-    const predictions =
-      known.get(key) ?? impact({ ...state, design: topology, vrrp: instances }, [effect], capabilities);
-    known.set(key, predictions);
-    return predictions;
-  };
+  const snapshot = { ...state, design: topology, vrrp: instances };
+  const predicted = outagePredictor(snapshot, capabilities);
   for (const [scenario, definition] of loaded) {
     // A reboot costs the same if someone else has to do it.
     const needs = definition.needs?.filter((need) => !need.endsWith('reboots'));
     if (missingRequirement(topology, needs) !== undefined) continue;
-    const effects = await effectsOf(definition, { topology, instances, state });
-    if (effects.length === 0) continue;
-    const predictions = effects.flatMap(predicted);
-    rows.push({ scenario: scenarioName(scenario), predictions });
+    const { moments, isComplete } = await rehearseOnDesign(definition, snapshot);
+    const predictions = moments.flatMap(predicted);
+    if (predictions.length > 0) rows.push({ scenario: scenarioName(scenario), predictions, isComplete });
   }
   return rows;
 }
@@ -223,41 +217,18 @@ function withFewWorkers(topology: Description, faults: readonly DeclaredFaults[]
   return { ...topology, hosts: topology.hosts.filter((host) => !spare.has(host)) };
 }
 
-function worstOf(predictions: readonly Prediction[], name: string): Prediction | undefined {
+function worstOf(predictions: readonly PlayedOutage[], name: string): PlayedOutage | undefined {
   return predictions.filter(({ capability }) => capability === name).sort(byOutage)[0];
 }
 
-/** Of each fault by itself, on every host that the scenario may choose. */
-export async function effectsOf(
-  definition: Predictable,
-  { topology, instances, state }: Design,
-): Promise<FaultEffect[]> {
-  const planned = rolesByDesign(topology);
-  const holder = holderOf({ ...state, vrrp: instances });
-  const vipHolders = holder === undefined ? planned.vipHolders : () => Promise.resolve([holder]);
-  const cluster = { ...planned, vipHolders };
-  const isRandom = Object.values(definition.faults).some((one) => describeTarget(one).includes('random'));
-  const draws = isRandom ? topology.hosts.map((_, index, { length }) => index / length) : [0];
-  const located = await Promise.all(
-    draws.map((draw) => locateFaults(definition, { cluster, random: () => draw })),
-  );
-  return located.flat().flatMap((one) => ('choices' in one ? one.choices.map(({ effect }) => effect) : []));
-}
-
-/** Infinity without a limit of the design. */
-function designLimitMs(prediction: Prediction): number {
-  return prediction.atWorst?.kind === 'unknown' ? Infinity : (limitOf(prediction) ?? Infinity);
-}
-
 /** The worst first. */
-function byOutage(one: Prediction, other: Prediction): number {
-  const costOf = (prediction: Prediction): number =>
-    Math.min(designLimitMs(prediction), Number.MAX_SAFE_INTEGER / (prediction.works === false ? 1 : 2));
+function byOutage(one: PlayedOutage, other: PlayedOutage): number {
+  const costOf = ({ limitMs, isLost }: PlayedOutage): number =>
+    Math.min(limitMs, Number.MAX_SAFE_INTEGER / (isLost ? 1 : 2));
   return costOf(other) - costOf(one);
 }
 
-function outageOf(prediction: Prediction): string {
-  const limitMs = designLimitMs(prediction);
+function outageOf({ limitMs, isLost }: PlayedOutage): string {
   if (limitMs < Infinity) return limitMs === 0 ? 'none' : formatDuration(limitMs);
-  return prediction.works === false ? 'until healed' : 'may fail';
+  return isLost ? 'until healed' : 'may fail';
 }

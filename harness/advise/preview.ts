@@ -97,7 +97,9 @@ async function previewOn(
   const { scenarios, safety, seed, durationMs, selection, limits, load } = request;
   const previews: ScenarioPreview[] = [];
   for (const name of scenarios) {
-    previews.push(await previewScenario(name, { ...on, policy: safety, seed, durationMs }));
+    previews.push(
+      await previewScenario(name, { ...on, instances: design?.instances, policy: safety, seed, durationMs }),
+    );
   }
   requireHosts(previews);
   const possible = scenarios.filter((_, index) => previews[index]?.unavailable === undefined);

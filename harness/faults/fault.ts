@@ -59,6 +59,8 @@ export interface Fault<Name extends string = string, ParameterName extends strin
   readonly parameters?: Readonly<Record<ParameterName, Parameter>>;
   /** Input for the expectations. Pure. */
   effect(plan: FaultPlan): FaultEffect;
+  /** Whether it replaces the queueing discipline of its targets, which only one fault can do at a time. Pure. */
+  replacesQueue?(plan: FaultPlan): boolean;
   /** The reason why it cannot be injected here, or undefined. Changes nothing. */
   unavailable?(call: FaultCall): Promise<string | undefined>;
   /** The scripts that the hosts would run, if they inject the fault themselves. Pure. */

@@ -16,10 +16,11 @@ export function summaryOf({
   if (unavailable !== undefined) return `unavailable: ${unavailable}`;
   const lines = faults.map((fault) => {
     if ('unresolved' in fault) return fault.unresolved;
-    const { choices, preview } = fault;
+    const { choices, preview, mayBeRefused = [] } = fault;
+    const doubts = mayBeRefused.map((one) => `, may be refused: ${refusalText(one)}`).join('');
     const refused = preview.refused.map((one) => `, REFUSED: ${refusalText(one)}`).join('');
     const targets = choices ? [`one of ${choices.join(', ')}`] : preview.targets;
-    return `${faultHeadline(preview.fault, targets, preview.params)}${refused}`;
+    return `${faultHeadline(preview.fault, targets, preview.params)}${refused}${doubts}`;
   });
   const stopped = ifRead(stops) ?? [];
   if (stopped.length > 0) lines.push(`may stop ${named(stopped)}`);
@@ -34,6 +35,7 @@ export function renderScenarioPreview(preview: ScenarioPreview): string {
   if (unavailable !== undefined) return `${head}unavailable: ${unavailable}\n\n`;
   return [
     head,
+    ...(preview.unplayed ? [`order unknown: ${preview.unplayed}\n`] : []),
     ...(preview.stops ? [`applications that may stop: ${stopsInWords(preview.stops)}\n`] : []),
     ...otherChanges.map((change) => `other change: ${change}\n`),
     ...lastingChanges.map((change) => `cannot be undone: ${change}\n`),
@@ -48,8 +50,9 @@ export function renderScenarioPreview(preview: ScenarioPreview): string {
 }
 
 function renderFault(fault: ScenarioPreview['faults'][number]): string {
-  if ('unresolved' in fault) return fault.unresolved;
-  const { target, choices, preview } = fault;
+  if ('unresolved' in fault) return `would be REFUSED: ${fault.unresolved}`;
+  const { target, choices, preview, during, mayBeRefused } = fault;
+  const overlap = during ? `, during ${named(during)}` : '';
   const example = choices === undefined ? '' : ` (${choices.join(', ')}), for example`;
-  return `target ${target}${example}: ${renderFaultPreview(preview)}`;
+  return `target ${target}${example}${overlap}: ${renderFaultPreview(preview, mayBeRefused)}`;
 }

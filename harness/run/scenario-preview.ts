@@ -1,43 +1,44 @@
 // Previews the faults that scenarios declare, for --dry-run and to refuse forbidden faults before a run starts.
 import type { PublicCluster } from '../cluster/cluster.ts';
-import type { FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
-import { completeParams } from '../faults/parameters.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import { missingRequirement } from '../model/facts.ts';
 import type { ClusterPods } from '../model/pods.ts';
-import type { ClusterState, Section } from '../model/snapshot.ts';
-import { type DeclaredFault, describeFault, describeTarget, withHosts } from '../scenario/declared-faults.ts';
+import { type ClusterState, ifRead, type Section } from '../model/snapshot.ts';
+import type { VrrpInstance } from '../model/vrrp.ts';
+import { describeTarget } from '../scenario/declared-faults.ts';
 import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { mayRepair, POSSIBLE_REPAIR } from '../scenario/flaw-repair.ts';
+import { orderOf } from '../scenario/order.ts';
+import type { UnresolvedFault } from '../scenario/rehearsal/locate.ts';
+import { type Moment, type Rehearsal, rehearse, type Start } from '../scenario/rehearsal/rehearse.ts';
+import { inPairs, withoutHealing } from '../scenario/rehearsal/unordered.ts';
 import { obstaclesOf, poweredOff, powerError } from '../scenario/safeguard.ts';
+import { conflictOf } from '../scenario/safety/conflicts.ts';
 import type { ClusterRecord, SafetyPolicy } from '../scenario/safety/policy.ts';
-import { type FaultPreview, previewOf } from '../scenario/safety/preview.ts';
+import { faultHeadline, type FaultPreview, previewOf } from '../scenario/safety/preview.ts';
 import {
   lastingRefusal,
   type PlannedFault,
-  plannedFault,
   plannedStep,
   type Refusal,
   refusalsOf,
 } from '../scenario/safety/refusals.ts';
-import {
-  MissingHostError,
-  resolveTargets,
-  type RoleLookup,
-  type TargetContext,
-} from '../scenario/targets.ts';
+import { resolveTargets, type RoleLookup, type TargetContext } from '../scenario/targets.ts';
 import { faultLimitMs } from '../scenario/time-limits.ts';
 import { asError, UsageError } from '../util/errors.ts';
+import { groupedBy } from '../util/grouped.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
-import { stoppedBy, together } from './stopped-workloads.ts';
+import { stoppedBy } from './stopped-workloads.ts';
 
 export interface PreviewRequest {
   readonly clusterRecord: ClusterRecord;
   readonly policy: SafetyPolicy;
   readonly who: RoleLookup;
+  /** keepalived's configuration, which decides where the VIP goes after a fault. */
+  readonly instances?: readonly VrrpInstance[] | undefined;
   /** Used to check which faults the hosts support. */
   readonly testbed?: Testbed;
   readonly seed: number;
@@ -65,14 +66,10 @@ interface DeclaredFaultPreview {
   /** The hosts that the scenario can choose from. `preview` describes the fault on the first one. */
   readonly choices?: readonly string[];
   readonly preview: FaultPreview;
-}
-
-interface UnresolvedFault {
-  readonly name: string;
-  /** The fault, and why its target currently has no host. */
-  readonly unresolved: string;
-  /** It will not have one later either. */
-  readonly isMissing?: true;
+  /** The faults in force when it is injected, such as "power-off on cp-1". */
+  readonly during?: readonly string[];
+  /** Refusals that depend on an election, the timing, the seed, or an order that is not declared. */
+  readonly mayBeRefused?: readonly Refusal[];
 }
 
 export interface ScenarioPreview {
@@ -94,6 +91,8 @@ export interface ScenarioPreview {
   readonly ignoresDuration?: true;
   /** Why its faults are not known yet. */
   readonly undecided?: string;
+  /** Why the preview could not play the faults in their order. */
+  readonly unplayed?: string;
   /** Why the scenario cannot run on this cluster. */
   readonly unavailable?: string;
 }
@@ -101,6 +100,9 @@ export interface ScenarioPreview {
 /** Of scenarios in the form of holdfast 0.1. */
 const UNDECLARED =
   'the scenario names its faults only when it injects them; each is checked before it is injected';
+
+const UNORDERED = 'the body decides which faults overlap or repeat; declare "order" to preview that';
+const TOO_MANY_COURSES = 'the targets allow too many combinations of hosts to play them all';
 
 /** @throws UsageError for an unknown check, fault, parameter or target */
 export async function previewScenario(name: string, request: PreviewRequest): Promise<ScenarioPreview> {
@@ -136,22 +138,48 @@ export async function previewDefinition(
   if (unavailable !== undefined) return { ...preview, faults: [], unavailable };
   const refusal = lastingChanges && lastingRefusal(request.clusterRecord, request.policy);
   const random = seededRandom(seedFor(request.seed, `${name} 1`));
-  const located = await locateFaults(definition, { cluster: request.who, random });
-  const faults = located.map(async (one) => {
-    if ('unresolved' in one) return one;
-    const others = located.flatMap((other) => (other === one || 'unresolved' in other ? [] : other.choices));
-    return previewFault(one, others, definition, request);
-  });
+  const { who, now, instances: vrrp = [], durationMs } = request;
+  const snapshot = { ...now?.snapshot, design: topology, vrrp };
+  const start = { snapshot, who, isLive: now?.cluster !== undefined, random, durationMs };
+  const { moments, isComplete, isOrdered } = await play(definition, start);
   const ofSteps = await previewSteps(definition, { cluster: request.who, random }, request);
   const refused = uniqueRefusals([
     ...(request.now?.refusals ?? []),
     ...ofSteps.refusals,
     ...(refusal ? [refusal] : []),
   ]);
-  const choices = located.map((one) => ('unresolved' in one ? [] : one.choices));
-  const cases = [...together(choices, definition.sameHost), ...ofSteps.planned.map((step) => [step])];
-  const stops = stoppedBy(cases, topology, request.now?.pods);
-  return { ...preview, ...stops, ...(refused.length > 0 && { refused }), faults: await Promise.all(faults) };
+  const faults = [...groupedBy(moments, ({ located }) => located.name).values()].map((own) =>
+    previewFault(own, isOrdered, definition, request),
+  );
+  const cases = moments.flatMap((moment) =>
+    choicesOf(moment).map((choice) => [...standingOf(moment), choice]),
+  );
+  const stops = stoppedBy([...cases, ...ofSteps.planned.map((step) => [step])], topology, now?.pods);
+  return {
+    ...preview,
+    ...stops,
+    ...(refused.length > 0 && { refused }),
+    ...(!isComplete && { unplayed: isOrdered ? TOO_MANY_COURSES : UNORDERED }),
+    faults: await Promise.all(faults),
+  };
+}
+
+async function play(
+  definition: ScenarioDefinition,
+  start: Start,
+): Promise<Rehearsal & { readonly isOrdered: boolean }> {
+  const order = orderOf(definition, start.snapshot.design);
+  if (order) return { ...(await rehearse(definition, order, start)), isOrdered: true };
+  const moments = [...(await inPairs(definition, start)), ...(await withoutHealing(definition, start))];
+  return { moments, isComplete: false, isOrdered: false };
+}
+
+function choicesOf({ located }: Moment): readonly PlannedFault[] {
+  return 'unresolved' in located ? [] : located.choices;
+}
+
+function standingOf({ standing }: Moment): readonly PlannedFault[] {
+  return standing.map(({ fault }) => fault);
 }
 
 async function previewSteps(
@@ -175,77 +203,31 @@ async function previewSteps(
   return { planned, refusals };
 }
 
-/** Resolves the targets of all declared faults. */
-export async function locateFaults(
-  { faults }: Pick<ScenarioDefinition, 'faults'>,
-  context: TargetContext,
-): Promise<readonly (LocatedFault | UnresolvedFault)[]> {
-  const located: (LocatedFault | UnresolvedFault)[] = [];
-  for (const [name, declared] of Object.entries(faults)) located.push(await locate(name, declared, context));
-  return located;
-}
-
-interface LocatedFault {
-  readonly name: string;
-  readonly declared: DeclaredFault;
-  readonly params: FaultParams;
-  /** One for each host that the scenario can choose. */
-  readonly choices: readonly PlannedFault[];
-}
-
-async function locate(
-  name: string,
-  declared: DeclaredFault,
-  context: TargetContext,
-): Promise<LocatedFault | UnresolvedFault> {
-  const { target, oneOf } = declared;
-  const fault = faultNamed(declared.fault);
-  const place = declared.at === undefined ? '' : `${declared.at}: `;
-  try {
-    const params = await withHosts(completeParams(fault, declared.params ?? {}), (to) =>
-      resolveTargets(context, to),
-    );
-    const hosts = await resolveTargets(context, oneOf ?? target);
-    const { topology } = context.cluster;
-    const choices = oneOf === undefined ? [hosts] : hosts.map((host) => [host]);
-    const planned = choices.map((targets) => plannedFault(fault, { topology, targets, params }));
-    return { name, declared, params, choices: planned };
-  } catch (thrown) {
-    if (thrown instanceof UsageError)
-      throw new UsageError(`${place}${thrown.message}`, { ...(thrown.hint && { hint: thrown.hint }) });
-    const unresolved = `${place}${describeFault(declared)}: ${asError(thrown).message}`;
-    return { name, unresolved, ...(thrown instanceof MissingHostError && { isMissing: true }) };
-  }
-}
-
+/** @param moments every injection of one declared fault, the first expected injection first */
 async function previewFault(
-  { name, declared, params, choices }: LocatedFault,
-  others: readonly PlannedFault[],
+  moments: readonly Moment[],
+  isOrdered: boolean,
   definition: ScenarioDefinition,
-  { clusterRecord, policy, testbed, durationMs, now, isUnjudged }: PreviewRequest,
-): Promise<DeclaredFaultPreview> {
+  request: PreviewRequest,
+): Promise<DeclaredFaultPreview | UnresolvedFault> {
+  const { clusterRecord, testbed, durationMs } = request;
+  const [first] = moments as readonly [Moment];
+  if ('unresolved' in first.located) return first.located;
+  const { name, declared, params } = first.located;
+  const expected = moments.filter(({ isExpected }) => isExpected);
+  const choices = expected.flatMap(choicesOf);
   const fault = faultNamed(declared.fault);
   const limitMs = faultLimitMs({ definition, durationMs });
   const { topology } = clusterRecord;
-  const targets = choices.flatMap((choice) => choice.targets);
+  const targets = [...new Set(choices.flatMap((choice) => choice.targets))];
   const call = { topology, targets, params, id: `${fault.name}-00000000`, limitMs };
   const unavailable = testbed && (await fault.unavailable?.({ ...call, testbed }));
-  const { losesQuorum = false, sameHost = false } = definition;
-  const refusals = choices.flatMap((choice) => {
-    // A scenario can inject a fault while another one is in force, so every pair is checked.
-    const possible = others.filter(({ targets }) => !sameHost || targets.join() === choice.targets.join());
-    const inForce = [[], ...possible.map((other) => [other])];
-    return inForce.flatMap((standing) =>
-      refusalsOf(choice, {
-        clusterRecord,
-        policy,
-        losesQuorum,
-        standing,
-        snapshot: now?.snapshot,
-        isUnjudged,
-      }),
-    );
-  });
+  const bySafety = (moment: Moment): readonly Refusal[] => refusalsAt(moment, definition, request);
+  const refusals = [...expected.flatMap(bySafety), ...(isOrdered ? expected.flatMap(conflictsAt) : [])];
+  const mayBeRefused = uniqueRefusals(
+    moments.filter(({ isExpected }) => !isExpected).flatMap((one) => [...bySafety(one), ...conflictsAt(one)]),
+  ).filter((one) => refusals.every((other) => (other.flag ?? other.reason) !== (one.flag ?? one.reason)));
+  const during = standingOf(first).map((one) => faultHeadline(one.kind, one.targets, {}));
   const refused = [
     ...uniqueRefusals(refusals),
     ...(unavailable === undefined ? [] : [{ reason: unavailable }]),
@@ -257,9 +239,40 @@ async function previewFault(
   return {
     name,
     target: describeTarget(declared),
-    ...(declared.oneOf !== undefined && { choices: targets }),
+    ...((declared.oneOf !== undefined || targets.length > plan.targets.length) && { choices: targets }),
     preview: previewOf(fault, { plan, limitMs, refused }),
+    ...(during.length > 0 && { during }),
+    ...(mayBeRefused.length > 0 && { mayBeRefused }),
   };
+}
+
+/** The run reads the cluster again before each fault, and then finds the VIP on its new holder. */
+function refusalsAt(
+  moment: Moment,
+  { losesQuorum }: ScenarioDefinition,
+  { clusterRecord, policy, now, isUnjudged }: PreviewRequest,
+): readonly Refusal[] {
+  const standing = standingOf(moment);
+  const moved = standing.length > 0 || moment.hasHealed ? moment.holders : undefined;
+  const holders =
+    moved && ifRead(now?.snapshot.holders)?.map((one) => ({ ...one, holds: moved.includes(one.host) }));
+  const snapshot = now && { ...now.snapshot, ...(holders && { holders }) };
+  const circumstances = {
+    clusterRecord,
+    policy,
+    losesQuorum: losesQuorum === true,
+    standing,
+    snapshot,
+    isUnjudged,
+  };
+  return choicesOf(moment).flatMap((choice) => refusalsOf(choice, circumstances));
+}
+
+function conflictsAt(moment: Moment): readonly Refusal[] {
+  if ('unresolved' in moment.located) return [{ reason: moment.located.unresolved }];
+  return choicesOf(moment)
+    .flatMap((choice) => conflictOf(choice, standingOf(moment)) ?? [])
+    .map((reason) => ({ reason }));
 }
 
 async function powerMistakes(testbed: Testbed, hosts: readonly string[]): Promise<readonly string[]> {
@@ -285,9 +298,11 @@ export async function requirePowerCommands(
   if (mistakes.length > 0) throw powerError('the run is refused', mistakes);
 }
 
-/** One refusal for each flag, because the reasons differ only in the hosts; and one for each host that would be lost. */
+/** One refusal for each flag, with its highest value, because the reasons differ only in the hosts; and one for each host that would be lost. */
 export function uniqueRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
-  return [
-    ...new Map(refusals.map((refusal) => [refusal.host ?? refusal.flag ?? refusal.reason, refusal])).values(),
-  ];
+  const groups = groupedBy(refusals, ({ host, flag, reason }) => host ?? flag?.split(' ')[0] ?? reason);
+  const valueOf = ({ flag }: Refusal): number => Number(flag?.split(' ')[1] ?? 0);
+  return [...groups.values()].flatMap((group) =>
+    group.toSorted((one, other) => valueOf(one) - valueOf(other)).slice(-1),
+  );
 }

@@ -24,20 +24,3 @@ export function stoppedBy(
   const exposed = harmful.flatMap((effects) => exposedWorkloads(pods, nodeLossOf({ design, pods }, effects)));
   return { stops: [...new Set(exposed.flatMap(({ name, left }) => (left === 0 ? name : [])))].sort() };
 }
-
-/** Each choice alone, and with one of another fault, because a scenario can inject a fault while another one is in force. */
-export function together(
-  choices: readonly (readonly PlannedFault[])[],
-  sameHost = false,
-): readonly (readonly PlannedFault[])[] {
-  return choices.flatMap((own, index) =>
-    own.flatMap((one) => [
-      [one],
-      ...choices
-        .slice(index + 1)
-        .flat()
-        .filter(({ targets }) => !sameHost || targets.join() === one.targets.join())
-        .map((other) => [one, other]),
-    ]),
-  );
-}

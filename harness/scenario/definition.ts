@@ -8,6 +8,7 @@ import type { Logapi } from '../measure/workload/logapi.ts';
 import type { Need } from '../model/facts.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
 import type { Injection } from './injections.ts';
+import type { Order } from './order.ts';
 import { faultHeadline } from './safety/preview.ts';
 import type { Target, Targets } from './targets.ts';
 
@@ -16,10 +17,12 @@ export interface ScenarioDefinition<FaultName extends string = string> {
   /** The behaviour that the scenario expects, in one sentence. */
   readonly hypothesis: string;
   /**
-   * Every fault that the body can inject, by a name of your choice. If there are none, nothing may fail. Safety checks assume that
-   * two of them can be in force at the same time.
+   * Every fault that the body can inject, by a name of your choice. If there are none, nothing may fail. Without `order`, safety
+   * checks assume that two of them can be in force at the same time.
    */
   readonly faults: DeclaredFaults<FaultName>;
+  /** The order in which the body injects and heals its faults. --dry-run plays it, and never runs the body. */
+  readonly order?: Order<NoInfer<FaultName>>;
   /** Whether nothing may fail. Default: whether it declares no faults. */
   readonly faultless?: boolean;
   /** In addition to the checks that apply to every scenario. */

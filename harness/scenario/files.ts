@@ -53,7 +53,7 @@ export async function loadScenario(nameOrPath: string): Promise<ScenarioDefiniti
       ? importFile(nameOrPath)
       : // With the path in place, so that the compiler finds the files.
         import(`../../scenarios/${nameOrPath}.scenario.ts`))) as { readonly default?: ScenarioDefinition };
-    if (definition?.body) return definition;
+    if (definition?.body) return EXTENSION.test(nameOrPath) ? definition : withBuiltInOrder(definition);
   } catch (thrown) {
     if (thrown instanceof UsageError) throw thrown;
     const { name, message, hint } = asError(thrown) as Error & { readonly hint: string };
@@ -62,6 +62,12 @@ export async function loadScenario(nameOrPath: string): Promise<ScenarioDefiniti
     throw new UsageError(`cannot load ${nameOrPath}`, { cause: asError(thrown) });
   }
   throw new UsageError(`${nameOrPath} has no scenario`, { hint: 'write: export default scenario({ … })' });
+}
+
+/** A built-in scenario with a single fault injects it once, unless it declares another order. order.test.ts checks that. */
+function withBuiltInOrder(definition: ScenarioDefinition): ScenarioDefinition {
+  const [inject, second] = Object.keys(definition.faults);
+  return inject === undefined || second !== undefined ? definition : { order: [{ inject }], ...definition };
 }
 
 async function importFile(path: string): Promise<unknown> {

@@ -15,6 +15,7 @@ import { letTimePass } from '../util/wait.ts';
 import { Admission, type Safety } from './admission.ts';
 import { lateExitMs } from './lost-lease.ts';
 import { obstaclesOf, refuse, requireUndoable, tryPower } from './safeguard.ts';
+import { conflictOf } from './safety/conflicts.ts';
 import { type PlannedFault, plannedFault, plannedStep } from './safety/refusals.ts';
 
 const HEAL_TIMEOUT_MS = 90_000;
@@ -204,12 +205,8 @@ export class Injections {
   async #admit(fault: Fault, call: FaultCall, intended: PlannedFault): Promise<void> {
     this.#requireOpen(intended.kind);
     await this.#admission.admit(call.id, intended, async (standing) => {
-      const away = standing.flatMap(({ effect }) => (effect.hostsComeBack ? [] : hostsAway(effect)));
-      const absent = fault.scripts && call.targets.find((target) => away.includes(target));
-      if (absent !== undefined)
-        throw new HoldfastError(
-          `${fault.name} cannot be injected: another fault keeps ${absent} off or frozen`,
-        );
+      const conflict = conflictOf(intended, standing);
+      if (conflict !== undefined) throw new HoldfastError(`${fault.name} cannot be injected: ${conflict}`);
       const reason = await fault.unavailable?.(call);
       if (reason !== undefined)
         throw new UnavailableFaultError(`${fault.name} cannot be injected here: ${reason}`);

@@ -1,6 +1,7 @@
-// Plays one entry of a YAML scenario: a fault, and the faults that overlap it.
+// Orders and plays the entries of a YAML scenario. Each is a fault, and the faults that overlap it.
 import type { Stage } from './definition.ts';
 import type { Injection } from './injections.ts';
+import type { OrderStep } from './order.ts';
 
 export interface Planned {
   /** As the scenario declares it. */
@@ -20,10 +21,7 @@ export interface Round {
 }
 
 /** The time that injections and healings take is not counted, so the order is always the planned one. */
-export async function play(
-  { faults }: Round,
-  { inject, observe }: Pick<Stage, 'inject' | 'observe'>,
-): Promise<void> {
+export function orderOfRound({ faults }: Round): readonly OrderStep[] {
   const starts = faults.map(({ name, fromMs }) => ({ name, atMs: fromMs, isStart: true }));
   // Of faults that end together, the last one is healed first: it may keep a host off that another one has to be undone on.
   const ends = faults
@@ -31,12 +29,24 @@ export async function play(
     .reverse();
   // A fault that begins when another one ends does not overlap it.
   const steps = [...ends.filter(({ lasts }) => lasts), ...starts, ...ends.filter(({ lasts }) => !lasts)];
+  return steps
+    .toSorted((one, other) => one.atMs - other.atMs)
+    .flatMap(({ name, atMs, isStart }, index, all) => {
+      const waitMs = atMs - (all[index - 1]?.atMs ?? 0);
+      return [...(waitMs > 0 ? [{ waitMs }] : []), isStart ? { inject: name } : { heal: name }];
+    });
+}
+
+export async function play(
+  order: readonly OrderStep[],
+  { inject, observe, steadyAgain }: Stage,
+  recoveryMs: number,
+): Promise<void> {
   const injected = new Map<string, Injection>();
-  let nowMs = 0;
-  for (const { name, atMs, isStart } of steps.toSorted((one, other) => one.atMs - other.atMs)) {
-    if (atMs > nowMs) await observe(atMs - nowMs);
-    nowMs = atMs;
-    if (isStart) injected.set(name, await inject(name));
-    else await injected.get(name)?.heal();
+  for (const step of order) {
+    if (step === 'steadyAgain') await steadyAgain(recoveryMs);
+    else if ('waitMs' in step) await observe(step.waitMs);
+    else if ('inject' in step) injected.set(step.inject, await inject(step.inject));
+    else await injected.get(step.heal)?.heal();
   }
 }

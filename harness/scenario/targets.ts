@@ -114,6 +114,13 @@ export function isRole(text: string): text is keyof typeof SELECTORS {
   return Object.hasOwn(SELECTORS, text);
 }
 
+const FIXED: readonly Target[] = ['masters', 'nodes', 'all', 'etcd-members', 'minority'];
+
+/** Whether comma-separated targets can stand for other hosts the next time. */
+export function isMoving(text: string): boolean {
+  return partsOf(text).some((part) => isRole(part) && !FIXED.includes(part));
+}
+
 function unknownTarget(topology: Description, part: string): Error {
   return unknownName('target', part, [...hostAliases(topology).keys(), ...Object.keys(SELECTORS)]);
 }

@@ -31,6 +31,7 @@ const KEYS = {
     losesQuorum: true,
     losesApi: true,
     sameHost: true,
+    order: true,
     otherChanges: true,
     lastingChanges: true,
     steps: true,

@@ -50,10 +50,6 @@ test.each([
   expect(await stepsOf(read(...meanwhile))).toBe(`${steps} steady +2 5s -2`);
 });
 
-test('the guard checks pairs of faults only if some overlap', () => {
-  expect([read().sameHost, read('').sameHost]).toEqual([true, undefined]);
-});
-
 test.each([
   [', after: 1m', 'begins after 1 min'],
   [', after: 50s, for: 20s', 'ends after 1 min 10 s'],

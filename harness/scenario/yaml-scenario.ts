@@ -11,7 +11,7 @@ import { durationOf } from '../util/duration.ts';
 import { formatDuration } from '../util/text.ts';
 import type { DeclaredFaults } from './declared-faults.ts';
 import { scenario, type ScenarioDefinition } from './definition.ts';
-import { type Planned, play, type Round } from './round.ts';
+import { orderOfRound, type Planned, play, type Round } from './round.ts';
 
 const RECOVERY_TIMEOUT_MS = 210_000;
 const USUAL_RECOVERY_MS = 15_000;
@@ -104,20 +104,15 @@ export function readYamlScenario(path: string): ScenarioDefinition {
   );
   const totalMs = (besideMs: number, durationMs?: number): number =>
     rounds.reduce((sum, { lengthMs }) => sum + (durationMs ?? lengthMs) + besideMs, 0);
+  const order = rounds.flatMap((round) => ['steadyAgain' as const, ...orderOfRound(round)]).slice(1);
   return scenario({
     ...rest,
     ...(limits.length > 0 && { limits: limits.map(({ limit }) => limit) }),
     plannedMs: (durationMs) => totalMs(USUAL_RECOVERY_MS, durationMs),
-    // No two faults are in force at the same time.
-    ...(rounds.every((round) => round.faults.length === 1) && { sameHost: true }),
+    order,
     faults: Object.fromEntries(declared) as DeclaredFaults,
     bodyTimeoutMs: totalMs(RECOVERY_TIMEOUT_MS),
-    async body(stage) {
-      for (const [index, round] of rounds.entries()) {
-        if (index > 0) await stage.steadyAgain(RECOVERY_TIMEOUT_MS);
-        await play(round, stage);
-      }
-    },
+    body: (stage) => play(order, stage, RECOVERY_TIMEOUT_MS),
   });
 }
 

@@ -3,7 +3,7 @@ import type { Fault, FaultParams, Parameter } from '../../harness/faults/fault.t
 import { FAULTS } from '../../harness/faults/index.ts';
 import { type Description, type HostRole, hostsWithRole } from '../../harness/model/description.ts';
 import { nodeGraceMs } from '../../harness/model/facts.ts';
-import { locateFaults } from '../../harness/run/scenario-preview.ts';
+import { locateFaults } from '../../harness/scenario/rehearsal/locate.ts';
 import { rolesByDesign } from '../../harness/scenario/by-design.ts';
 import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';
 import { type Random, SELECTOR_SUMMARIES } from '../../harness/scenario/targets.ts';

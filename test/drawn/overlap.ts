@@ -1,5 +1,4 @@
 // Which second faults cannot be injected while the first is in force. A user would not ask for these.
-import { damageOf } from '../../harness/judge/expectations/damage.ts';
 import { impact } from '../../harness/judge/expectations/impact.ts';
 import type { Description } from '../../harness/model/description.ts';
 import type { FaultEffect } from '../../harness/record/events.ts';
@@ -19,7 +18,5 @@ export function whyNoOverlap([first, second]: readonly Located[], design: Descri
   if (quorum?.works !== true || effect.etcdRefusesWrites)
     return 'the first fault may take the API, which the second needs';
   const [shared] = second.preview.targets.filter((host) => targets.includes(host));
-  const hasMoved =
-    second.target === 'vip-holder' && targets.length === 1 && !damageOf([effect]).runs(shared ?? '');
-  return shared === undefined || hasMoved ? undefined : `both faults are on ${shared}`;
+  return shared === undefined ? undefined : `both faults are on ${shared}`;
 }

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../fixtures/runs/record-of.ts';
-import { designOf, effectsOf } from '../../harness/advise/predict.ts';
+import { rehearseOnDesign } from '../../harness/advise/played-outages.ts';
+import { designOf } from '../../harness/advise/predict.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { hostsWithRole } from '../../harness/model/description.ts';
@@ -106,7 +107,10 @@ test.each(DESIGNS)(
     const possible = definitions.filter(
       ({ needs }) => missingRequirement(design.topology, needs) === undefined,
     );
-    const all = (await Promise.all(possible.map((definition) => effectsOf(definition, design)))).flat();
+    const snapshot = { design: design.topology, vrrp: design.instances };
+    const all = (await Promise.all(possible.map((definition) => rehearseOnDesign(definition, snapshot))))
+      .flatMap(({ moments }) => moments)
+      .flatMap(({ located }) => ('choices' in located ? located.choices.map(({ effect }) => effect) : []));
     const effects = [...new Map(all.map((effect) => [JSON.stringify(effect), effect])).values()];
     const holds = (faults: Parameters<typeof recordWith>[1], oks: readonly boolean[]): void => {
       const record = recordWith(design, faults, oks);

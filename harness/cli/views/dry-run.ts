@@ -4,6 +4,8 @@ import type { RunPreview } from '../../advise/preview.ts';
 import { ifRead, isUnread } from '../../model/snapshot.ts';
 import { whyImpossible } from '../../run/possible-scenarios.ts';
 import { renderScenarioPreview, summaryOf } from '../../run/preview-text.ts';
+import { uniqueRefusals } from '../../run/scenario-preview.ts';
+import type { Refusal } from '../../scenario/safety/refusals.ts';
 import { formatDuration } from '../../util/text.ts';
 import { runJson } from '../terminal/former-keys.ts';
 import { aligned, type OutputFormat, print } from '../terminal/outputs.ts';
@@ -57,6 +59,12 @@ function factsOf(
     ? 'the hosts'
     : 'the hosts or this machine';
   const own = unique([...limits, ...scenarios.flatMap((one) => one.limits ?? [])]);
+  const refused = [
+    ...scenarios.flatMap((one) => one.refused ?? []),
+    ...faults.flatMap((one) => one.preview.refused),
+  ];
+  const needed = flagsOf(refused);
+  const possible = flagsOf([...refused, ...faults.flatMap((one) => one.mayBeRefused ?? [])]);
   return [
     ['scenarios', namesOf(preview)],
     ['duration', durationText(preview.duration)],
@@ -71,8 +79,13 @@ function factsOf(
     ['settings', settings ?? ''],
     ['stops when', abortWhen.join(', ')],
     ['targets', roles],
-    ['needs', isAttached ? `--yes-break ${cluster}` : ''],
+    ['needs', [...(isAttached ? [`--yes-break ${cluster}`] : []), ...needed].join(' ')],
+    ['may need', possible.filter((flag) => !needed.includes(flag)).join(' ')],
   ];
+}
+
+function flagsOf(refusals: readonly Refusal[]): readonly string[] {
+  return unique(uniqueRefusals(refusals).flatMap(({ flag }) => flag ?? []));
 }
 
 function durationText({ aboutMs, atMostMs }: RunDuration): string {
@@ -88,9 +101,11 @@ function durationText({ aboutMs, atMostMs }: RunDuration): string {
 /** The cost of steps that are no declared faults is unknown before they run. */
 function worstText({ worst, scenarios }: RunPreview): string {
   const unknown = scenarios.filter((one) => !one.unavailable && (one.lastingChanges ?? one.undecided));
+  const unplayed = scenarios.flatMap((one) => (one.unplayed ? one.scenario : []));
   return [
     ...(worst ? [`${outageText(worst.outage)} (${worst.scenario})`] : []),
     ...(unknown.length > 0 ? [`unknown in ${namesIn(unknown.map(({ scenario }) => scenario))}`] : []),
+    ...(unplayed.length > 0 ? [`the order of faults is unknown in ${namesIn(unplayed)}`] : []),
   ].join('; ');
 }
 

@@ -22,6 +22,7 @@ export const bandwidth = onHosts({
     rateKbit: { summary: 'bandwidth in kbit/s', default: 1000, min: 50, max: 100_000 },
   },
   effect: (plan) => impaired(ownTargets(plan), `its outgoing bandwidth is limited to ${rateOf(plan)} kbit/s`),
+  replacesQueue: () => true,
   unavailable: (call) => refusalOf(call, call.targets, queueRehearsal(bucketOf(call))),
   scripts: (plan) =>
     plan.targets.map((host) => ({

@@ -17,6 +17,7 @@ export const delay = onHosts({
     jitterMs: { summary: 'random variation of the delay in milliseconds', default: 0, min: 0, max: 2000 },
   },
   effect: (plan) => impaired(ownTargets(plan), `its outgoing packets are delayed by ${inWords(plan)}`),
+  replacesQueue: () => true,
   unavailable: async (call) => {
     const refusal = await refusalOf(call, call.targets, queueRehearsal(netemOf(call)));
     return refusal === undefined ? undefined : `packets cannot be delayed with netem (${refusal})`;

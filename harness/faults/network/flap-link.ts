@@ -29,6 +29,7 @@ export const flapLink = onHosts({
     const by = `its link is down for ${secondsOf(plan).offS} s out of every ${secondsOf(plan).offS + secondsOf(plan).onS} s`;
     return impaired(ownTargets(plan), by);
   },
+  replacesQueue: () => true,
   unavailable: (call) => refusalOf(call, call.targets, isolationRehearsal(call, BOTH_WAYS)),
   scripts: (plan) => {
     const { lay, clear } = isolation(plan.id, BOTH_WAYS);

@@ -19,6 +19,7 @@ export const isolateHost = onHosts({
   summary: 'Cuts a running host off from all other hosts and from the observer.',
   parameters: { direction: DIRECTION_PARAMETER },
   effect: (plan) => cutsInEffect(cutsOf(plan)),
+  replacesQueue: (plan) => waysOf(plan).includes('out'),
   unavailable: (call) => refusalOf(call, call.targets, isolationRehearsal(call, waysOf(call))),
   scripts: (plan) => {
     const { lay, clear } = isolation(plan.id, waysOf(plan));

@@ -39,7 +39,7 @@ export function faultHeadline(fault: string, targets: readonly string[], params:
   return `${fault}${values.length === 0 ? '' : ` (${values.join(', ')})`} on ${targets.join(', ')}`;
 }
 
-export function renderFaultPreview(preview: FaultPreview): string {
+export function renderFaultPreview(preview: FaultPreview, mayBeRefused: readonly Refusal[] = []): string {
   const { fault, targets, params, forMs, limitMs, hosts, onHosts, refused } = preview;
   const healed = forMs === undefined ? 'by the scenario' : `after ${formatDuration(forMs)}`;
   const last = onHosts ? 'by the hosts themselves' : 'by a process on this machine';
@@ -50,8 +50,9 @@ export function renderFaultPreview(preview: FaultPreview): string {
     return `${who}:\n${text(inject)}\n  to undo it:\n${text(undo)}\n`;
   });
   const reasons = refused.map((one) => `would be REFUSED: ${refusalText(one)}\n`);
+  const doubts = mayBeRefused.map((one) => `may be refused: ${refusalText(one)}\n`);
   const stops = preview.stops ? [`applications that would stop: ${stopsInWords(preview.stops)}\n`] : [];
-  return [head, ...stops, ...reasons, ...actions].join('\n');
+  return [head, ...stops, ...reasons, ...doubts, ...actions].join('\n');
 }
 
 export function stopsInWords(stops: Section<readonly string[]>): string {

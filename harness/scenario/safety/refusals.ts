@@ -14,6 +14,10 @@ export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
   readonly effect: FaultEffect;
   /** The scripts of its hosts, which also undo it by a timer; undefined if it is injected and undone from outside. */
   readonly actions: readonly HostAction[] | undefined;
+  /** It replaces the queueing discipline of its targets. */
+  readonly replacesQueue?: true;
+  /** The process that it acts on, which must be running. */
+  readonly process?: string;
   /** A step of maintenance, which cannot be undone. */
   readonly isLasting?: true;
 }
@@ -21,7 +25,15 @@ export interface PlannedFault extends Pick<FaultPlan, 'targets'> {
 /** Pure. @throws UsageError for an invalid plan */
 export function plannedFault(fault: Fault, plan: FaultPlan & Partial<Pick<FaultCall, 'id'>>): PlannedFault {
   const actions = fault.scripts?.({ id: `${fault.name}-00000000`, ...plan });
-  return { kind: fault.name, targets: plan.targets, effect: fault.effect(plan), actions };
+  const { process } = plan.params;
+  return {
+    kind: fault.name,
+    targets: plan.targets,
+    effect: fault.effect(plan),
+    actions,
+    ...(fault.replacesQueue?.(plan) && { replacesQueue: true }),
+    ...(typeof process === 'string' && { process }),
+  };
 }
 
 export function plannedStep({ kind, host, effect }: Operation): PlannedFault {

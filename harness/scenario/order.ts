@@ -1,0 +1,63 @@
+// The order in which a scenario injects and heals its faults, as data that the preview can play.
+import { z } from 'zod';
+import type { Description } from '../model/description.ts';
+import { UsageError } from '../util/errors.ts';
+import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
+import { isMoving, type Target } from './targets.ts';
+
+export type OrderStep<FaultName extends string = string> =
+  | {
+      readonly inject: FaultName;
+      /** The host of a fault that is declared with `oneOf`. Default: any of them. */
+      readonly on?: Target;
+    }
+  | { readonly heal: FaultName }
+  | { readonly waitMs: number }
+  | 'steadyAgain';
+
+export type Order<FaultName extends string = string> =
+  readonly OrderStep<FaultName>[] | ((topology: Description) => readonly OrderStep<FaultName>[]);
+
+export interface OrderedFaults {
+  readonly faults: DeclaredFaults;
+  readonly order?: Order;
+  readonly sameHost?: true;
+}
+
+/** @returns undefined if only the body knows the order */
+export function orderOf(
+  { faults, order }: OrderedFaults,
+  topology: Description,
+): readonly OrderStep[] | undefined {
+  if (order) return checked(typeof order === 'function' ? order(topology) : order, faults);
+  const declared = Object.values(faults);
+  // A single fault on fixed hosts does the same damage however often the body injects it.
+  if (declared.length > 1 || declared.some(hasChangingHosts)) return undefined;
+  return Object.keys(faults).map((inject) => ({ inject }));
+}
+
+const STEPS = z.array(
+  z.union([
+    z.strictObject({ inject: z.string(), on: z.string().optional() }),
+    z.strictObject({ heal: z.string() }),
+    z.strictObject({ waitMs: z.number().nonnegative() }),
+    z.literal('steadyAgain'),
+  ]),
+);
+
+/** Scenarios run without type checking. @throws UsageError */
+function checked(steps: readonly OrderStep[], faults: DeclaredFaults): readonly OrderStep[] {
+  if (!STEPS.safeParse(steps).success)
+    throw new UsageError("order: expected a list of { inject }, { heal }, { waitMs } and 'steadyAgain'");
+  const injected = steps.flatMap((step) => (typeof step === 'object' && 'inject' in step ? step.inject : []));
+  const missing = Object.keys(faults).find((name) => !injected.includes(name));
+  if (missing === undefined) return steps;
+  throw new UsageError(`order: the fault ${missing} is never injected`, {
+    hint: `add { inject: '${missing}' }`,
+  });
+}
+
+/** Whether a second injection of the fault can hit other hosts than the first. */
+export function hasChangingHosts({ target, params = {} }: DeclaredFault): boolean {
+  return target === undefined || isMoving([target, 'to' in params ? String(params.to) : []].flat().join());
+}

@@ -1,0 +1,25 @@
+// Runs a computation once for each combination of the choices that it makes.
+
+/** @returns undefined if there is nothing to choose from */
+export type Choose = <T>(options: readonly T[]) => T | undefined;
+
+/** The first result takes the first option of every choice. Stops after `limit` results. */
+export async function alternativesOf<T>(
+  compute: (choose: Choose) => Promise<T>,
+  limit: number,
+): Promise<T[]> {
+  const results: T[] = [];
+  const pending: (readonly number[])[] = [[]];
+  for (const given of pending) {
+    const taken: number[] = [];
+    const choose: Choose = (options) => {
+      const index = given[taken.length];
+      for (let other = 1; index === undefined && other < options.length && pending.length < limit; other += 1)
+        pending.push([...taken, other]);
+      taken.push(index ?? 0);
+      return options[index ?? 0];
+    };
+    results.push(await compute(choose));
+  }
+  return results;
+}

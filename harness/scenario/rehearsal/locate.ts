@@ -1,0 +1,62 @@
+// Finds the hosts of declared faults without injecting them.
+import type { FaultParams } from '../../faults/fault.ts';
+import { faultNamed } from '../../faults/index.ts';
+import { completeParams } from '../../faults/parameters.ts';
+import { asError, UsageError } from '../../util/errors.ts';
+import { type DeclaredFault, describeFault, withHosts } from '../declared-faults.ts';
+import type { ScenarioDefinition } from '../definition.ts';
+import { type PlannedFault, plannedFault } from '../safety/refusals.ts';
+import { MissingHostError, resolveTargets, type Target, type TargetContext } from '../targets.ts';
+
+export interface UnresolvedFault {
+  readonly name: string;
+  /** The fault, and why its target currently has no host. */
+  readonly unresolved: string;
+  /** It will not have one later either. */
+  readonly isMissing?: true;
+}
+
+/** Resolves the targets of all declared faults. */
+export async function locateFaults(
+  { faults }: Pick<ScenarioDefinition, 'faults'>,
+  context: TargetContext,
+): Promise<readonly (LocatedFault | UnresolvedFault)[]> {
+  const located: (LocatedFault | UnresolvedFault)[] = [];
+  for (const [name, declared] of Object.entries(faults)) located.push(await locate(name, declared, context));
+  return located;
+}
+
+export interface LocatedFault {
+  readonly name: string;
+  readonly declared: DeclaredFault;
+  readonly params: FaultParams;
+  /** One for each host that the scenario can choose. */
+  readonly choices: readonly PlannedFault[];
+}
+
+/** @param on narrows the hosts of a fault that is declared with `oneOf` */
+export async function locate(
+  name: string,
+  declared: DeclaredFault,
+  context: TargetContext,
+  on?: Target,
+): Promise<LocatedFault | UnresolvedFault> {
+  const { target, oneOf } = declared;
+  const fault = faultNamed(declared.fault);
+  const place = declared.at === undefined ? '' : `${declared.at}: `;
+  try {
+    const params = await withHosts(completeParams(fault, declared.params ?? {}), (to) =>
+      resolveTargets(context, to),
+    );
+    const hosts = await resolveTargets(context, target ?? on ?? oneOf);
+    const { topology } = context.cluster;
+    const choices = oneOf === undefined ? [hosts] : hosts.map((host) => [host]);
+    const planned = choices.map((targets) => plannedFault(fault, { topology, targets, params }));
+    return { name, declared, params, choices: planned };
+  } catch (thrown) {
+    if (thrown instanceof UsageError)
+      throw new UsageError(`${place}${thrown.message}`, { ...(thrown.hint && { hint: thrown.hint }) });
+    const unresolved = `${place}${describeFault(declared)}: ${asError(thrown).message}`;
+    return { name, unresolved, ...(thrown instanceof MissingHostError && { isMissing: true }) };
+  }
+}

@@ -1,0 +1,85 @@
+// Predicts which hosts have the VIP and the leaderships after some faults. The most likely answer comes first.
+import { impact, planeUnder } from '../../judge/expectations/impact.ts';
+import { etcdElectionMs, leaderTakeoverMs } from '../../judge/expectations/timers.ts';
+import { moveOf } from '../../judge/expectations/vip-move.ts';
+import { hostsWithRole } from '../../model/description.ts';
+import { hasVipHolder, holderLease } from '../../model/facts.ts';
+import { type DescribedSnapshot, ifRead } from '../../model/snapshot.ts';
+import type { FaultEffect } from '../../record/events.ts';
+
+export type Elected = 'etcd' | 'kube-controller-manager' | 'kube-scheduler';
+
+export interface Aftermath {
+  /** With the holder of the VIP before the newest fault. */
+  readonly snapshot: DescribedSnapshot;
+  readonly effects: readonly FaultEffect[];
+  /** The time since the newest fault, at least. */
+  readonly elapsedMs: number;
+}
+
+/** Each answer lists the running hosts that have the VIP at the same time. */
+export function possibleHolders({ snapshot, effects, elapsedMs }: Aftermath): readonly (readonly string[])[] {
+  const { design, holder } = snapshot;
+  if (!hasVipHolder(design)) return [[]];
+  const plane = planeUnder(snapshot, effects);
+  const { damage } = plane;
+  const isModelled = holderLease(design) !== undefined || (ifRead(snapshot.vrrp) ?? []).length > 0;
+  const settled = isModelled
+    ? plane.vip.map(({ holders }) => holders.filter((host) => damage.runs(host)))
+    : ableHolders(snapshot, effects);
+  if (holder === undefined || settled.every((hosts) => hosts.join() === holder)) return settled;
+  const isMoving = isModelled ? elapsedMs < moveOf(plane).ms : elapsedMs === 0;
+  const hasReleased = !damage.runs(holder) || damage.lostProcess(holder, 'keepalived')?.how === 'stopped';
+  const all = [...settled, ...(mayComeBack(holder, effects) ? [[holder]] : [])];
+  if (!isMoving) return all;
+  if (hasReleased) return [...all, []];
+  return elapsedMs === 0 ? [[holder], ...all] : [...all, [holder]];
+}
+
+/** Without keepalived's configuration, any host that can serve clients may win the election. */
+function ableHolders(
+  snapshot: DescribedSnapshot,
+  effects: readonly FaultEffect[],
+): readonly (readonly string[])[] {
+  const able = impact(snapshot, effects, ['takeover'])[0]?.left ?? [];
+  const { damage } = planeUnder(snapshot, effects);
+  const running = hostsWithRole(snapshot.design, 'master').flatMap(({ name }) =>
+    damage.runs(name) ? name : [],
+  );
+  const hosts = able.length > 0 ? able : running;
+  const kept = hosts.filter((host) => host === snapshot.holder);
+  return hosts.length === 0 ? [[]] : (kept.length > 0 ? kept : hosts).map((host) => [host]);
+}
+
+/** @returns no host if there is no leader, or if the API cannot report it */
+export function possibleLeaders(
+  program: Elected,
+  former: string | undefined,
+  { snapshot, effects, elapsedMs }: Aftermath,
+): readonly string[] {
+  const { design } = snapshot;
+  const { quorum, damage, serves } = planeUnder(snapshot, effects);
+  const able =
+    program === 'etcd'
+      ? quorum.leaders.filter((member) => design.hosts.some(({ name }) => name === member))
+      : hostsWithRole(design, 'master').flatMap(({ name }) =>
+          damage.runsProcess(name, program) && serves(name) !== false ? name : [],
+        );
+  if (former === undefined) return able;
+  if (able.includes(former))
+    return damage.impairment(former) === undefined ? [former] : [...new Set([former, ...able])];
+  // A lease names its lost holder until it expires. A member of etcd reports that it leads only while it runs.
+  const isStillNamed =
+    program === 'etcd'
+      ? damage.runsProcess(former, program) && elapsedMs < etcdElectionMs(design)
+      : quorum.state !== 'lost' && (able.length === 0 || elapsedMs < leaderTakeoverMs(design));
+  if (isStillNamed && elapsedMs === 0) return [former, ...able];
+  return isStillNamed || mayComeBack(former, effects) ? [...able, former] : able;
+}
+
+function mayComeBack(host: string, effects: readonly FaultEffect[]): boolean {
+  return effects.some(
+    ({ hostsComeBack = [], processesDown = [] }) =>
+      hostsComeBack.includes(host) || processesDown.some((one) => one.host === host && one.comesBack),
+  );
+}

@@ -1,0 +1,44 @@
+// What the preview checks of a scenario whose body decides the order of its faults.
+import { hasChangingHosts, type OrderedFaults } from '../order.ts';
+import { locateFaults } from './locate.ts';
+import { type Moment, rehearse, type Start } from './rehearse.ts';
+
+/** Each fault alone, and while any one other fault is in force. */
+export async function inPairs(definition: OrderedFaults, { who, random }: Start): Promise<readonly Moment[]> {
+  const all = await locateFaults(definition, { cluster: who, random });
+  return all.flatMap((located) => {
+    const alone = { located, isExpected: true, standing: [], recovering: [], leaders: {} };
+    if ('unresolved' in located) return alone;
+    const others = all.flatMap((other) =>
+      other === located || 'unresolved' in other
+        ? []
+        : other.choices.map((fault) => ({ name: other.name, fault, holder: undefined, ageMs: 0 })),
+    );
+    const paired = others.map((other) => {
+      const choices = located.choices.filter(
+        ({ targets }) => !definition.sameHost || targets.join() === other.fault.targets.join(),
+      );
+      return { ...alone, located: { ...located, choices }, standing: [other] };
+    });
+    return [alone, ...paired];
+  });
+}
+
+/** All faults with a target at once, as they are declared. A single fault is injected twice, because its target can move. */
+export async function withoutHealing(definition: OrderedFaults, start: Start): Promise<readonly Moment[]> {
+  if (definition.sameHost) return [];
+  const faults = Object.entries(definition.faults).filter(([, { target }]) => target !== undefined);
+  const again = faults.length === 1 ? faults.filter(([, declared]) => hasChangingHosts(declared)) : [];
+  const order = [...faults, ...again].flatMap(([inject]) => [{ inject }, { waitMs: Infinity }]);
+  const { moments } = await rehearse(definition, order, start);
+  return moments
+    .filter(
+      ({ located, standing }) =>
+        !('unresolved' in located) &&
+        !standing.some(
+          ({ name, fault }) =>
+            name === located.name && fault.targets.join() === located.choices[0]?.targets.join(),
+        ),
+    )
+    .map((moment) => ({ ...moment, isExpected: false }));
+}

@@ -1,0 +1,35 @@
+// Faults that cannot be in force together, on any cluster and with any flag. The run and the preview both use these rules.
+import { hostsAway } from '../../judge/expectations/damage.ts';
+import type { PlannedFault } from './refusals.ts';
+
+/** @returns why the faults in force prevent the intended fault, as a clause */
+export function conflictOf(intended: PlannedFault, standing: readonly PlannedFault[]): string | undefined {
+  return standing.flatMap((other) => CONFLICTS.flatMap((rule) => rule(intended, other) ?? []))[0];
+}
+
+const CONFLICTS = [hostIsAway, queueIsTaken, processIsDown, alarmIsRaised];
+
+function hostIsAway(intended: PlannedFault, { effect }: PlannedFault): string | undefined {
+  if (effect.hostsComeBack) return undefined;
+  const absent = intended.actions
+    ? intended.actions.map(({ host }) => host).find((host) => hostsAway(effect).includes(host))
+    : intended.effect.hostsFrozen?.find((host) => effect.hostsDown?.includes(host));
+  return absent && `another fault keeps ${absent} off or frozen`;
+}
+
+function queueIsTaken({ targets, replacesQueue }: PlannedFault, other: PlannedFault): string | undefined {
+  const shared = replacesQueue && other.replacesQueue && targets.find((host) => other.targets.includes(host));
+  return shared && `${other.kind} already uses the queueing discipline of ${shared}`;
+}
+
+function processIsDown({ targets, process }: PlannedFault, other: PlannedFault): string | undefined {
+  if (other.process === undefined) return undefined;
+  const down = other.effect.processesDown?.find(
+    (one) => one.process === process && targets.includes(one.host) && one.how !== 'paused' && !one.comesBack,
+  );
+  return down && `${other.kind} already keeps ${down.process} down on ${down.host}`;
+}
+
+function alarmIsRaised({ effect }: PlannedFault, other: PlannedFault): string | undefined {
+  return effect.etcdRefusesWrites && other.effect.etcdRefusesWrites && 'etcd already has an alarm';
+}
