@@ -69,7 +69,7 @@ function isNeeded({ paths, holder, apiservers }: Inspected, { kind, from, to }: 
 }
 
 function meaningOf(
-  { etcdHosts, quorumUnder }: Inspected,
+  inspected: Inspected,
   { kind, from, to, target }: NetworkPath,
   senders: readonly string[],
 ): Omit<Defect, 'severity' | 'where'> {
@@ -95,13 +95,7 @@ function meaningOf(
         consequence: 'it has one member fewer to fall back on',
       };
     case 'etcd-peer': {
-      const cuts = [{ from, to, traffic: 'all' } as const];
-      // The closed path is to blame only for losses that the quorum would otherwise survive.
-      const others = etcdHosts.filter(
-        (host) =>
-          quorumUnder({ hostsDown: [host], cuts })?.state === 'lost' &&
-          quorumUnder({ hostsDown: [host] })?.state === 'kept',
-      );
+      const others = fatalLosses(inspected, from, to);
       // Members also send over the connections that their peer has opened.
       const isFatal = others.length > 0 && senders.length > 1;
       return {
@@ -145,4 +139,14 @@ function closedForPods(nodes: string, to: string, target: string): Omit<Defect, 
     remedy: `open ${target} for pods: check firewalls, routes and network policies`,
     shows: { when: 'takeover', hosts: [to] },
   };
+}
+
+/** The members whose loss costs the quorum only because the path between two other members is closed. */
+function fatalLosses({ etcdHosts, quorumUnder }: Inspected, from: string, to: string): readonly string[] {
+  const cuts = [{ from, to, traffic: 'all' } as const];
+  return etcdHosts.filter(
+    (host) =>
+      quorumUnder({ hostsDown: [host], cuts })?.state === 'lost' &&
+      quorumUnder({ hostsDown: [host] })?.state === 'kept',
+  );
 }
