@@ -228,7 +228,7 @@ async function previewFault(
     moments.filter(({ isExpected }) => !isExpected).flatMap((one) => [...bySafety(one), ...conflictsAt(one)]),
   ).filter((one) => refusals.every((other) => (other.flag ?? other.reason) !== (one.flag ?? one.reason)));
   const during = standingOf(first).map((one) => faultHeadline(one.kind, one.targets, {}));
-  const refused = [
+  const refused: readonly Refusal[] = [
     ...uniqueRefusals(refusals),
     ...(unavailable === undefined ? [] : [{ reason: unavailable }]),
     ...(testbed ? await powerMistakes(testbed, choices.flatMap(poweredOff)) : []).map((reason) => ({
@@ -242,7 +242,8 @@ async function previewFault(
     ...((declared.oneOf !== undefined || targets.length > plan.targets.length) && { choices: targets }),
     preview: previewOf(fault, { plan, limitMs, refused }),
     ...(during.length > 0 && { during }),
-    ...(mayBeRefused.length > 0 && { mayBeRefused }),
+    // Further doubts add nothing to a refusal that no flag can lift.
+    ...(mayBeRefused.length > 0 && refused.every(({ flag }) => flag) && { mayBeRefused }),
   };
 }
 
