@@ -1,12 +1,1006 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites name="holdfast 20261224-015844-b588" tests="345" failures="12" errors="3">
+<testsuite name="power-off-master2" tests="14" failures="1" errors="0" skipped="2" time="42.142" timestamp="2026-12-24T02:12:08.797Z">
+<properties>
+<property name="hypothesis" value="When master2 loses power while it is a standby, neither the API through the VIP nor the workload is affected."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="survival" value="Fails – Standby: power off (API outage: 37 % for 14.4 s, until repair; 3.0 s at a stretch, limit 1.0 s; A healthy host gives up the VIP while etcd elects a leader (takeover of the VIP: 2.2 s, limit 250 ms))"/>
+</properties>
+<testcase classname="power-off-master2" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="38 comparisons"/>
+</properties>
+<failure message="api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused had not recovered 13.8 s after the fault (31 × timeout); the limit is 11.2 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 was down for ≥ 2.8 s, starting 11.0 s after the fault (15 × timeout); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 10 more like these." type="fail">
+api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused had not recovered 13.8 s after the fault (31 × timeout); the limit is 11.2 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 was down for ≥ 2.8 s, starting 11.0 s after the fault (15 × timeout); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 10 more like these.
+measured: 38 comparisons
+required: every capability fails or works as the design promises
+violation: A healthy host gives up the VIP while etcd elects a leader (API: 37 % for 14.4 s; 3.0 s at a stretch, limit 1.0 s; takeover of the VIP: 2.2 s, limit 250 ms)
+cause: A healthy host gives up the VIP while etcd elects a leader
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+</failure>
+</testcase>
+<testcase classname="power-off-master2" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="2 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="18 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 170 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="vip-held-once" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master2" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="power-off-master2" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
+</testsuite>
+<testsuite name="scale-logapi-while-master2-down" tests="16" failures="1" errors="0" skipped="2" time="54.830" timestamp="2026-12-24T02:14:01.603Z">
+<properties>
+<property name="hypothesis" value="While master2 is down, logapi scales from 6 to 12, to 3 and back to 6 replicas without a failed request."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="survival" value="Fails – Standby: power off (API outage: 39 % for 13.7 s; 3.0 s at a stretch, limit 1.0 s; A healthy host gives up the VIP while etcd elects a leader (takeover of the VIP: 3.1 s, limit 250 ms))"/>
+</properties>
+<testcase classname="scale-logapi-while-master2-down" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="32 comparisons"/>
+</properties>
+<failure message="api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 14.3–14.8 s after the fault (15 × timeout); the limit is 11.5 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.5 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 14.4–14.9 s after the fault (15 × timeout); the limit is 11.5 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.5 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these." type="fail">
+api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 14.3–14.8 s after the fault (15 × timeout); the limit is 11.5 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.5 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 14.4–14.9 s after the fault (15 × timeout); the limit is 11.5 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.5 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these.
+measured: 32 comparisons
+required: every capability fails or works as the design promises
+violation: A healthy host gives up the VIP while etcd elects a leader (API: 39 % for 13.7 s; 3.0 s at a stretch, limit 1.0 s; takeover of the VIP: 3.1 s, limit 250 ms)
+cause: A healthy host gives up the VIP while etcd elects a leader
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+</failure>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="2 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="21 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 168 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="vip-held-once" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="demands-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every demand met within its time limit"/>
+<property name="value" value="4 of 4 demands"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="service-uninterrupted" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="0 failed requests"/>
+<property name="value" value="0 failed of 1003 requests"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="scale-logapi-while-master2-down" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
+</testsuite>
+<testsuite name="reboot-masters-in-turn" tests="13" failures="1" errors="0" skipped="1" time="112.064" timestamp="2026-12-24T02:01:40.214Z">
+<properties>
+<property name="hypothesis" value="When all control-plane nodes are drained and rebooted one after another, the API endpoint always leads to a working one, and each node is Ready again before the next one is drained."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="survival" value="Fails – Standby: drain, reboot (API outage (writes): 44 % for 14.2 s; 1.8 s at a stretch, limit 1.0 s; A healthy host gives up the VIP while etcd elects a leader (takeover of the VIP: 1.9 s, limit 250 ms))"/>
+</properties>
+<testcase classname="reboot-masters-in-turn" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="192 comparisons"/>
+</properties>
+<failure message="api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout); the limit is 1.00 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.80 s, starting 12.76 s after the fault (19 × timeout); the limit is 1.00 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.00 s, starting 93 ms after the healing began (11 × timeout); the limit is 1.00 s. The limit consists of request timeout 1 s. Expected: nothing disturbs clients. And 9 more like these." type="fail">
+api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout); the limit is 1.00 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.80 s, starting 12.76 s after the fault (19 × timeout); the limit is 1.00 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.00 s, starting 93 ms after the healing began (11 × timeout); the limit is 1.00 s. The limit consists of request timeout 1 s. Expected: nothing disturbs clients. And 9 more like these.
+measured: 192 comparisons
+required: every capability fails or works as the design promises
+violation: A healthy host gives up the VIP while etcd elects a leader (API writes: 44 % for 14.2 s; 1.8 s at a stretch, limit 1.0 s; takeover of the VIP: 1.9 s, limit 250 ms)
+cause: A healthy host gives up the VIP while etcd elects a leader
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+</failure>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="6 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="19 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 499 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="vip-held-once" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="reboot-masters-in-turn" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+</testsuite>
+<testsuite name="reboot-master" tests="13" failures="1" errors="0" skipped="1" time="32.433" timestamp="2026-12-24T02:01:07.472Z">
+<properties>
+<property name="hypothesis" value="When one control-plane node is rebooted cleanly, clients reach another one through the API endpoint, and the node becomes Ready again."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="survival" value="Fails – Standby: reboot (API outage (writes): 42 % for 14.0 s, limit 11.4 s; A healthy host gives up the VIP while etcd elects a leader (takeover of the VIP: 590 ms, limit 250 ms))"/>
+</properties>
+<testcase classname="reboot-master" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="38 comparisons"/>
+</properties>
+<failure message="api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these." type="fail">
+api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout); the limit is 1.0 s. The limit consists of request timeout 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these.
+measured: 38 comparisons
+required: every capability fails or works as the design promises
+violation: A healthy host gives up the VIP while etcd elects a leader (API writes: 42 % for 14.0 s, limit 11.4 s; takeover of the VIP: 590 ms, limit 250 ms)
+cause: A healthy host gives up the VIP while etcd elects a leader
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+</failure>
+</testcase>
+<testcase classname="reboot-master" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="1 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="17 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 135 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="vip-held-once" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="reboot-master" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+</testsuite>
+<testsuite name="power-off-master" tests="14" failures="1" errors="0" skipped="2" time="47.744" timestamp="2026-12-24T02:00:19.381Z">
+<properties>
+<property name="hypothesis" value="When one control-plane node loses power, clients reach another one through the API endpoint, and the node becomes Ready again when the power returns."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="survival" value="Fails – Standby: power off (API outage: 1.1–1.3 s; 11.1 s since the fault, limit 10.2 s; A healthy host gives up the VIP while etcd elects a leader (takeover of the VIP: 1.2 s, limit 250 ms))"/>
+</properties>
+<testcase classname="power-off-master" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="38 comparisons"/>
+</properties>
+<failure message="api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit is 10.2 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 12.1–12.4 s after the fault (22 × timeout); the limit is 11.2 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 recovered 10.9–11.3 s after the fault (5 × timeout); the limit is 10.4 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 1 more like these." type="fail">
+api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit is 10.2 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 12.1–12.4 s after the fault (22 × timeout); the limit is 11.2 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 recovered 10.9–11.3 s after the fault (5 × timeout); the limit is 10.4 s. The limit consists of election of etcd (4 × election timeout) 10 s + two probe intervals 0.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 1 more like these.
+measured: 38 comparisons
+required: every capability fails or works as the design promises
+violation: A healthy host gives up the VIP while etcd elects a leader (API: 1.1–1.3 s; 11.1 s since the fault, limit 10.2 s; takeover of the VIP: 1.2 s, limit 250 ms)
+cause: A healthy host gives up the VIP while etcd elects a leader
+what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
+</failure>
+</testcase>
+<testcase classname="power-off-master" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="2 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="17 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 220 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="vip-held-once" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="0"/>
+<property name="upperMs" value="0"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="power-off-master" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="power-off-master" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
+</testsuite>
+<testsuite name="flap-vip-holder-link" tests="13" failures="2" errors="0" skipped="1" time="50.930" timestamp="2026-12-24T02:10:30.431Z">
+<properties>
+<property name="hypothesis" value="While the VIP holder's link flaps, the VIP may move back and forth; once the link is stable, exactly one control-plane node holds it."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="survival" value="Fails – VIP holder: link flaps (API outage: 49 % for 29.6 s, until repair (reads); Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 11.1 s, limit 250 ms))"/>
+</properties>
+<testcase classname="flap-vip-holder-link" name="vip-held-once" time="11.088">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="11088.495886171819"/>
+</properties>
+<failure message="cp-a and cp-c held the VIP at the same time for 11.1 s." type="fail">
+cp-a and cp-c held the VIP at the same time for 11.1 s.
+measured: ≥ 11.1 s
+required: ≤ 250 ms at a time
+violation: Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 11.1 s, limit 250 ms)
+cause: Two hosts have the VIP, because kube-vip removes it late
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
+</failure>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="37 comparisons"/>
+</properties>
+<failure message="Two hosts held the VIP for 6.1 s. Expected: only the holder of the lease has the VIP." type="fail">
+Two hosts held the VIP for 6.1 s. Expected: only the holder of the lease has the VIP.
+measured: 37 comparisons
+required: every capability fails or works as the design promises
+violation: Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 6.1 s, limit 250 ms)
+cause: Two hosts have the VIP, because kube-vip removes it late
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
+</failure>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="2 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="19 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 164 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="flap-vip-holder-link" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: scheduling may fail until the fault is healed"/>
+</testcase>
+</testsuite>
+<testsuite name="isolate-vip-holder" tests="15" failures="2" errors="0" skipped="2" time="41.758" timestamp="2026-12-24T02:09:16.277Z">
+<properties>
+<property name="hypothesis" value="When the VIP holder is cut off from all other hosts, another control-plane node takes over the VIP within the failover limit and serves API clients; once the network is back, exactly one node holds the VIP."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="budgetMs" value="34800"/>
+<property name="survival" value="Fails – VIP holder: isolated (API outage: 19.9–20.1 s; Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 4.1 s, limit 250 ms))"/>
+</properties>
+<testcase classname="isolate-vip-holder" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="37 comparisons"/>
+</properties>
+<failure message="Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the VIP." type="fail">
+Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the VIP.
+measured: 37 comparisons
+required: every capability fails or works as the design promises
+violation: Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 4.1 s, limit 250 ms)
+cause: Two hosts have the VIP, because kube-vip removes it late
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
+</failure>
+</testcase>
+<testcase classname="isolate-vip-holder" name="vip-held-once" time="4.095">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="4095.0598033281276"/>
+</properties>
+<failure message="cp-c and cp-b held the VIP at the same time for 4.1 s." type="fail">
+cp-c and cp-b held the VIP at the same time for 4.1 s.
+measured: ≥ 4.1 s
+required: ≤ 250 ms at a time
+violation: Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 4.1 s, limit 250 ms)
+cause: Two hosts have the VIP, because kube-vip removes it late
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
+</failure>
+</testcase>
+<testcase classname="isolate-vip-holder" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="7 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="20 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 106 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="vip-moved-within-budget" time="17.531">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≤ 34800 ms until cp-a or cp-b holds the VIP"/>
+<property name="lowerMs" value="17453.603092656238"/>
+<property name="upperMs" value="17531.11892565631"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="isolate-vip-holder" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="isolate-vip-holder" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
+</testsuite>
+<testsuite name="hang-apiserver-on-vip-holder" tests="15" failures="2" errors="0" skipped="2" time="32.112" timestamp="2026-12-24T02:08:43.895Z">
+<properties>
+<property name="hypothesis" value="When the apiserver on the VIP holder hangs, the health check times out and the VIP moves to a control-plane node with a working apiserver."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="budgetMs" value="24800"/>
+<property name="survival" value="Fails – VIP holder: apiserver hangs (API outage: at least 20.1 s; Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 2.2 s, limit 250 ms))"/>
+</properties>
+<testcase classname="hang-apiserver-on-vip-holder" name="vip-held-once" time="2.238">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="2237.7950532031246"/>
+</properties>
+<failure message="cp-a and cp-c held the VIP at the same time for 2.2 s." type="fail">
+cp-a and cp-c held the VIP at the same time for 2.2 s.
+measured: ≥ 2.2 s
+required: ≤ 250 ms at a time
+violation: Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 2.2 s, limit 250 ms)
+cause: Two hosts have the VIP, because kube-vip removes it late
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
+</failure>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="37 comparisons"/>
+</properties>
+<failure message="Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the VIP." type="fail">
+Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the VIP.
+measured: 37 comparisons
+required: every capability fails or works as the design promises
+violation: Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 1.1 s, limit 250 ms)
+cause: Two hosts have the VIP, because kube-vip removes it late
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
+</failure>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="1 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="19 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 62 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="vip-moved-within-budget" time="18.015">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≤ 24800 ms until cp-b or cp-c holds the VIP"/>
+<property name="lowerMs" value="17953.884640874923"/>
+<property name="upperMs" value="18014.796788875014"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="hang-apiserver-on-vip-holder" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
+</testsuite>
+<testsuite name="etcd-leader-down" tests="14" failures="1" errors="1" skipped="2" time="49.568" timestamp="2026-12-24T02:06:11.332Z">
+<properties>
+<property name="hypothesis" value="When the etcd leader is killed, the remaining members elect a new one within the election timeout if they have quorum; otherwise the API is unavailable until the member is back."/>
+<property name="verdict" value="fail"/>
+<property name="cleanliness" value="clean"/>
+<property name="budgetMs" value="34800"/>
+<property name="survival" value="Fails – etcd member: killed (API outage: at least 18.7 s; Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 1.1 s, limit 250 ms))"/>
+</properties>
+<testcase classname="etcd-leader-down" name="vip-held-once" time="1.051">
+<properties>
+<property name="verdict" value="fail"/>
+<property name="limit" value="≤ 250 ms at a time"/>
+<property name="lowerMs" value="1050.9371576874983"/>
+</properties>
+<failure message="cp-a and cp-c held the VIP at the same time for 1.1 s." type="fail">
+cp-a and cp-c held the VIP at the same time for 1.1 s.
+measured: ≥ 1.1 s
+required: ≤ 250 ms at a time
+violation: Two hosts have the VIP, because kube-vip removes it late (two holders of the VIP: 1.1 s, limit 250 ms)
+cause: Two hosts have the VIP, because kube-vip removes it late
+what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
+</failure>
+</testcase>
+<testcase classname="etcd-leader-down" name="scenario-completed" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all steps completed"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="fault-took-effect" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="every witness confirms every fault"/>
+<property name="value" value="3 witnesses"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="steady-before" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="steady state before the fault, and an API that answers"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="baseline-load" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
+<property name="value" value="20 acknowledged writes"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="enough-samples" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
+<property name="value" value="100 % of the expected samples"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="clock-steady" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="clock jumps ≤ 50 ms"/>
+<property name="value" value="0 ms"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="only-declared-faults" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="no restarts other than those the faults explain"/>
+<property name="value" value="0 unexplained"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="outcome-as-expected" time="0.000">
+<properties>
+<property name="verdict" value="inconclusive"/>
+<property name="limit" value="every capability fails or works as the design promises"/>
+<property name="value" value="37 comparisons"/>
+</properties>
+<error message="api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. The limit consists of election of etcd 10 s + lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. The limit consists of election of etcd 10 s + lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. The limit consists of election of etcd 10 s + lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.2 s + timeout of the open connection 1 s + timeout of the watch 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these." type="inconclusive">
+api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. The limit consists of election of etcd 10 s + lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. The limit consists of election of etcd 10 s + lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. The limit consists of election of etcd 10 s + lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.2 s + timeout of the open connection 1 s + timeout of the watch 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these.
+measured: 37 comparisons
+required: every capability fails or works as the design promises
+</error>
+</testcase>
+<testcase classname="etcd-leader-down" name="acknowledged-writes-kept" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
+<property name="value" value="0 of 143 acknowledged records lost"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="one-holder-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="exactly one holder at the end"/>
+<property name="value" value="1 holder"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="nodes-ready-afterwards" time="0.000">
+<properties>
+<property name="verdict" value="pass"/>
+<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
+<property name="value" value="5 of 5 nodes"/>
+</properties>
+</testcase>
+<testcase classname="etcd-leader-down" name="not judged: scheduling" time="0.000">
+<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
+</testcase>
+<testcase classname="etcd-leader-down" name="not judged: other nodes" time="0.000">
+<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
+</testcase>
+</testsuite>
 <testsuite name="kill-apiserver" tests="14" failures="0" errors="1" skipped="2" time="38.068" timestamp="2026-12-24T01:58:46.076Z">
 <properties>
 <property name="hypothesis" value="When the apiserver on one control-plane node dies and is not restarted, clients reach another one through the API endpoint."/>
 <property name="verdict" value="inconclusive"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Inconclusive – VIP holder: apiserver killed (API outage: 14.0–14.2 s; api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s)"/>
+<property name="survival" value="Inconclusive – VIP holder: apiserver killed (API outage: 14.5–14.7 s (on open connections); 14.6 s since the fault; api-vip-reused was still down 15.1 s after the fault, when it was healed; the limit is 26.0 s)"/>
 </properties>
 <testcase classname="kill-apiserver" name="scenario-completed" time="0.000">
 <properties>
@@ -61,8 +1055,8 @@
 <property name="limit" value="every capability fails or works as the design promises"/>
 <property name="value" value="37 comparisons"/>
 </properties>
-<error message="api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-read-quorum was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running." type="inconclusive">
-api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-read-quorum was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running.
+<error message="api-vip-reused was still down 15.1 s after the fault, when it was healed; the limit is 26.0 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-read-quorum was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. And 3 more like these." type="inconclusive">
+api-vip-reused was still down 15.1 s after the fault, when it was healed; the limit is 26.0 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-vip-reused-h2 was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. api-read-quorum was still down 15.1 s after the fault, when it was healed; the limit is 26.2 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; all are running. And 3 more like these.
 measured: 37 comparisons
 required: every capability fails or works as the design promises
 </error>
@@ -292,312 +1286,6 @@ required: every capability fails or works as the design promises
 </testcase>
 <testcase classname="isolate-master" name="not judged: other nodes" time="0.000">
 <skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
-</testcase>
-</testsuite>
-<testsuite name="power-off-master" tests="14" failures="1" errors="0" skipped="2" time="47.744" timestamp="2026-12-24T02:00:19.381Z">
-<properties>
-<property name="hypothesis" value="When one control-plane node loses power, clients reach another one through the API endpoint, and the node becomes Ready again when the power returns."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails – Standby: power off (API outage: 1.1–1.3 s; A healthy host gives up the VIP while etcd elects a leader)"/>
-</properties>
-<testcase classname="power-off-master" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="2 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="17 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="38 comparisons"/>
-</properties>
-<failure message="api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 12.1–12.4 s after the fault (22 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 recovered 10.9–11.3 s after the fault (5 × timeout); the limit is 10.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 1 more like these." type="fail">
-api-vip-new recovered 11.1–11.3 s after the fault (12 × timeout); the limit is 10.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-reused recovered 12.1–12.4 s after the fault (22 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-vip-new-h2 recovered 10.9–11.3 s after the fault (5 × timeout); the limit is 10.4 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 1 more like these.
-measured: 38 comparisons
-required: every capability fails or works as the design promises
-cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
-</failure>
-</testcase>
-<testcase classname="power-off-master" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 220 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="vip-held-once" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="0"/>
-<property name="upperMs" value="0"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
-</testcase>
-<testcase classname="power-off-master" name="not judged: other nodes" time="0.000">
-<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
-</testcase>
-</testsuite>
-<testsuite name="reboot-master" tests="13" failures="1" errors="0" skipped="1" time="32.433" timestamp="2026-12-24T02:01:07.472Z">
-<properties>
-<property name="hypothesis" value="When one control-plane node is rebooted cleanly, clients reach another one through the API endpoint, and the node becomes Ready again."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails – Standby: reboot (API outage: 2.1–2.3 s; A healthy host gives up the VIP while etcd elects a leader)"/>
-</properties>
-<testcase classname="reboot-master" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="1 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="17 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="38 comparisons"/>
-</properties>
-<failure message="api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these." type="fail">
-api-vip-new was down for 2.1–2.3 s, starting 11.7 s after the fault (22 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused recovered 13.7–14.9 s after the fault (32 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was down for 2.2–2.6 s, starting 11.7 s after the fault (12 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-c is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. And 6 more like these.
-measured: 38 comparisons
-required: every capability fails or works as the design promises
-cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
-</failure>
-</testcase>
-<testcase classname="reboot-master" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 135 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="vip-held-once" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="0"/>
-<property name="upperMs" value="0"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="reboot-master" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
-</testcase>
-</testsuite>
-<testsuite name="reboot-masters-in-turn" tests="13" failures="1" errors="0" skipped="1" time="112.064" timestamp="2026-12-24T02:01:40.214Z">
-<properties>
-<property name="hypothesis" value="When all control-plane nodes are drained and rebooted one after another, the API endpoint always leads to a working one, and each node is Ready again before the next one is drained."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails – Standby: drain, reboot (API outage: 3.0–3.2 s; A healthy host gives up the VIP while etcd elects a leader)"/>
-</properties>
-<testcase classname="reboot-masters-in-turn" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="6 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="19 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="192 comparisons"/>
-</properties>
-<failure message="api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.80 s, starting 12.76 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.00 s, starting 93 ms after the healing began (11 × timeout); the limit is 1.00 s. Expected: nothing disturbs clients. And 9 more like these." type="fail">
-api-vip-new was down for ≥ 1.80 s, starting 12.75 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.80 s, starting 12.76 s after the fault (19 × timeout); the limit is 1.00 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left; or the VIP does not move; 3 etcd members need 2 for quorum; all are running. api-vip-reused was down for ≥ 1.00 s, starting 93 ms after the healing began (11 × timeout); the limit is 1.00 s. Expected: nothing disturbs clients. And 9 more like these.
-measured: 192 comparisons
-required: every capability fails or works as the design promises
-cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
-</failure>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 499 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="vip-held-once" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="0"/>
-<property name="upperMs" value="0"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="reboot-masters-in-turn" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
 </testcase>
 </testsuite>
 <testsuite name="kill-controller-manager-leader" tests="14" failures="0" errors="0" skipped="1" time="44.277" timestamp="2026-12-24T02:03:32.979Z">
@@ -899,115 +1587,6 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
 </testcase>
 </testsuite>
-<testsuite name="etcd-leader-down" tests="14" failures="1" errors="1" skipped="2" time="49.568" timestamp="2026-12-24T02:06:11.332Z">
-<properties>
-<property name="hypothesis" value="When the etcd leader is killed, the remaining members elect a new one within the election timeout if they have quorum; otherwise the API is unavailable until the member is back."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="budgetMs" value="34800"/>
-<property name="survival" value="Fails – etcd member: killed (API outage: at least 9.8 s; Two hosts have the VIP, because kube-vip removes it late)"/>
-</properties>
-<testcase classname="etcd-leader-down" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="3 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="20 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="inconclusive"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="37 comparisons"/>
-</properties>
-<error message="api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these." type="inconclusive">
-api-read-quorum was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-write was still down 12.2 s after the fault, when it was healed; the limit is 36.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. api-watch was still down 12.2 s after the fault, when it was healed; the limit is 37.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-b or cp-c; 3 etcd members need 2 for quorum; cp-a is down, 2 are left. And 4 more like these.
-measured: 37 comparisons
-required: every capability fails or works as the design promises
-</error>
-</testcase>
-<testcase classname="etcd-leader-down" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 143 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="vip-held-once" time="1.051">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="1050.9371576874983"/>
-</properties>
-<failure message="cp-a and cp-c held the VIP at the same time for 1.1 s." type="fail">
-cp-a and cp-c held the VIP at the same time for 1.1 s.
-measured: ≥ 1.1 s
-required: ≤ 250 ms at a time
-cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
-</failure>
-</testcase>
-<testcase classname="etcd-leader-down" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="etcd-leader-down" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
-</testcase>
-<testcase classname="etcd-leader-down" name="not judged: other nodes" time="0.000">
-<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
-</testcase>
-</testsuite>
 <testsuite name="kill-kubelet-on-vip-holder" tests="12" failures="0" errors="0" time="29.910" timestamp="2026-12-24T02:07:01.261Z">
 <properties>
 <property name="hypothesis" value="When kubelet dies on the VIP holder, its static pods keep serving; the VIP moves only if a guard stops keepalived in that case, and any API outage lasts no longer than that failover."/>
@@ -1251,8 +1830,8 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <property name="limit" value="every capability fails or works as the design promises"/>
 <property name="value" value="37 comparisons"/>
 </properties>
-<error message="api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-reused was still down 19.1 s after the fault, when it was healed; the limit is 26.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was still down 19.1 s after the fault, when it was healed; the limit is 25.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. And 5 more like these." type="inconclusive">
-api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-reused was still down 19.1 s after the fault, when it was healed; the limit is 26.0 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was still down 19.1 s after the fault, when it was healed; the limit is 25.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. And 5 more like these.
+<error message="api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-reused was still down 19.1 s after the fault, when it was healed; the limit is 26.0 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was still down 19.1 s after the fault, when it was healed; the limit is 25.2 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. And 5 more like these." type="inconclusive">
+api-vip-new was still down 19.1 s after the fault, when it was healed; the limit is 25.0 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.2 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-reused was still down 19.1 s after the fault, when it was healed; the limit is 26.0 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.2 s + timeout of the open connection 1 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. api-vip-new-h2 was still down 19.1 s after the fault, when it was healed; the limit is 25.2 s. The limit consists of lease duration 15 s + two looks at the lease (2 × 2.2 × retry period) 8.8 s + takeover allowance 1 s + two probe intervals 0.4 s. Expected: the lease plndr-cp-lock expires, and the VIP moves to cp-a or cp-b; 3 etcd members need 2 for quorum; all are running. And 5 more like these.
 measured: 37 comparisons
 required: every capability fails or works as the design promises
 </error>
@@ -1298,244 +1877,6 @@ required: every capability fails or works as the design promises
 <skipped message="scheduling: the fault was healed before a lease renewal was due"/>
 </testcase>
 <testcase classname="kill-apiserver-on-vip-holder" name="not judged: other nodes" time="0.000">
-<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
-</testcase>
-</testsuite>
-<testsuite name="hang-apiserver-on-vip-holder" tests="15" failures="2" errors="0" skipped="2" time="32.112" timestamp="2026-12-24T02:08:43.895Z">
-<properties>
-<property name="hypothesis" value="When the apiserver on the VIP holder hangs, the health check times out and the VIP moves to a control-plane node with a working apiserver."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="budgetMs" value="24800"/>
-<property name="survival" value="Fails – VIP holder: apiserver hangs (API outage: at least 19.0 s; Two hosts have the VIP, because kube-vip removes it late)"/>
-</properties>
-<testcase classname="hang-apiserver-on-vip-holder" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="1 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="19 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="37 comparisons"/>
-</properties>
-<failure message="Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the VIP." type="fail">
-Two hosts held the VIP for 1.1 s. Expected: only the holder of the lease has the VIP.
-measured: 37 comparisons
-required: every capability fails or works as the design promises
-cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
-</failure>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 62 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="vip-held-once" time="2.238">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="2237.7950532031246"/>
-</properties>
-<failure message="cp-a and cp-c held the VIP at the same time for 2.2 s." type="fail">
-cp-a and cp-c held the VIP at the same time for 2.2 s.
-measured: ≥ 2.2 s
-required: ≤ 250 ms at a time
-cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
-</failure>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="vip-moved-within-budget" time="18.015">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≤ 24800 ms until cp-b or cp-c holds the VIP"/>
-<property name="lowerMs" value="17953.884640874923"/>
-<property name="upperMs" value="18014.796788875014"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
-</testcase>
-<testcase classname="hang-apiserver-on-vip-holder" name="not judged: other nodes" time="0.000">
-<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
-</testcase>
-</testsuite>
-<testsuite name="isolate-vip-holder" tests="15" failures="2" errors="0" skipped="2" time="41.758" timestamp="2026-12-24T02:09:16.277Z">
-<properties>
-<property name="hypothesis" value="When the VIP holder is cut off from all other hosts, another control-plane node takes over the VIP within the failover limit and serves API clients; once the network is back, exactly one node holds the VIP."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="budgetMs" value="34800"/>
-<property name="survival" value="Fails – VIP holder: isolated (API outage: 19.9–20.1 s; Two hosts have the VIP, because kube-vip removes it late)"/>
-</properties>
-<testcase classname="isolate-vip-holder" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="7 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="20 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="37 comparisons"/>
-</properties>
-<failure message="Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the VIP." type="fail">
-Two hosts held the VIP for 4.1 s. Expected: only the holder of the lease has the VIP.
-measured: 37 comparisons
-required: every capability fails or works as the design promises
-cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
-</failure>
-</testcase>
-<testcase classname="isolate-vip-holder" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 106 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="vip-held-once" time="4.095">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="4095.0598033281276"/>
-</properties>
-<failure message="cp-c and cp-b held the VIP at the same time for 4.1 s." type="fail">
-cp-c and cp-b held the VIP at the same time for 4.1 s.
-measured: ≥ 4.1 s
-required: ≤ 250 ms at a time
-cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
-</failure>
-</testcase>
-<testcase classname="isolate-vip-holder" name="vip-moved-within-budget" time="17.531">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≤ 34800 ms until cp-a or cp-b holds the VIP"/>
-<property name="lowerMs" value="17453.603092656238"/>
-<property name="upperMs" value="17531.11892565631"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="isolate-vip-holder" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
-</testcase>
-<testcase classname="isolate-vip-holder" name="not judged: other nodes" time="0.000">
 <skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
 </testcase>
 </testsuite>
@@ -1634,113 +1975,6 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 </testcase>
 <testcase classname="isolate-standby" name="not judged: other nodes" time="0.000">
 <skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
-</testcase>
-</testsuite>
-<testsuite name="flap-vip-holder-link" tests="13" failures="2" errors="0" skipped="1" time="50.930" timestamp="2026-12-24T02:10:30.431Z">
-<properties>
-<property name="hypothesis" value="While the VIP holder's link flaps, the VIP may move back and forth; once the link is stable, exactly one control-plane node holds it."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails – VIP holder: link flaps (API outage: 47 % for 12.2 s (writes); Two hosts have the VIP, because kube-vip removes it late)"/>
-</properties>
-<testcase classname="flap-vip-holder-link" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="2 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="19 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="37 comparisons"/>
-</properties>
-<failure message="Two hosts held the VIP for 6.1 s. Expected: only the holder of the lease has the VIP." type="fail">
-Two hosts held the VIP for 6.1 s. Expected: only the holder of the lease has the VIP.
-measured: 37 comparisons
-required: every capability fails or works as the design promises
-cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
-</failure>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 164 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="vip-held-once" time="11.088">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="11088.495886171819"/>
-</properties>
-<failure message="cp-a and cp-c held the VIP at the same time for 11.1 s." type="fail">
-cp-a and cp-c held the VIP at the same time for 11.1 s.
-measured: ≥ 11.1 s
-required: ≤ 250 ms at a time
-cause: Two hosts have the VIP, because kube-vip removes it late
-what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retryperiod=1 (now 2): the old holder then removes the VIP before its lease expires, and a failover takes up to 29.4 s instead of 24.8 s.
-</failure>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="flap-vip-holder-link" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: scheduling may fail until the fault is healed"/>
 </testcase>
 </testsuite>
 <testsuite name="power-off-vip-holder" tests="15" failures="0" errors="0" skipped="2" time="46.706" timestamp="2026-12-24T02:11:21.684Z">
@@ -1846,110 +2080,6 @@ what helps: Set vip_leaseduration=24 (now 15), vip_renewdeadline=11 and vip_retr
 <skipped message="scheduling: the fault was healed before a lease renewal was due"/>
 </testcase>
 <testcase classname="power-off-vip-holder" name="not judged: other nodes" time="0.000">
-<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
-</testcase>
-</testsuite>
-<testsuite name="power-off-master2" tests="14" failures="1" errors="0" skipped="2" time="42.142" timestamp="2026-12-24T02:12:08.797Z">
-<properties>
-<property name="hypothesis" value="When master2 loses power while it is a standby, neither the API through the VIP nor the workload is affected."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails – Standby: power off (API outage: at least 3.0 s; A healthy host gives up the VIP while etcd elects a leader)"/>
-</properties>
-<testcase classname="power-off-master2" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="2 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="18 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="38 comparisons"/>
-</properties>
-<failure message="api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused had not recovered 13.8 s after the fault (31 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 was down for ≥ 2.8 s, starting 11.0 s after the fault (15 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 10 more like these." type="fail">
-api-vip-new was down for ≥ 3.0 s, starting 11.0 s after the fault (30 × timeout, 1 × unreachable); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused had not recovered 13.8 s after the fault (31 × timeout); the limit is 11.2 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-new-h2 was down for ≥ 2.8 s, starting 11.0 s after the fault (15 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 10 more like these.
-measured: 38 comparisons
-required: every capability fails or works as the design promises
-cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
-</failure>
-</testcase>
-<testcase classname="power-off-master2" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 170 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="vip-held-once" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="0"/>
-<property name="upperMs" value="0"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="power-off-master2" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
-</testcase>
-<testcase classname="power-off-master2" name="not judged: other nodes" time="0.000">
 <skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
 </testcase>
 </testsuite>
@@ -2137,124 +2267,6 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
 <property name="value" value="5 of 5 nodes"/>
 </properties>
-</testcase>
-</testsuite>
-<testsuite name="scale-logapi-while-master2-down" tests="16" failures="1" errors="0" skipped="2" time="54.830" timestamp="2026-12-24T02:14:01.603Z">
-<properties>
-<property name="hypothesis" value="While master2 is down, logapi scales from 6 to 12, to 3 and back to 6 replicas without a failed request."/>
-<property name="verdict" value="fail"/>
-<property name="cleanliness" value="clean"/>
-<property name="survival" value="Fails – Standby: power off (API outage: 3.0–3.5 s; A healthy host gives up the VIP while etcd elects a leader)"/>
-</properties>
-<testcase classname="scale-logapi-while-master2-down" name="scenario-completed" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all steps completed"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="fault-took-effect" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every witness confirms every fault"/>
-<property name="value" value="2 witnesses"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="steady-before" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="steady state before the fault, and an API that answers"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="baseline-load" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="before the fault: ≥ 5 samples per series, ≥ 10 acknowledged writes and at least half of those due"/>
-<property name="value" value="21 acknowledged writes"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="enough-samples" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≥ 90 % of the expected samples, no gap over 5 intervals, sampler on time"/>
-<property name="value" value="100 % of the expected samples"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="clock-steady" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="clock jumps ≤ 50 ms"/>
-<property name="value" value="0 ms"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="only-declared-faults" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="no restarts other than those the faults explain"/>
-<property name="value" value="0 unexplained"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="outcome-as-expected" time="0.000">
-<properties>
-<property name="verdict" value="fail"/>
-<property name="limit" value="every capability fails or works as the design promises"/>
-<property name="value" value="32 comparisons"/>
-</properties>
-<failure message="api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 14.3–14.8 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 14.4–14.9 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these." type="fail">
-api-vip-new was down for 3.0–3.5 s, starting 11.0 s after the fault (13 × timeout); the limit is 1.0 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-vip-reused recovered 14.3–14.8 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. api-read-quorum recovered 14.4–14.9 s after the fault (15 × timeout); the limit is 11.5 s. Expected: the VIP does not move; 3 etcd members need 2 for quorum; cp-b is down, 2 are left. And 4 more like these.
-measured: 32 comparisons
-required: every capability fails or works as the design promises
-cause: A healthy host gives up the VIP while etcd elects a leader
-what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 for etcd on fast networks and disks: renewals then wait up to 7 s instead of 10 s, and the VIP stays.
-</failure>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="acknowledged-writes-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all acknowledged records stored once and in order, no refused record stored"/>
-<property name="value" value="0 of 168 acknowledged records lost"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="vip-held-once" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="≤ 250 ms at a time"/>
-<property name="lowerMs" value="0"/>
-<property name="upperMs" value="0"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="demands-kept" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="every demand met within its time limit"/>
-<property name="value" value="4 of 4 demands"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="service-uninterrupted" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="0 failed requests"/>
-<property name="value" value="0 failed of 1003 requests"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="one-holder-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="exactly one holder at the end"/>
-<property name="value" value="1 holder"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="nodes-ready-afterwards" time="0.000">
-<properties>
-<property name="verdict" value="pass"/>
-<property name="limit" value="all 5 nodes Ready, steady state afterwards"/>
-<property name="value" value="5 of 5 nodes"/>
-</properties>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="not judged: scheduling" time="0.000">
-<skipped message="scheduling: the fault was healed before a lease renewal was due"/>
-</testcase>
-<testcase classname="scale-logapi-while-master2-down" name="not judged: other nodes" time="0.000">
-<skipped message="other nodes: it takes a fault of 55.0 s to show whether a node that lost its apiserver stays Ready"/>
 </testcase>
 </testsuite>
 <testsuite name="roll-logapi-while-master2-down" tests="16" failures="0" errors="0" skipped="2" time="40.685" timestamp="2026-12-24T02:14:56.725Z">
@@ -2479,7 +2491,7 @@ what helps: Set --election-timeout=1000 (now 2500) and --heartbeat-interval=100 
 <property name="verdict" value="pass"/>
 <property name="cleanliness" value="clean"/>
 <property name="budgetMs" value="24800"/>
-<property name="survival" value="Survives – VIP holder: kube-vip hangs (API outage: 0.6–1.0 s (writes))"/>
+<property name="survival" value="Survives – VIP holder: kube-vip hangs (API outage: 36 % for 15.6 s after repair (writes); 4.6 s summed)"/>
 </properties>
 <testcase classname="hang-kube-vip-on-vip-holder" name="scenario-completed" time="0.000">
 <properties>

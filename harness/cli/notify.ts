@@ -1,6 +1,7 @@
 // Sends the summary of a run to the URLs in holdfast.yaml.
 import pRetry from 'p-retry';
 import { counts, exitCodeOf } from '../judge/result.ts';
+import { unexplainedIn } from '../judge/violations/violations.ts';
 import type { RunReport } from '../report/report.ts';
 import { badNews } from '../report/reporters/chat.ts';
 import { firstSentence } from '../report/reporters/digest.ts';
@@ -57,9 +58,12 @@ function messageFor(report: RunReport): { readonly text: string } & Readonly<Rec
   const counted = scenarios.filter(counts);
   // The causes of the others name them.
   const lines = counted
-    .filter((scenario) => scenario.verdict !== 'pass' && scenario.causes === undefined)
-    .map(({ name, verdict: shown, checks }) => {
-      const worst = checks.find((check) => check.verdict === shown);
+    .filter(
+      (scenario) =>
+        scenario.verdict !== 'pass' && (scenario.verdict !== 'fail' || unexplainedIn(scenario).length > 0),
+    )
+    .map(({ name, verdict: shown, checks, violations }) => {
+      const worst = unexplainedIn({ violations })[0] ?? checks.find((check) => check.verdict === shown);
       return `• ${name}: ${shown}${worst ? `. ${firstSentence(withReadableTimes(worst.explanation))}` : ''}`;
     });
   const job = linkToJob();

@@ -5,7 +5,7 @@ import { formatPath, type Problem } from '../model/topology/rules.ts';
 import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
 import { count, shortened } from '../util/text.ts';
-import { parseYaml, type YamlDocument } from './yaml-documents.ts';
+import { isMapping, parseYaml, type YamlDocument } from './yaml-documents.ts';
 
 type Path = Problem['path'];
 
@@ -126,15 +126,35 @@ function expectedByDefault(issue: z.core.$ZodRawIssue): string {
 
 function describeIssue(issue: z.core.$ZodIssue, schema: z.ZodType, file: unknown): Problem[] {
   const path = issue.path.map((part) => (typeof part === 'number' ? part : String(part)));
+  const closest =
+    issue.code === 'invalid_union' && isMapping(valueAt(file, path))
+      ? closestMapping(issue.errors)
+      : undefined;
+  if (closest)
+    return closest.flatMap((inner) =>
+      describeIssue({ ...inner, path: [...path, ...inner.path] }, schema, file),
+    );
   if (issue.code !== 'unrecognized_keys') {
     return [{ path, text: `found ${describeValue(valueAt(file, path))}, expected ${issue.message}` }];
   }
-  const known = keysAt(schema, path);
+  const known = [...new Set(keysAt(schema, path))].filter((key) => !issue.keys.includes(key));
   return issue.keys.map((key) => {
     const meant = nearestName(key, known);
     const advice = meant ? `; did you mean ${meant}?` : '.';
     return { path: [...path, key], text: `unknown key${advice} Valid keys: ${known.join(', ')}` };
   });
+}
+
+/** If several kinds of mapping are allowed: the issues of the kind that knows most of the keys. */
+function closestMapping(
+  kinds: readonly (readonly z.core.$ZodIssue[])[],
+): readonly z.core.$ZodIssue[] | undefined {
+  const unknownKeys = (issues: readonly z.core.$ZodIssue[]): number =>
+    issues.flatMap((one) => (one.code === 'unrecognized_keys' ? one.keys : [])).length;
+  const [first, second] = kinds
+    .filter((issues) => issues.every(({ code, path }) => code === 'unrecognized_keys' || path.length > 0))
+    .toSorted((one, other) => unknownKeys(one) - unknownKeys(other));
+  return first && second && unknownKeys(first) < unknownKeys(second) ? first : undefined;
 }
 
 /** The keys that the schema allows in the mapping at a path. */

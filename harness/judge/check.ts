@@ -2,11 +2,24 @@
 import type { Need } from '../model/facts.ts';
 import type { ScenarioRecord } from '../record/events.ts';
 import type { CheckResult } from './result.ts';
-import type { Verdict } from './verdict.ts';
+import { byVerdict, type Verdict } from './verdict.ts';
+import type { Violation, ViolationSubject } from './violations/schema.ts';
 
 export interface Judgement extends Pick<CheckResult, 'verdict' | 'measured' | 'explanation' | 'moment'> {
   /** Default: that of the check. */
   readonly limit?: string;
+  /** Each thing that did not pass. Default: the judgement as a whole, with the subject of the check. */
+  readonly breaches?: readonly Breach[];
+  /** A few words for the headline, if it failed. */
+  readonly summary?: string | undefined;
+}
+
+/** The verdict on one requirement of a check. With the verdict fail, it becomes a violation. */
+export interface Breach extends Pick<
+  Violation,
+  'subject' | 'probe' | 'summary' | 'explanation' | 'moment' | 'measured'
+> {
+  readonly verdict: Verdict;
 }
 
 export interface Check {
@@ -14,6 +27,8 @@ export interface Check {
   /** One sentence, printed by `holdfast list`. */
   readonly question: string;
   readonly limit: string;
+  /** What its violations are about, unless the judgement lists them. Default: other. */
+  readonly subject?: ViolationSubject;
   /** Features of the cluster that the check requires; without them it is skipped. Default: none. */
   readonly needs?: readonly Need[];
   /** @returns undefined if the record cannot answer the question; the check is then left out */
@@ -30,3 +45,13 @@ export const pass = judge('pass');
 export const fail = judge('fail');
 export const inconclusive = judge('inconclusive');
 export const invalid = judge('invalid');
+
+/** The judgement of the worst one, or else of the longest; undefined for an empty list. */
+export function judgedBy(breaches: readonly Breach[]): Judgement | undefined {
+  const lengthMs = ({ measured }: Breach): number => measured?.lowerMs ?? -1;
+  const [worst] = breaches.toSorted((one, other) => byVerdict(one, other) || lengthMs(other) - lengthMs(one));
+  if (!worst) return undefined;
+  const { verdict, measured, explanation, moment } = worst;
+  const time = measured && { lowerMs: measured.lowerMs, upperMs: measured.upperMs, unit: 'ms' };
+  return { verdict, measured: time, explanation, moment, breaches };
+}

@@ -21,10 +21,13 @@ export function judgeEtcdMembers({ events }: ScenarioRecord): Judgement | undefi
           `The data of etcd's members cannot be compared ${at}, because they were compacted at different ones: ` +
             listed(known.map(({ host, compacted }) => `${host} at ${compacted}`)),
         )
-      : fail(
-          `The data of etcd's members differs ${at}: ` +
-            listed(known.map(({ host, hash }) => `${host} has the hash ${hash}`)),
-        );
+      : {
+          summary: "etcd's members store different data",
+          ...fail(
+            `The data of etcd's members differs ${at}: ` +
+              listed(known.map(({ host, hash }) => `${host} has the hash ${hash}`)),
+          ),
+        };
   }
   if (known.length < 2) return pass(`The data of etcd's members was not compared.${unknown.join('')}`);
   return pass(`${count(known.length, 'etcd member')} have the same data.${unknown.join('')}`);

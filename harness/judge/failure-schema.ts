@@ -1,5 +1,6 @@
 // Failures in result.json: what they cost, which the next run compares with, and what the design predicts.
 import { z } from 'zod';
+import { readingSchema } from './violations/schema.ts';
 
 const durationMs = z.number().nonnegative();
 
@@ -15,6 +16,16 @@ const cost = z
     upperMs: durationMs.optional().describe('absent if the end is unknown'),
     limitMs: durationMs.optional().describe('what the design or --limit allows; absent without a limit'),
     failedShare: z.number().optional().describe('of a partial outage: the share of requests that failed'),
+    lastsUntilRepair: z
+      .literal(true)
+      .optional()
+      .describe('set for a partial outage that only the repair ended'),
+    judged: readingSchema
+      .unwrap()
+      .pick({ of: true, lowerMs: true })
+      .readonly()
+      .optional()
+      .describe('the time that was compared with the limit, if that is not the length of the outage'),
     of: z
       .string()
       .optional()
@@ -31,12 +42,26 @@ const failure = z
     outcome: z
       .enum(OUTCOMES)
       .describe(
-        'weakness: one failure takes the API away, and the design promises no better; ' +
+        'weakness: one failure takes the API away, and the design promises no better, or holdfast.yaml accepts the failure; ' +
           'expected: the same after the loss of several hosts',
       ),
     because: z.string().optional(),
     api: cost.optional().describe('the longest outage of API clients; absent if not measured'),
     application: cost.optional().describe('the longest outage of the application; absent if not measured'),
+    others: z
+      .array(cost)
+      .readonly()
+      .optional()
+      .describe(
+        'long outages of anything else that clients use, such as DNS and new pods; absent without any',
+      ),
+    violations: z
+      .array(z.int().nonnegative())
+      .readonly()
+      .optional()
+      .describe(
+        'indexes of the violations of the scenario that happened under these faults; absent without any',
+      ),
   })
   .readonly();
 

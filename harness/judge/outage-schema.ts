@@ -1,4 +1,4 @@
-// Outages and bad stretches in result.json.
+// Outages, disruptions and bad stretches in result.json.
 import { z } from 'zod';
 
 const atMs = z.number().describe('milliseconds since the start of the run');
@@ -23,6 +23,16 @@ export const outageResultSchema = z
   })
   .readonly();
 
+const disruptionSchema = outageResultSchema
+  .unwrap()
+  .extend({
+    lowerMs: durationMs.describe('lower bound of its length: from the first failed sample to the last'),
+    samples: z.int().positive().describe('number of samples from the first failed one to the last'),
+  })
+  .readonly();
+
+export type DisruptionResult = z.infer<typeof disruptionSchema>;
+
 export const stretchSchema = z
   .object({
     probe: z.string().describe('name of the probe'),
@@ -34,7 +44,7 @@ export const stretchSchema = z
   })
   .readonly();
 
-export const conditionSchema = z
+const conditionSchema = z
   .object({
     kind: z.enum(['draining', 'not-ready', 'throttled', 'slow']),
     startMs: atMs,
@@ -46,6 +56,27 @@ export const conditionSchema = z
       .describe('HTTP status and failed health check; for slow requests, the longest duration'),
   })
   .readonly();
+
+export const outageKeys = {
+  outages: z.array(outageResultSchema).readonly(),
+  disruptions: z
+    .array(disruptionSchema)
+    .readonly()
+    .optional()
+    .describe(
+      'times in which all requests of a probe failed, or a share of them; your limits, the table and the trend use these',
+    ),
+  conditions: z
+    .array(conditionSchema)
+    .readonly()
+    .optional()
+    .describe('what was wrong with the API without being an outage'),
+  stretches: z
+    .array(stretchSchema)
+    .readonly()
+    .optional()
+    .describe('times with several outages of a probe, less than a second apart; absent without any'),
+};
 
 export type Condition = z.infer<typeof conditionSchema>;
 

@@ -12,10 +12,11 @@ import { designedSchema, failures } from './failure-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { betterOrders } from './order-schema.ts';
-import { conditionSchema, outageResultSchema, paceSchema, stretchSchema } from './outage-schema.ts';
+import { outageKeys, type outageResultSchema, paceSchema, type stretchSchema } from './outage-schema.ts';
 import { promiseKeys } from './promises/schema.ts';
 import { timerResult } from './run-timers.ts';
 import { VERDICTS } from './verdict.ts';
+import { violationKeys } from './violations/schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
 
@@ -60,6 +61,7 @@ const checkResultSchema = object({
   moment: momentSchema
     .optional()
     .describe('when it was not met; absent when it passed or is not about a certain time'),
+  accepted: z.literal(true).optional().describe('set if holdfast.yaml accepts each of its violations'),
 });
 
 const faultResultSchema = object({
@@ -204,13 +206,7 @@ const scenarioResultSchema = object({
   checks: list(checkResultSchema),
   load: loadResult,
   probes: list(probeResultSchema),
-  outages: list(outageResultSchema),
-  conditions: list(conditionSchema)
-    .optional()
-    .describe('what was wrong with the API without being an outage'),
-  stretches: list(stretchSchema)
-    .optional()
-    .describe('times with several outages of a probe, less than a second apart; absent without any'),
+  ...outageKeys,
   vip: object({
     moves: list(vipMoveSchema),
     noHolderMs: durationMs,
@@ -230,6 +226,7 @@ const scenarioResultSchema = object({
   ...promiseKeys,
   betterOrder: betterOrders,
   writes: writesSchema.optional().describe('write outcomes, compared with the stored records'),
+  ...violationKeys,
   causes: scenarioCauses.optional(),
   failures,
   findings: list(z.string()),

@@ -17,7 +17,9 @@ import type {
 import { isApiClient } from '../record/live-state.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { memoize } from '../util/remembered.ts';
+import { sumOf, term, type Terms } from './expectations/budget.ts';
 import { withoutDraining, withoutThrottling, withTravel } from './timelines/as-clients.ts';
+import { type Disruption, disruptionsOf } from './timelines/disruptions.ts';
 import { timedByEvidence } from './timelines/fault-time.ts';
 import { inOrder, type Outage, outagesOf, stretchesOf } from './timelines/series.ts';
 import {
@@ -130,14 +132,23 @@ export interface Series {
   readonly outages: readonly Outage[];
   /** Outages in quick succession, with the answers between them. */
   readonly stretches: readonly Outage[];
+  readonly disruptions: readonly Disruption[];
 }
 
 /**
  * Detection time: how much longer than the real outage a client may see the service down. Sampling adds up to one interval at
  * each end. A reused connection to a lost server fails only after the request's timeout, and a watch needs one more timeout.
  */
-export function noticeMs({ intervalMs, timeoutMs, connection, task }: ProbeDefinition): number {
-  return 2 * intervalMs + (connection === 'reused' ? timeoutMs : 0) + (task === 'watch' ? timeoutMs : 0);
+export function noticeTerms({ intervalMs, timeoutMs, connection, task }: ProbeDefinition): Terms {
+  return [
+    ...term('two probe intervals', 2 * intervalMs),
+    ...term('timeout of the open connection', connection === 'reused' ? timeoutMs : 0),
+    ...term('timeout of the watch', task === 'watch' ? timeoutMs : 0),
+  ];
+}
+
+export function noticeMs(definition: ProbeDefinition): number {
+  return sumOf(noticeTerms(definition));
 }
 
 const samplesByProbe = memoize(
@@ -180,6 +191,12 @@ export const unmeasuredTimesOf = memoize((record: ScenarioRecord): readonly Unme
 export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
   const { events } = record;
   const away = awayTimesOf(record);
+  const actionsMs = [
+    ...eventsOfType(events, 'fault.injected').map(({ fromMs }) => fromMs),
+    ...eventsOfType(events, 'fault.healed').map(({ fromMs, atMs }) => fromMs ?? atMs),
+    // In a watch, each note of the user begins a step.
+    ...eventsOfType(events, 'note').flatMap(({ by, atMs }) => (by === undefined ? [] : atMs)),
+  ];
   // A prober that restarts after its host was lost reports the same series again.
   const definitions = new Map<string, ProbeDefinition>();
   for (const { probes } of eventsOfType(events, 'probes.started')) {
@@ -200,6 +217,7 @@ export const seriesOf = memoize((record: ScenarioRecord): readonly Series[] => {
       samples,
       outages: withTravel(definition, judged, outagesOf(judged)),
       stretches: stretchesOf(judged),
+      disruptions: withTravel(definition, judged, disruptionsOf(judged, definition, actionsMs)),
     };
   });
 }, eventCount);

@@ -1,4 +1,5 @@
 // What `holdfast lint` finds.
+import { matchesWildcard } from '../util/text.ts';
 
 /** mistake: does not work as intended. weakness: works until something fails. note: for information. */
 export type Severity = 'mistake' | 'weakness' | 'note';
@@ -62,17 +63,7 @@ export function isAcceptedBy({ id, where }: Pick<LintFinding, 'id' | 'where'>, e
   if (id !== entry.id) return false;
   const covers = (place: string): boolean =>
     [entry.where, ...entry.where.split(', ')].some((pattern) =>
-      [place, place.replace(/:\d+$/, '')].some((one) => fits(one, pattern)),
+      [place, place.replace(/:\d+$/, '')].some((one) => matchesWildcard(one, pattern)),
     );
   return where === entry.where || where.split(', ').every(covers);
-}
-
-function fits(text: string, pattern: string): boolean {
-  const [first = '', ...rest] = pattern.split('*');
-  const last = rest.pop();
-  if (last === undefined) return text === pattern;
-  let at = text.startsWith(first) ? first.length : -1;
-  for (const part of rest)
-    if (at >= 0) at = text.includes(part, at) ? text.indexOf(part, at) + part.length : -1;
-  return at >= 0 && text.slice(at).endsWith(last);
 }

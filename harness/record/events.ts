@@ -3,6 +3,7 @@
 import type { ClusterDescription, Description, TestbedDescriptor } from '../model/description.ts';
 import type { Answer } from '../model/inspection.ts';
 import type { VrrpInstance } from '../model/vrrp.ts';
+import type { AcceptedWeakness } from '../model/weakness.ts';
 import type { ClockOrigin } from '../util/clock.ts';
 import type { DesignChange } from './design-change.ts';
 import type { FaultEvent, FaultHealed } from './fault-events.ts';
@@ -36,6 +37,8 @@ export interface RunStarted {
   readonly shard?: ShardOfRun;
   /** Set by --change, for the run with the change. */
   readonly change?: DesignChange;
+  /** From holdfast.yaml; absent without any. */
+  readonly accept?: readonly AcceptedWeakness[];
 }
 
 /** One of several parts of a run, from 1. */

@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { scenarioResult, runResult } from '../judge/results/judge.ts';
+import type { AcceptedWeakness } from '../model/weakness.ts';
 import type { JournalEvent, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
 import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
@@ -22,9 +23,10 @@ import { trialsOf } from './reporters/trial.ts';
 
 /**
  * In a merged journal, the start of the whole run precedes the journals of its shards.
+ * @param accept replaces the weaknesses that the run had accepted
  * @throws UsageError when the journal cannot be read
  */
-export function reportOfJournal(path: string): RunReport {
+export function reportOfJournal(path: string, accept?: readonly AcceptedWeakness[]): RunReport {
   const reader = new JournalReader(path);
   const whole = new ReportBuilder(path);
   const shards: ReportBuilder[] = [];
@@ -32,7 +34,7 @@ export function reportOfJournal(path: string): RunReport {
   for (const event of reader.readToEnd()) {
     if (event.type === 'run.started' && !isFirst) shards.push(new ReportBuilder(path));
     isFirst = false;
-    (shards.at(-1) ?? whole).add(event);
+    (shards.at(-1) ?? whole).add(accept && event.type === 'run.started' ? { ...event, accept } : event);
     if (shards.length > 0 && OF_THE_MACHINE.has(event.type)) whole.add(event);
   }
   const report = whole.report(reader.unreadableLines);
@@ -89,7 +91,9 @@ export class ReportBuilder {
   add(event: JournalEvent): void {
     this.#splitter ??= new ScenarioSplitter(requireRunStarted(event, this.#journal));
     this.#last = event;
-    if (OF_THE_RUN.has(event.type)) this.#events.push(event);
+    const isFirstSnapshot =
+      event.type === 'snapshot' && !this.#events.some(({ type }) => type === 'snapshot');
+    if (OF_THE_RUN.has(event.type) || isFirstSnapshot) this.#events.push(event);
     this.#take(this.#splitter.add(event));
     if (event.type === 'scenario.started') this.#judge();
   }

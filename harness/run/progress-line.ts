@@ -1,6 +1,8 @@
 // The line that follows each scenario of a long run: its verdict, what it cost, and how much is left.
 import type { ScenarioResult } from '../judge/result.ts';
+import { verdictText } from '../report/reporters/digest.ts';
 import { costText, worstCost } from '../report/reporters/failures.ts';
+import { graveNews } from '../report/reporters/worst-news.ts';
 import { secondsOf } from './shards/shards.ts';
 
 /** The usual durations count as much as this much measured time, so that one slow scenario does not double the estimate. */
@@ -16,12 +18,12 @@ export interface Position {
 
 /** "PASS power-off-vip-holder, API outage: 2.9–3.1 s (12 of 35, about 14 min left)" */
 export function progressLine(result: ScenarioResult, position: Position): string {
-  const { verdict, name, unavailable, failures = [] } = result;
+  const { name, failures = [] } = result;
   const { plan, done } = position;
   const cost = worstCost(failures.map(({ api }) => api));
   const left = done < plan.length ? `, ${timeLeft(position)}` : '';
-  const answer = unavailable === undefined ? verdict.toUpperCase() : 'UNAVAILABLE';
-  return `${answer} ${name}${cost ? `, API outage: ${costText(cost)}` : ''} (${done} of ${plan.length}${left})`;
+  const news = [name, ...graveNews([result]), ...(cost ? [`API outage: ${costText(cost)}`] : [])];
+  return `${verdictText(result).toUpperCase()} ${news.join(', ')} (${done} of ${plan.length}${left})`;
 }
 
 function timeLeft({ plan, done, elapsedMs }: Position): string {

@@ -76,6 +76,7 @@ export async function perform(request: CompleteRequest, caller: Required<Caller>
     plan: planOf(request).map(scenarioName),
     ...(request.shard && { shard: request.shard }),
     ...(request.change && { change: request.change }),
+    ...(request.accept?.[0] && { accept: request.accept }),
   };
   caller.note(`run ${folder.id} (seed ${request.seed}), output directory: ${folder.path}`);
   const open: Open = {};
@@ -307,7 +308,7 @@ async function judgeScenario(
   const judged = reports.judge();
   const last = hasStarted ? judged.result.scenarios.at(-1) : undefined;
   const isFinal = last?.unavailable !== undefined || events.some(isLasting);
-  const needsLogs = last && last.verdict !== 'pass' && !isFinal && !signal.aborted;
+  const needsLogs = last && (last.verdict !== 'pass' || last.violations) && !isFinal && !signal.aborted;
   if (needsLogs) journal.append(await collectScenarioLogs(testbed, last, clock));
   reports.update(needsLogs ? reports.judge() : judged);
   signal.throwIfAborted();

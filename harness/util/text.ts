@@ -149,3 +149,14 @@ export function named(all: readonly string[]): string {
 export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
+
+/** In the pattern, * stands for any text. */
+export function matchesWildcard(text: string, pattern: string): boolean {
+  const [first = '', ...rest] = pattern.split('*');
+  const last = rest.pop();
+  if (last === undefined) return text === pattern;
+  let at = text.startsWith(first) ? first.length : -1;
+  for (const part of rest)
+    if (at >= 0) at = text.includes(part, at) ? text.indexOf(part, at) + part.length : -1;
+  return at >= 0 && text.slice(at).endsWith(last);
+}

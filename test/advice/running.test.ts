@@ -3,7 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { recorded, recordedWithLimit } from '../../fixtures/runs/recorded/read.ts';
-import { judgeRun } from '../../harness/judge/results/judge.ts';
+import { CAUSES as RULES_OF_CAUSES } from '../../harness/judge/causes/index.ts';
+import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { RULES } from '../../harness/judge/rules/index.ts';
 import { CATALOGUE } from '../defects/catalogue.ts';
 import { ROOT } from '../support/manual.ts';
@@ -53,5 +54,6 @@ test.each(Object.entries(CAUSE_REMEDIES))(
 
 function remedyIn(cause: string, run: string, limit?: string): string | undefined {
   const record = limit === undefined ? recorded(run) : recordedWithLimit(run, limit);
-  return judgeRun(record).causes?.find(({ name }) => name === cause)?.remedy;
+  const rule = RULES_OF_CAUSES.find(({ name }) => name === cause);
+  return record.scenarios.flatMap((one) => rule?.prove(one, scenarioResult(one))?.remedy ?? [])[0];
 }

@@ -214,12 +214,13 @@ describe('report.html from disk', () => {
     'shows on the first screen of %d pixels what failed in a night, how bad it was, why, and what helps',
     async (width, { open }) => {
       const { page } = await open(night, { width });
-      const [first, second] = night.result.causes ?? [];
+      // The cause of the longest outage comes first, although the other cause had more effect in all.
+      const [second, first] = night.result.causes ?? [];
       const texts = [
-        '9 of 25 scenarios failed; failover in 16.5 s',
+        '9 of 25 scenarios failed; API: 37 % for 14.4 s',
         first?.remedy ?? 'no remedy',
         '10.10.110.100 · kube-vip',
-        '19.9–20.1 s',
+        'two holders of the VIP: 11.1 s, limit 250 ms',
         second?.title ?? 'no cause',
         '16.3–16.5 s',
       ];
@@ -237,11 +238,11 @@ describe('report.html from disk', () => {
   test('leads from a row of the table to its timeline, with the keyboard', async ({ open }) => {
     const { page } = await open(night);
     expect(await page.locator('details[open]').count()).toBe(0);
-    await page.getByRole('link', { name: 'VIP holder: isolated' }).first().focus();
+    await page.getByRole('link', { name: 'VIP holder: link flaps' }).first().focus();
     await page.keyboard.press('Enter');
-    await page.waitForSelector('#isolate-vip-holder[open] .timeline svg');
+    await page.waitForSelector('#flap-vip-holder-link[open] .timeline svg');
     expect(await page.locator('details[open]').count()).toBe(1);
-    const timeline = await page.locator('#isolate-vip-holder .timeline').boundingBox();
+    const timeline = await page.locator('#flap-vip-holder-link .timeline').boundingBox();
     expect(timeline?.y).toBeLessThan(100);
     await page.close();
   });

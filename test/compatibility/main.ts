@@ -6,14 +6,23 @@ import { run } from '../../harness/run/run.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { runProgram } from '../support/program.ts';
-import { type Expected, problemsIn } from '../support/verdicts.ts';
+import { type Expected, problemsIn, weakness } from '../support/verdicts.ts';
 
 /** The loss of a program and of a host. */
 const SCENARIOS = ['kill-apiserver-on-vip-holder', 'power-off-vip-holder'];
 
 /** Up to v1.32, the kubelet of a former holder keeps its connections from the VIP (docs/findings.md, "Nodes"). */
 function expectedOf(minor: number): Expected {
-  return minor <= 32 ? { failures: { 'connections-from-the-vip': ['kill-apiserver-on-vip-holder'] } } : {};
+  return minor <= 32
+    ? {
+        accept: weakness(
+          'connections-from-the-vip',
+          ['kill-apiserver-on-vip-holder'],
+          120,
+          'kubelet uses the VIP.',
+        ),
+      }
+    : {};
 }
 
 await runProgram(async ({ note, signal }) => {

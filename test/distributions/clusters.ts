@@ -1,6 +1,6 @@
 // The distributions that the night tries, real or as stand-ins, each with the weaknesses that docs/findings.md describes for it.
 import type { ForeignClusterOptions } from '../clusters/foreign-cluster.ts';
-import type { Expected } from '../support/verdicts.ts';
+import { type Expected, weakness } from '../support/verdicts.ts';
 
 export interface Subject extends Pick<ForeignClusterOptions, 'variant'>, Expected {
   readonly name: string;
@@ -18,25 +18,47 @@ const HOST_LOST = [...ISOLATED, ...REBOOTED, ...SWITCHED_OFF];
 const MEMBER_LOST = ['etcd-member-down', 'etcd-leader-down'];
 const APISERVER_KILLED = ['kill-apiserver', 'kill-apiserver-on-vip-holder'];
 
-const KUBE_VIP = {
-  'kube-vip-misses-renewal': [...HOST_LOST, 'etcd-leader-down'],
-  'kube-vip-releases-late': [...ISOLATED, ...MEMBER_LOST, 'hang-apiserver'],
-};
-/** Each apiserver uses only the member on its own host. */
-const LOCAL_MEMBER = {
-  'lost-own-etcd-member': MEMBER_LOST,
-  'own-apiserver-without-etcd': MEMBER_LOST,
-};
-/** The holder loses the VIP and keeps running, with clients of its own that use the VIP. */
-const FORMER_HOLDER = { 'connections-from-the-vip': [...MEMBER_LOST, ...APISERVER_KILLED] };
-const CHECK_ONLY_CONNECTS = { 'balancer-keeps-lost-server': [...MEMBER_LOST, 'hang-apiserver'] };
+const KUBE_VIP = [
+  ...weakness(
+    'kube-vip-misses-renewal',
+    [...HOST_LOST, 'etcd-leader-down'],
+    40,
+    'A renewal waits for the lost leader of etcd.',
+  ),
+  ...weakness(
+    'kube-vip-releases-late',
+    [...ISOLATED, ...MEMBER_LOST, 'hang-apiserver'],
+    30,
+    'The lease is shorter than two renew deadlines.',
+  ),
+];
+const OWN_MEMBER_ONLY = 'Each apiserver uses only the member on its own host.';
+const LOCAL_MEMBER = [
+  ...weakness('lost-own-etcd-member', MEMBER_LOST, 40, OWN_MEMBER_ONLY),
+  ...weakness('own-apiserver-without-etcd', MEMBER_LOST, 150, OWN_MEMBER_ONLY),
+];
+const FORMER_HOLDER = weakness(
+  'connections-from-the-vip',
+  [...MEMBER_LOST, ...APISERVER_KILLED],
+  120,
+  'Clients on the holder use the VIP.',
+);
+/** These last as long as the fault, which holdfast keeps for 100 s behind an unknown balancer. */
+const CHECK_ONLY_CONNECTS = weakness(
+  'balancer-keeps-lost-server',
+  [...MEMBER_LOST, 'hang-apiserver'],
+  150,
+  'The health check only connects.',
+);
+const PROXY_ON_NODE = 'The proxy on each worker leaves an apiserver only if a connection to it fails.';
+const ALL_MEMBERS = 'Each apiserver uses all members.';
 
 export const SUBJECTS: readonly Subject[] = [
   {
     name: 'kubeadm',
     variant: 'kube-vip',
     program: 'kube-vip',
-    failures: { ...KUBE_VIP, ...LOCAL_MEMBER, ...FORMER_HOLDER },
+    accept: [...KUBE_VIP, ...LOCAL_MEMBER, ...FORMER_HOLDER],
   },
   { name: 'kubeadm-BGP', variant: 'bgp', program: 'kube-vip', needsProgram: true },
   {
@@ -44,11 +66,11 @@ export const SUBJECTS: readonly Subject[] = [
     variant: 'systemd',
     program: 'k0s',
     needsProgram: true,
-    failures: {
-      'missed-gratuitous-arp': ISOLATED,
-      'connection-outlasts-check': MEMBER_LOST,
-      'node-keeps-lost-server': MEMBER_LOST,
-    },
+    accept: [
+      ...weakness('missed-gratuitous-arp', ISOLATED, 60, 'keepalived does not repeat its gratuitous ARP.'),
+      ...weakness('connection-outlasts-check', MEMBER_LOST, 90, 'The proxy keeps open connections.'),
+      ...weakness('node-keeps-lost-server', MEMBER_LOST, 120, PROXY_ON_NODE),
+    ],
     // Its controllers are no nodes, so they cannot be drained.
     unavailable: ['reboot-masters-in-turn'],
   },
@@ -56,35 +78,42 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'kubespray',
     variant: 'kubespray',
     program: 'kube-vip',
-    failures: {
+    accept: [
       ...KUBE_VIP,
-      'kube-vip-asks-lost-member': HOST_LOST,
-      'member-returns-without-leader': ISOLATED,
-    },
+      ...weakness('kube-vip-asks-lost-member', HOST_LOST, 60, ALL_MEMBERS),
+      ...weakness('member-returns-without-leader', ISOLATED, 30, ALL_MEMBERS),
+    ],
   },
   {
     name: 'RKE2',
     variant: 'RKE2',
     program: 'kube-vip',
-    failures: {
+    accept: [
       ...KUBE_VIP,
       ...LOCAL_MEMBER,
       ...FORMER_HOLDER,
-      'kube-vip-keeps-lease': APISERVER_KILLED,
-      'node-keeps-lost-server': MEMBER_LOST,
-    },
+      ...weakness(
+        'kube-vip-keeps-lease',
+        APISERVER_KILLED,
+        150,
+        'kube-vip renews its lease through the Service.',
+      ),
+      ...weakness('node-keeps-lost-server', MEMBER_LOST, 120, PROXY_ON_NODE),
+    ],
   },
-  { name: 'k3s', variant: 'k3s', program: 'kube-vip', failures: { ...KUBE_VIP, ...FORMER_HOLDER } },
+  { name: 'k3s', variant: 'k3s', program: 'kube-vip', accept: [...KUBE_VIP, ...FORMER_HOLDER] },
   { name: 'OpenShift', variant: 'OpenShift' },
-  { name: 'kOps', variant: 'kOps', failures: CHECK_ONLY_CONNECTS },
+  { name: 'kOps', variant: 'kOps', accept: CHECK_ONLY_CONNECTS },
   {
     name: 'MicroK8s',
     variant: 'MicroK8s',
-    // The proxy on each worker also leaves an apiserver only if a connection to it fails.
-    failures: { ...CHECK_ONLY_CONNECTS, 'node-keeps-lost-server': ['hang-apiserver'] },
+    accept: [
+      ...CHECK_ONLY_CONNECTS,
+      ...weakness('node-keeps-lost-server', ['hang-apiserver'], 120, PROXY_ON_NODE),
+    ],
     // It has dqlite instead of etcd.
     unavailable: MEMBER_LOST,
   },
   // Pods cannot reboot a host cleanly.
-  { name: 'Talos', variant: 'Talos', failures: CHECK_ONLY_CONNECTS, unavailable: REBOOTED },
+  { name: 'Talos', variant: 'Talos', accept: CHECK_ONLY_CONNECTS, unavailable: REBOOTED },
 ];

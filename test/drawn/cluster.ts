@@ -90,8 +90,20 @@ export class RunningCluster {
   }
 
   /** @param reports gets the folder of the run. @returns the results, or why there are none */
-  async run(scenarios: readonly Saved[], reports: string): Promise<readonly ScenarioResult[] | string> {
-    const { stdout, stderr } = await this.#run(scenarios, '--retries', '0', '--reports', reports);
+  async run(
+    scenarios: readonly Saved[],
+    reports: string,
+    settings: string,
+  ): Promise<readonly ScenarioResult[] | string> {
+    const { stdout, stderr } = await this.#run(
+      scenarios,
+      '--retries',
+      '0',
+      '--reports',
+      reports,
+      '--settings',
+      settings,
+    );
     appendFileSync(join(reports, 'terminal.log'), stderr);
     return resultsIn(stdout);
   }

@@ -1,9 +1,10 @@
 // The part drawn of the night; by itself: npx tsx test/drawn/main.ts --seed n --count n. Runs random scenarios on healthy clusters,
 // and counts the usable verdicts. Every other scenario stays in reports/tests/drawn, with the journal of its run. Exit code 1 if there are too many.
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { stringify } from 'yaml';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { withEngine } from '../../harness/run/labs/prepare-images.ts';
 import { EXIT_CODES } from '../../harness/util/errors.ts';
@@ -13,7 +14,7 @@ import { runProgram } from '../support/program.ts';
 import { wholeNumber } from '../support/whole-number.ts';
 import { type Allowed, drawAllowed } from './allowed.ts';
 import { RunningCluster } from './cluster.ts';
-import { type Design, DESIGNS, scenariosOn } from './designs.ts';
+import { acceptedFor, type Design, DESIGNS, scenariosOn } from './designs.ts';
 import { describeDrawn } from './scenario-file.ts';
 import {
   isGoodEnough,
@@ -53,7 +54,7 @@ function assess(
     console.log(`  NOT USABLE: ${result}\n${again}`);
     return { isUsable: false, hasWrongCause: false, isMispredicted: false };
   }
-  const [problems, mispredicted] = [whyUnusable(result, design.causes), result.mispredicted ?? []];
+  const [problems, mispredicted] = [whyUnusable(result), result.mispredicted ?? []];
   console.log(
     `  predicted: ${predictionOf(result)}\n  happened:  ${outcomeOf(result).join('\n             ')}`,
   );
@@ -61,7 +62,7 @@ function assess(
   console.log(problems.length === 0 ? '  usable' : `  NOT USABLE: ${problems.join('; ')}`);
   if (problems.length + mispredicted.length === 0) rmSync(file);
   else console.log(again);
-  const hasWrongCause = wrongCauses(result, design.causes).length > 0;
+  const hasWrongCause = wrongCauses(result).length > 0;
   return { isUsable: problems.length === 0, hasWrongCause, isMispredicted: mispredicted.length > 0 };
 }
 
@@ -77,7 +78,12 @@ async function tryDesign(design: Design, numbers: readonly number[], request: Re
     try {
       open ??= await drawAllowed(numbers, { seed: request.seed, design, cluster, folder });
       console.log(`running ${count(open.length, 'scenario')}; reports: ${join(folder, 'latest')}`);
-      const results = await cluster.run(open, folder);
+      const settings = join(folder, 'holdfast.yaml');
+      writeFileSync(
+        settings,
+        stringify({ accept: open.flatMap(({ name, drawn }) => acceptedFor(design, name, drawn)) }),
+      );
+      const results = await cluster.run(open, folder, settings);
       const left: Allowed[] = [];
       for (const [index, one] of open.entries()) {
         if (index > 0 && isHeldUp(results, one.name)) left.push(one);

@@ -1,14 +1,25 @@
 import { expect, test } from 'vitest';
-import { recorded } from '../../fixtures/runs/recorded/read.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
-import { storedRecord } from '../journals/stored.ts';
-import { isGoodEnough, isHeldUp, outcomeOf, predictionOf, resultsIn, whyUnusable } from './usable.ts';
+import { parseSettings } from '../../harness/run/options/settings-file.ts';
+import { caseRecord, storedRecord } from '../journals/stored.ts';
+import { worsened } from '../journals/worsen.ts';
+import { acceptedFor, type Design, DESIGNS } from './designs.ts';
+import type { Drawn } from './draw.ts';
+import {
+  isGoodEnough,
+  isHeldUp,
+  outcomeOf,
+  predictionOf,
+  resultsIn,
+  whyUnusable,
+  wrongCauses,
+} from './usable.ts';
 
 const PASSED = scenarioResult(storedRecord('power-off-vip-holder'));
 
 test('a clean pass that judged the API is usable', () => {
-  expect(whyUnusable(PASSED, [])).toEqual([]);
+  expect(whyUnusable(PASSED)).toEqual([]);
   expect(predictionOf(PASSED)).toMatch(/^API (may|must) fail for \d\.\d s, writes /);
   expect(outcomeOf(PASSED)).toEqual([
     expect.stringMatching(/^API down for \d\.\d–\d\.\d s, /),
@@ -23,18 +34,29 @@ test.each<[Partial<ScenarioResult>, string]>([
   [{ promises: [] }, 'no promise about the API was judged during the fault'],
   [{ verdict: 'invalid' }, 'invalid'],
   [{ verdict: 'inconclusive' }, 'inconclusive'],
-  [{ verdict: 'fail' }, 'a failure without a cause'],
+  [{ verdict: 'fail' }, 'fail'],
   [{ unavailable: 'no netem' }, 'unavailable, although the preview allowed it'],
 ])('a verdict with %o is not usable', (change, reason) => {
-  expect(whyUnusable({ ...PASSED, ...change }, [])).toEqual([reason]);
+  expect(whyUnusable({ ...PASSED, ...change })).toEqual([reason]);
 });
 
-test('a failure is usable only if all its causes are true of the design', () => {
-  const causes = ['lost-own-etcd-member', 'own-apiserver-without-etcd', 'connections-from-the-vip'];
-  const results = recorded('v1.34.3-stacked-etcd').scenarios.map((record) => scenarioResult(record));
-  expect(results.map((result) => whyUnusable(result, causes))).toEqual([[]]);
-  expect(results.map((result) => whyUnusable(result, causes.slice(1)))).toEqual([
-    ['the cause lost-own-etcd-member is not listed for this design'],
+test('a failure is usable only if the design has that weakness under that fault, and no data was lost', () => {
+  const record = caseRecord('holder-without-bandwidth');
+  const resultUnder = (fault: string, from = record): ScenarioResult => {
+    const entries = acceptedFor(DESIGNS[0] as Design, record.started.scenario, {
+      first: { fault },
+      forS: 20,
+    } as Drawn);
+    const { accept = [] } = parseSettings(JSON.stringify({ accept: entries }), 'holdfast.yaml');
+    return scenarioResult({ ...from, run: { ...from.run, accept } });
+  };
+  expect(whyUnusable(resultUnder('bandwidth'))).toEqual([]);
+  expect(wrongCauses(resultUnder('bandwidth'))).toEqual([]);
+  expect(whyUnusable(resultUnder('power-off'))[0]).toContain('impaired-holder-keeps-vip not accepted');
+  expect(wrongCauses(resultUnder('power-off'))).toContain('impaired-holder-keeps-vip');
+  const lossy = worsened(record, { kind: 'lost writes' }).record;
+  expect(whyUnusable(resultUnder('bandwidth', lossy))).toEqual([
+    expect.stringContaining('acknowledged but missing'),
   ]);
 });
 

@@ -1,6 +1,8 @@
 // Whether an engineer could use a verdict, and what it was based on.
 import { runResultSchema, type ScenarioResult } from '../../harness/judge/result.ts';
+import { disruptionsIn } from '../../harness/judge/results/outage-results.ts';
 import { readableBounds, readableTime, shortened } from '../../harness/util/text.ts';
+import { unaccepted } from '../support/verdicts.ts';
 
 const OF_THE_API = ['API', 'API reads', 'API writes'];
 const SHOWN = { api: 'API', 'api-write': 'writes', service: 'service' } as const;
@@ -31,32 +33,37 @@ export function isHeldUp(results: ReturnType<typeof resultsIn>, scenario: string
 }
 
 /**
- * Usable: clean, and either a pass that judged the API, or a failure whose causes are all true of the design.
+ * Usable: clean, and either a pass that judged the API, or an accepted weakness.
  * @returns empty if it is usable
  */
-export function whyUnusable(result: ScenarioResult, trueCauses: readonly string[]): readonly string[] {
+export function whyUnusable(result: ScenarioResult): readonly string[] {
   const unclean = result.cleanliness === 'clean' ? [] : [`the cluster is ${result.cleanliness}`];
-  return [...problemsOfVerdict(result, trueCauses), ...unclean];
+  return [...problemsOfVerdict(result), ...unclean];
 }
 
-function problemsOfVerdict(result: ScenarioResult, trueCauses: readonly string[]): readonly string[] {
-  const { verdict, causes = [], notJudged = [], unavailable } = result;
+function problemsOfVerdict(result: ScenarioResult): readonly string[] {
+  const { verdict, violations, notJudged = [], unavailable } = result;
   if (unavailable !== undefined) return ['unavailable, although the preview allowed it'];
   if (verdict === 'pass') {
+    if (violations ?? isPredictedLoss(result)) return [];
     const open = notJudged.flatMap(({ what }) => (OF_THE_API.includes(what) ? what : []));
     if (open.length > 0) return [`not judged: ${open.join(', ')}`];
     return hasJudgedApi(result) ? [] : ['no promise about the API was judged during the fault'];
   }
-  if (verdict !== 'fail') return [verdict];
-  if (causes.length === 0) return ['a failure without a cause'];
-  return wrongCauses(result, trueCauses).map((name) => `the cause ${name} is not listed for this design`);
+  return verdict === 'fail' && violations ? unaccepted(result) : [verdict];
 }
 
-export function wrongCauses(
-  { causes = [] }: ScenarioResult,
-  trueCauses: readonly string[],
-): readonly string[] {
-  return causes.flatMap(({ name }) => (trueCauses.includes(name) ? [] : name));
+/** The report says that the design may not survive the fault, and that the API was down until the healing. */
+function isPredictedLoss(result: ScenarioResult): boolean {
+  const probes = ['api', 'api-read', 'api-write'].flatMap((capability) => probesOf(result, capability));
+  return (result.promises ?? []).some(
+    ({ probe, mayBeLost, verdict, outage }) => probes.includes(probe) && mayBeLost && outage && !verdict,
+  );
+}
+
+/** The causes that are not accepted for the faults of the scenario. */
+export function wrongCauses({ violations = [] }: ScenarioResult): readonly string[] {
+  return violations.flatMap(({ causes = [], acceptance }) => (acceptance ? [] : causes));
 }
 
 export interface Rated {
@@ -93,10 +100,10 @@ export function predictionOf({ expectations = [] }: ScenarioResult): string {
 
 /** The longest outages, the verdict, and the first check that did not pass. */
 export function outcomeOf(result: ScenarioResult): readonly string[] {
-  const { verdict, cleanliness, causes = [], checks, outages, unavailable } = result;
+  const { verdict, cleanliness, causes = [], checks, unavailable } = result;
   const measured = Object.entries(SHOWN).flatMap(([capability, label]) => {
     const probes = probesOf(result, capability);
-    const [longest] = outages
+    const [longest] = disruptionsIn(result)
       .filter(({ probe }) => probes.includes(probe))
       .toSorted((one, other) => other.lowerMs - one.lowerMs);
     if (longest) return `${label} down for ${readableBounds(longest.lowerMs, longest.upperMs)}`;

@@ -35,7 +35,7 @@ export function edited(record: ScenarioRecord, name: EditName): ScenarioRecord {
   return {
     ...record,
     events: record.events.map((event) =>
-      event.type === 'sample' && failing.has(event) ? reset(event) : event,
+      event.type === 'sample' && failing.has(event) ? failed(event, 'reset') : event,
     ),
   };
 }
@@ -66,9 +66,12 @@ function momentsOf(record: ScenarioRecord): Moments {
 }
 
 /** A write whose answer was lost may be stored, so the ledger stays right. */
-function reset({ type, atMs, probe, lateMs, durationMs, append }: Sample): Sample {
+export function failed(
+  { type, atMs, probe, lateMs, durationMs, append }: Sample,
+  failure: 'reset' | 'timeout',
+): Sample {
   const write = append && {
     append: { key: append.key, record: append.record, outcome: 'indeterminate' as const },
   };
-  return { type, atMs, probe, lateMs, durationMs, ok: false, failure: 'reset', ...write };
+  return { type, atMs, probe, lateMs, durationMs, ok: false, failure, ...write };
 }

@@ -19,7 +19,9 @@ const WATCHED = recordedText('v1.33.4-watched-upgrade');
 test('a failed night fits one screen, with verdict, remedy and the next step', () => {
   const text = brief(gunzipSync(readFileSync(NIGHT)).toString());
   expect(text.split('\n').length).toBeLessThan(32);
-  expect(text).toMatch(/^\nFAIL 9 of 25 [^]*→ Set vip_leaseduration[^]*\nInconclusive [^]*To run it again: /);
+  expect(text).toMatch(
+    /^\nFAIL 9 of 25 [^]*→ Set .*election-timeout[^]*\nInconclusive [^]*To run it again: /,
+  );
   expect(text.match(/^Fails /gm), 'one row for each cause').toHaveLength(2);
 });
 

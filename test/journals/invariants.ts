@@ -1,5 +1,6 @@
 // What must hold for every record, whatever happened in it.
 import { expect } from 'vitest';
+import { sumOf } from '../../harness/judge/expectations/budget.ts';
 import { judgedPromises } from '../../harness/judge/promises/judged.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';
@@ -21,7 +22,17 @@ export function expectCovered(record: ScenarioRecord): void {
       if (promised.kind !== 'limits') return promised.because === '';
       return ![promised.longestMs, promised.totalMs, promised.deadline?.withinMs ?? 0].every(Number.isFinite);
     });
+    const uneven = own.filter(({ promised }) => {
+      if (promised.kind !== 'limits') return false;
+      const { deadline, longestMs, totalMs, terms } = promised;
+      return (
+        sumOf(terms.longestMs) !== longestMs ||
+        sumOf(terms.totalMs) !== totalMs ||
+        sumOf(deadline?.terms ?? []) !== (deadline?.withinMs ?? 0)
+      );
+    });
     return [
+      ...uneven.map(({ part }) => `the terms of ${name} do not add up in a ${part.phase.kind}`),
       ...(isCovered ? [] : [`${name} has a gap`]),
       ...vague.map(({ part }) => `${name} has no limit in a ${part.phase.kind}`),
     ];
@@ -58,7 +69,7 @@ export function expectTrueFigures(record: ScenarioRecord, result: ScenarioResult
         const [failedMs, failed] = seen(probe, startMs, endMs);
         return failed !== failures || lowerMs > failedMs + 0.001 || upperMs < failedMs - 0.001;
       }),
-    ...(result.stretches ?? [])
+    ...[...(result.stretches ?? []), ...(result.disruptions ?? [])]
       .filter(isOfFailures)
       .filter(({ probe, startMs, endMs, samples, failures }) => {
         const [, failed, all] = seen(probe, startMs, endMs);

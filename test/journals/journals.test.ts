@@ -23,7 +23,9 @@ test('every scenario has a journal, or a reason why it has none', () => {
 function expectsLoss({ promises = [], notJudged = [] }: ScenarioResult): boolean {
   const during = promises.filter(({ probe, phase }) => probe === 'api-vip-new' && phase === 'fault');
   const isNamed = notJudged.some(({ what }) => what === 'API');
-  return during.every(({ kind }) => kind === 'loss' || (kind === 'not judged' && isNamed));
+  return during.every(
+    ({ kind, mayBeLost }) => kind === 'loss' || ((mayBeLost ?? kind === 'not judged') && isNamed),
+  );
 }
 
 describe.each(storedScenarios())('the journal of %s', (scenario) => {

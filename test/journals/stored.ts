@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { parseRun } from '../../fixtures/runs/record-of.ts';
 import type { JournalEvent, ScenarioRecord } from '../../harness/record/events.ts';
+import type { RunReport } from '../../harness/report/report.ts';
+import { ReportBuilder } from '../../harness/report/reports.ts';
 
 const FOLDER = join(import.meta.dirname, '../../fixtures/runs/scenarios');
 const SUFFIX = '.jsonl.gz';
@@ -23,9 +25,29 @@ export function storedRecord(scenario: string): ScenarioRecord {
   return record;
 }
 
+/** A journal of fixtures/runs/cases. */
+export function caseText(name: string): string {
+  return storedText(`../cases/${name}`);
+}
+
+export function caseRecord(name: string): ScenarioRecord {
+  const [record] = parseRun(caseText(name)).scenarios;
+  if (!record) throw new Error(`the case ${name} has no scenario`);
+  return record;
+}
+
 /** @returns the size of the file in bytes */
 export function store(scenario: string, events: readonly JournalEvent[]): number {
   const bytes = gzipSync(events.map((event) => `${JSON.stringify(event)}\n`).join(''), { level: 9 });
   writeFileSync(join(FOLDER, `${scenario}${SUFFIX}`), bytes);
   return bytes.length;
+}
+
+/** The report of a run with this scenario alone. */
+export function reportOfRecord({ run, started, events, finished, logs }: ScenarioRecord): RunReport {
+  const builder = new ReportBuilder('journal.jsonl');
+  const end = finished && ({ type: 'run.finished', atMs: finished.atMs, finishedAt: run.startedAt } as const);
+  for (const event of [{ ...run, plan: [started.scenario] }, started, ...events, finished, logs, end])
+    if (event) builder.add(event);
+  return builder.report(0);
 }

@@ -1,7 +1,7 @@
 // Every scenario, in groups that run on one lab.
 import { SUITES } from '../../scenarios/suites.ts';
 import { NOT_RECORDED } from '../journals/not-recorded.ts';
-import type { Expected } from '../support/verdicts.ts';
+import { type Expected, weakness } from '../support/verdicts.ts';
 
 export interface Group extends Expected {
   readonly name: string;
@@ -29,8 +29,11 @@ export const GROUPS: readonly Group[] = [
     scenarios: suite('nightly'),
     minutes: 34,
     sharesLab: true,
-    // soak can give the VIP to two hosts at once, which reveals the weighted health check and the mask of the VIP.
-    failures: { 'second-holder-cannot-serve': ['soak'], 'holders-lose-each-other': ['soak'] },
+    // soak can give the VIP to two hosts at once.
+    accept: [
+      ...weakness('second-holder-cannot-serve', ['soak'], 60, 'The health check has a weight.'),
+      ...weakness('holders-lose-each-other', ['soak'], 30, 'The VIP is a /24 on a /23 network.'),
+    ],
   },
   {
     name: 'any-endpoint',

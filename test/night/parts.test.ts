@@ -64,14 +64,14 @@ test('the seed changes at midnight in UTC, by one', () => {
   expect(seeds).toEqual([20_818, 20_818, 20_819]);
 });
 
-test('the lists of expected failures name causes and scenarios that exist', () => {
+test('the accepted weaknesses name causes and scenarios that exist', () => {
   const clusters = [...SUBJECTS, ...ALL_GROUPS];
   const causes = [
-    ...clusters.flatMap(({ failures = {} }) => Object.keys(failures)),
-    ...DESIGNS.flatMap((design) => design.causes),
+    ...clusters.flatMap(({ accept = [] }) => accept.map(({ cause }) => cause)),
+    ...DESIGNS.flatMap(({ weaknesses }) => weaknesses.map(({ cause }) => cause)),
   ];
-  const scenarios = clusters.flatMap(({ failures = {}, unavailable = [] }) => [
-    ...Object.values(failures).flat(),
+  const scenarios = clusters.flatMap(({ accept = [], unavailable = [] }) => [
+    ...accept.map(({ scenario }) => scenario),
     ...unavailable,
   ]);
   expect(CAUSES.map(({ name }) => name)).toEqual(expect.arrayContaining(causes));

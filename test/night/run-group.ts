@@ -12,10 +12,10 @@ import { programPath, whyNotWith } from './programs.ts';
 
 /** @throws EnvironmentError if the group needs a program that is missing */
 export async function runGroup(group: Group, hooks: Caller): Promise<RunOutcome> {
-  const { name, scenarios, repeat, kubernetes = DEFAULT_PROFILE.kubernetesVersion } = group;
+  const { name, scenarios, repeat, accept, kubernetes = DEFAULT_PROFILE.kubernetesVersion } = group;
   const reports = keptFolder(name);
   const topology = group.hasKubeVip && topologyWithKubeVip(reports);
-  const outcome = await run({ scenarios, repeat, retries: 0, kubernetes, topology, reports }, hooks);
+  const outcome = await run({ scenarios, repeat, accept, retries: 0, kubernetes, topology, reports }, hooks);
   hooks.signal?.throwIfAborted();
   return outcome;
 }

@@ -19,7 +19,11 @@ export function keysOf(
   isLeaf: (path: string) => boolean = () => false,
   parent = '',
 ): readonly SchemaKey[] {
-  const { properties = {}, required = [], items, additionalProperties } = schema;
+  const { properties = {}, required = [], items, additionalProperties, anyOf } = schema;
+  if (anyOf?.every(({ type }) => type === 'object')) {
+    const keys = anyOf.flatMap((one) => keysOf(one, isLeaf, parent));
+    return keys.filter(({ path }, index) => keys.findLastIndex((one) => one.path === path) === index);
+  }
   if (isSchema(items)) return keysOf(items, isLeaf, `${parent}[]`);
   if (isSchema(additionalProperties) && additionalProperties.properties)
     return keysOf(additionalProperties, isLeaf, `${parent}.<name>`);
@@ -44,7 +48,7 @@ function typeOf(schema: Schema): string {
   const { type, anyOf, items, minimum, maximum = Infinity } = schema;
   if (schema.const !== undefined) return codeList([schema.const]);
   if (schema.enum) return codeList(schema.enum);
-  if (anyOf) return anyOf.map(typeOf).join(' or ');
+  if (anyOf) return [...new Set(anyOf.map(typeOf))].join(' or ');
   if (isSchema(items)) return items.enum ? `list of ${typeOf(items)}` : `list of ${typeOf(items)}s`;
   const hasRange = minimum !== undefined && maximum < Number.MAX_SAFE_INTEGER;
   return hasRange ? `${minimum} to ${maximum}` : String(type);

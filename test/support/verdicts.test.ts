@@ -5,7 +5,8 @@ import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { recordOf } from '../../fixtures/runs/record-of.ts';
 import { recorded } from '../../fixtures/runs/recorded/read.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
-import { examine, type Expected } from './verdicts.ts';
+import { worsened } from '../journals/worsen.ts';
+import { examine, type Expected, weakness } from './verdicts.ts';
 
 const problemsOf = (events: readonly JournalEvent[]): string => examine(recordOf(events)).problems.join('\n');
 
@@ -46,22 +47,29 @@ function problemsOfRecorded(name: string, expected: Expected): readonly string[]
   return recorded(name).scenarios.flatMap((record) => examine(record, expected).problems);
 }
 
-test('a failure is accepted only if its cause is listed for its scenario', () => {
-  const problemsWith = (failures: NonNullable<Expected['failures']>): string =>
-    problemsOfRecorded('v1.34.3-k0s-open-connection', { failures }).join('\n');
-  const unexpected = /the cause connection-outlasts-check is not expected[^]* is fail: /;
-  expect(problemsWith({ 'connection-outlasts-check': ['etcd-leader-down'] })).not.toMatch(
-    /not expected| is fail: /,
-  );
-  expect(problemsWith({ 'connection-outlasts-check': ['kill-apiserver'] })).toMatch(unexpected);
-  expect(problemsWith({ 'ready-without-etcd': ['etcd-leader-down'] })).toMatch(unexpected);
+test('a failure is accepted only for its cause and scenario, and up to its length', () => {
+  const problemsWith = (cause: string, scenario: string, upToS: number): string =>
+    problemsOfRecorded('v1.34.3-k0s-open-connection', {
+      accept: weakness(cause, [scenario], upToS, 'known'),
+    }).join('\n');
+  const unexpected = / is fail: .*connection-outlasts-check not accepted/;
+  expect(problemsWith('connection-outlasts-check', 'etcd-leader-down', 60)).not.toContain(' is fail: ');
+  expect(problemsWith('connection-outlasts-check', 'etcd-leader-down', 30)).toContain('lasted over 30000 ms');
+  expect(problemsWith('connection-outlasts-check', 'kill-apiserver', 60)).toMatch(unexpected);
+  expect(problemsWith('ready-without-etcd', 'etcd-leader-down', 60)).toMatch(unexpected);
 });
 
-test('one listed cause does not excuse the others', () => {
-  const failures = { 'lost-own-etcd-member': ['etcd-leader-down'] };
-  expect(problemsOfRecorded('v1.34.3-stacked-etcd', { failures })).toContain(
-    'etcd-leader-down: the cause own-apiserver-without-etcd is not expected of this cluster in this scenario',
-  );
+test('one accepted cause excuses neither other causes, nor what is unexplained, nor wrong data', () => {
+  const accept = weakness('lost-own-etcd-member', ['etcd-leader-down'], 60, 'known');
+  const problems = recorded('v1.34.3-stacked-etcd')
+    .scenarios.flatMap(
+      (record) => examine(worsened(record, { kind: 'stale read' }).record, { accept }).problems,
+    )
+    .join('\n');
+  expect(problems).toMatch(/^etcd-leader-down: answers-right is fail/);
+  expect(problems).toContain('connections-from-the-vip not accepted');
+  expect(problems).toMatch(/api-vip-new was down .*unexplained/);
+  expect(problems).not.toContain('lost-own-etcd-member');
 });
 
 test('a scenario may be unavailable only where that is listed', () => {

@@ -6,15 +6,40 @@ import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { recordEndMs } from '../../harness/judge/scenario-view.ts';
 import { overlap } from '../../harness/judge/timelines/span.ts';
+import { isUndecided } from '../../harness/judge/verdict.ts';
+import { isAccepted } from '../../harness/judge/violations/violations.ts';
+import type { AcceptedWeakness } from '../../harness/model/weakness.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { readRun } from '../../harness/record/journal.ts';
 
 /** How a cluster is known to differ from one that passes every scenario. */
 export interface Expected {
-  /** Cause → the scenarios that may fail with it. Most weaknesses depend on who leads, so these scenarios may also pass. */
-  readonly failures?: Readonly<Record<string, readonly string[]>>;
+  /** As in holdfast.yaml. Most weaknesses depend on who leads, so these scenarios may also pass without them. */
+  readonly accept?: readonly AcceptedWeakness[];
   /** Scenarios for which the cluster, or the machine, may lack something. */
   readonly unavailable?: readonly string[];
+}
+
+/** One entry for each scenario. */
+export function weakness(
+  cause: string,
+  scenarios: readonly string[],
+  upToS: number,
+  reason: string,
+): readonly AcceptedWeakness[] {
+  return scenarios.map((scenario) => ({ scenario, cause, upToMs: 1000 * upToS, reason }));
+}
+
+/** One sentence for each violation that is not accepted. */
+export function unaccepted({ violations = [] }: ScenarioResult): readonly string[] {
+  return violations
+    .filter((one) => !isAccepted(one))
+    .map(({ check, causes, acceptance, explanation }) => {
+      const why = !causes
+        ? 'unexplained'
+        : `${causes.join(' and ')} ${acceptance ? `lasted over ${acceptance.upToMs} ms` : 'not accepted'}`;
+      return `${check} is fail: ${explanation} (${why})`;
+    });
 }
 
 export interface Examined {
@@ -25,24 +50,21 @@ export interface Examined {
 
 /** @param expected default: every scenario runs and passes */
 export function examine(record: ScenarioRecord, expected: Expected = {}): Examined {
-  const result = scenarioResult(record);
+  const result = scenarioResult({ ...record, run: { ...record.run, accept: expected.accept ?? [] } });
   if (result.unavailable !== undefined) {
     const isListed = expected.unavailable?.includes(result.name) === true;
     return { result, problems: isListed ? [] : [`${result.name} is unavailable: ${result.unavailable}`] };
   }
-  const causes = (result.causes ?? []).map(({ name }) => name);
-  const unlisted = causes.filter((cause) => !expected.failures?.[cause]?.includes(result.name));
-  const isKnown = causes.length > 0 && unlisted.length === 0;
   const problems = [
-    ...unlisted.map((cause) => `the cause ${cause} is not expected of this cluster in this scenario`),
+    ...unaccepted(result),
     ...result.faults.flatMap(({ kind, evidence }) =>
       evidence.length > 0 && evidence.every(({ holds }) => holds) ? [] : `no evidence of ${kind}`,
     ),
     ...(result.cleanliness === 'clean' ? [] : [`the cluster is ${result.cleanliness}`]),
     ...result.checks.flatMap((check) => {
       const { name, verdict, explanation } = check;
-      const isExcused = verdict === 'fail' ? isKnown : verdict === 'inconclusive' && wasBusy(record, check);
-      return verdict === 'pass' || isExcused ? [] : `${name} is ${verdict}: ${explanation}`;
+      const isExcused = verdict === 'inconclusive' && wasBusy(record, check);
+      return !isUndecided(verdict) || isExcused ? [] : `${name} is ${verdict}: ${explanation}`;
     }),
   ];
   return { result, problems: problems.map((problem) => `${result.name}: ${problem}`) };

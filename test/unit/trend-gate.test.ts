@@ -24,7 +24,7 @@ function addNight(day: number, { longerMs = 0, failed = '', profile = result.run
   const run = { ...result.run, id, profile, startedAt: `2026-01-0${day}T02:00:00.000Z` };
   const scenarios = result.scenarios.map((one) => ({
     ...one,
-    outages: one.outages.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + longerMs })),
+    disruptions: one.disruptions?.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + longerMs })),
     ...(failed && {
       verdict: 'fail',
       checks: [{ name: failed, verdict: 'fail', limit: '', explanation: '' }],

@@ -2,12 +2,14 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
+import type { AcceptedWeakness } from '../../model/weakness.ts';
 import { keepFormerResult, numbered } from '../../report/former-result.ts';
 import { readResult } from '../../report/history.ts';
 import { pageAssets } from '../../report/page-assets.ts';
 import type { RunReport } from '../../report/report.ts';
 import { cleanupFailureLines, verdictText } from '../../report/reporters/digest.ts';
 import { reportOfJournal, writeReports } from '../../report/reports.ts';
+import { loadWeaknesses } from '../../run/options/accepted-findings.ts';
 import { count } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { noteUnless, type OutputFormat, print } from '../terminal/outputs.ts';
@@ -25,6 +27,7 @@ export interface Rejudged {
 interface JudgeOptions {
   readonly reports: string;
   readonly output?: OutputFormat;
+  readonly settings?: string;
   readonly write?: true;
 }
 
@@ -32,6 +35,10 @@ export function defineCommand(command: Command): void {
   command
     .argument('<run>', 'run ID, run directory, or "latest"')
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
+    .option(
+      '--settings <file>',
+      'accepted weaknesses, instead of those of the run (default: holdfast.yaml, if it has the key accept)',
+    )
     .option('--write', 'replace the existing reports')
     .addOption(jsonFlag('print the new verdict and the differences as JSON'))
     .addHelpText(
@@ -46,9 +53,9 @@ Examples:
   holdfast judge latest
   holdfast judge 20261123-064501-9f3a --write`,
     )
-    .action(async (run: string, { reports, output, write }: JudgeOptions) => {
+    .action(async (run: string, { reports, output, settings, write }: JudgeOptions) => {
       const folder = findRunFolder(run, reports);
-      const rejudged = judgeAgain(folder);
+      const rejudged = judgeAgain(folder, loadWeaknesses(settings));
       if (write) keepFormerResult(folder, rejudged.report.result).forEach(noteUnless(false));
       const { paths, errors } = write
         ? writeReports(folder, rejudged.report, await pageAssets())
@@ -63,8 +70,8 @@ Examples:
  * @param folder run directory with a journal
  * @throws UsageError if the journal cannot be read
  */
-export function judgeAgain(folder: string): Rejudged {
-  const report = reportOfJournal(join(folder, 'journal.jsonl'));
+export function judgeAgain(folder: string, accept?: readonly AcceptedWeakness[]): Rejudged {
+  const report = reportOfJournal(join(folder, 'journal.jsonl'), accept);
   const before = readResult(join(folder, 'result.json'));
   const changes = 'missing' in before ? [] : differencesBetween(before, report.result);
   return { report, before, changes };

@@ -48,7 +48,7 @@ export function defineCommand(command: Command): void {
 
     .option(
       '--settings <file>',
-      'probes, limits and clusters of your project (default: holdfast.yaml, if it exists)',
+      'probes, limits, accepted weaknesses and clusters of your project (default: holdfast.yaml, if it exists)',
     )
     .option('--dry-run', 'show what the run would do, without changing anything')
     .option('--verbose', 'print every event and check; with --dry-run, the commands for each host')
@@ -62,7 +62,7 @@ async function runCommand(names: readonly string[], flags: RunFlags): Promise<vo
   const { changes, ...options } = requestFrom(CHANGE_OPTIONS, flags, settings);
   const { cluster, shard } = options;
   const scenarios = chosenNames(names, flags.suite);
-  const request = { ...options, scenarios };
+  const request = { ...options, scenarios, accept: settings.accept };
   if (cluster !== undefined) await attachNew(cluster, settings);
   const progress = new Progress({ ...flags, isBrief: !flags.verbose });
   if (changes && cluster !== undefined) {

@@ -4,7 +4,7 @@ import { formatDuration } from '../../util/text.ts';
 import { placementAt } from '../expectations/placement.ts';
 import { injectedFaults } from '../scenario-view.ts';
 import { overlap } from '../timelines/span.ts';
-import { type Cause, forbiddenOutages, injection, notReadyMs, spanOf, timeOf } from './cause.ts';
+import { type Cause, forbiddenOutages, injection, notReadyMs, POD_USERS, spanOf, timeOf } from './cause.ts';
 
 const SERVICE: ReadonlySet<Capability> = new Set(['service']);
 
@@ -14,12 +14,13 @@ export const allPodsOnOneNode: Cause = {
   explanation:
     'The scheduler only prefers to spread pods, and never moves one. After a drain or an eviction, one node can have all of them. If that node is lost, or only stops reporting, the Service is down until new pods run elsewhere.',
   consequences: ['pods-of-a-dead-node'],
+  explains: POD_USERS,
   prove(record, result) {
     const [proof] = injectedFaults(record).flatMap((fault) => {
       const [node, second] = placementAt(record, fault.beganMs).logapi ?? [];
       if (node === undefined || second !== undefined) return [];
       const lostMs = notReadyMs(record, fault, node);
-      const [outage] = forbiddenOutages(record, result, SERVICE)
+      const [outage] = forbiddenOutages(result, SERVICE)
         .filter(
           (one) =>
             overlap(spanOf(one), timeOf(fault)) &&

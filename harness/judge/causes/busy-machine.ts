@@ -7,7 +7,7 @@ import { starvedTimes } from '../measurement/machine.ts';
 import { troubledControls } from '../measurement/noise-doubts.ts';
 import { recordEndMs } from '../scenario-view.ts';
 import { lengthMs, overlap, totalMs } from '../timelines/span.ts';
-import type { Cause } from './cause.ts';
+import { ANY_AVAILABILITY, type Cause } from './cause.ts';
 
 /** Otherwise the failure lasted without the other work, too. */
 const LEAST_SHARE = 1 / 2;
@@ -17,6 +17,7 @@ export const busyMachine: Cause = {
   title: 'Other work on the machine disturbed the cluster',
   explanation:
     'The whole lab runs on this machine. Programs that wait for a CPU core answer late, and other hosts treat them as failed.',
+  explains: ANY_AVAILABILITY,
   prove(record, { checks }) {
     // Even the server inside the prober answered late, so programs waited for a core.
     const slow = troubledControls(record, undefined);

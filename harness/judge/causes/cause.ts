@@ -4,21 +4,52 @@ import type { Capability, LogLine, Sample, ScenarioRecord, VipAddress } from '..
 import { isApiClient } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
 import { damageBy } from '../expectations/damage.ts';
-import { parseLimit } from '../limits.ts';
 import { judgedPromises } from '../promises/judged.ts';
 import type { Phase } from '../promises/phases.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
-import { episodesOf } from '../results/outage-results.ts';
+import { disruptionsIn } from '../results/outage-results.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, mastersOf, seriesOf } from '../scenario-view.ts';
-import { failedMs } from '../timelines/series.ts';
 import { lengthMs, overlap, type Span } from '../timelines/span.ts';
+import type { ViolationSubject } from '../violations/schema.ts';
+import { timeOfViolation } from '../violations/violations.ts';
 import type { ScenarioCause } from './schema.ts';
 
-export type Proof = Pick<ScenarioCause, 'steps' | 'remedy' | 'effectMs'>;
+export interface Proof extends Pick<ScenarioCause, 'steps' | 'remedy' | 'effectMs'> {
+  /** When its effect began. Default: with its first step. */
+  readonly sinceMs?: number;
+}
 
 export type Step = Proof['steps'][number];
 
+/** No cause explains lost or wrong data. */
+export type Explainable = Exclude<ViolationSubject, 'data'>;
+
+/** The API, and all that needs it. Services and DNS keep working without it. */
+export const API_USERS: readonly Explainable[] = [
+  'api',
+  'node-api',
+  'scheduling',
+  'nodes',
+  'own',
+  'bystanders',
+  'demand',
+];
+
+export const VIP_USERS: readonly Explainable[] = [...API_USERS, 'takeover'];
+
+export const POD_USERS: readonly Explainable[] = ['service', 'dns', 'own', 'bystanders', 'demand'];
+
+export const ANY_AVAILABILITY: readonly Explainable[] = [
+  ...VIP_USERS,
+  ...POD_USERS,
+  'two holders',
+  'survivor',
+  'steady state',
+];
+
 export interface Cause extends Pick<ScenarioCause, 'name' | 'title' | 'explanation'> {
+  /** What this mechanism can harm. It explains such violations at the time of its proof, and no others. */
+  readonly explains: readonly Explainable[];
   /** Causes that follow from this one. They are not reported beside it. */
   readonly consequences?: readonly string[] | 'all';
   /** It follows from no other cause. */
@@ -57,9 +88,9 @@ export function damageDuring(record: ScenarioRecord, time: Span): ReturnType<typ
 }
 
 /** From its first step until its effect has ended. */
-export function timeOfProof({ steps, effectMs }: Proof): Span {
+export function timeOfProof({ steps, effectMs, sinceMs }: Proof): Span {
   const timesMs = steps.map(({ atMs }) => atMs);
-  const fromMs = Math.min(...timesMs);
+  const fromMs = sinceMs ?? Math.min(...timesMs);
   return { fromMs, toMs: Math.max(...timesMs, fromMs + effectMs) };
 }
 
@@ -80,11 +111,9 @@ export function hasFailedDuring(result: ScenarioResult, span: Span): boolean {
   return failureTimes(result).some((time) => overlap(span, time));
 }
 
-/** Of each failed check that names one. */
-export function failureTimes({ checks }: ScenarioResult): readonly Span[] {
-  return checks
-    .flatMap(({ verdict, moment }) => (verdict === 'fail' && moment ? moment : []))
-    .map(({ fromMs, toMs = Infinity }) => ({ fromMs, toMs }));
+/** The times of the violations that a cause may explain. */
+export function failureTimes({ violations = [] }: ScenarioResult): readonly Span[] {
+  return violations.filter(({ harm, moment }) => harm !== 'data' && moment).map(timeOfViolation);
 }
 
 /** Whenever a host gave up the VIP. */
@@ -100,23 +129,22 @@ export function clientSamples(record: ScenarioRecord): readonly Sample[] {
 /** Of API clients. */
 export function clientOutages(result: ScenarioResult): readonly OutageResult[] {
   const client = result.probes.find(isApiClient);
-  return episodesOf(result).filter(({ probe }) => probe === client?.name);
+  return disruptionsIn(result).filter(({ probe }) => probe === client?.name);
 }
 
 /** Outages that break a limit of the user. Without a limit, the design may allow them. */
 export function forbiddenOutages(
-  { started }: ScenarioRecord,
   result: ScenarioResult,
   capabilities: ReadonlySet<Capability | undefined> = THROUGH_VIP,
 ): readonly OutageResult[] {
-  if (!hasFailed(result, 'limits-kept')) return [];
-  const limits = (started.limits ?? []).map(parseLimit).filter(({ kind }) => kind === 'outage');
-  return episodesOf(result).filter(({ probe, stretch, lowerMs: longestMs }) => {
-    const lowerMs = stretch ? failedMs(stretch, stretch.lengthMs / (stretch.samples - 1)) : longestMs;
-    const capability = result.probes.find(({ name }) => name === probe)?.capability;
-    const own = limits.filter(({ subject }) => subject === probe || subject === capability);
-    return capabilities.has(capability) && own.some(({ value }) => lowerMs > value);
-  });
+  const broken = (result.violations ?? []).filter(
+    ({ check, measured }) => check === 'limits-kept' && measured,
+  );
+  return disruptionsIn(result).filter(
+    ({ probe, startMs }) =>
+      capabilities.has(result.probes.find(({ name }) => name === probe)?.capability) &&
+      broken.some((one) => one.probe === probe && one.moment?.fromMs === startMs),
+  );
 }
 
 export function spanOf({ startMs, endMs = Infinity }: OutageResult): Span {
@@ -144,7 +172,7 @@ export interface BrokenPhase {
 
 /** For the series with the longest failure first. */
 export function brokenPhases(record: ScenarioRecord, result: ScenarioResult): readonly BrokenPhase[] {
-  const forbidden = forbiddenOutages(record, result);
+  const forbidden = forbiddenOutages(result);
   return judgedPromises(record)
     .flatMap(({ part: { definition, phase, samples }, promised, verdict }) => {
       const failuresMs = samples.flatMap(({ ok, atMs }) => (ok ? [] : atMs));

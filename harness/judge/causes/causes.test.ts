@@ -7,7 +7,9 @@ import { recorded, recordedWithLimit } from '../../../fixtures/runs/recorded/rea
 import type { JournalEvent, RunRecord } from '../../record/events.ts';
 import type { RunResultFile } from '../result.ts';
 import { judgeRun, scenarioResult } from '../results/judge.ts';
-import { causesOf } from './index.ts';
+import type { Proof } from './cause.ts';
+import { ownApiserverWithoutEtcd } from './etcd/own-apiserver-without-etcd.ts';
+import { explained } from './index.ts';
 import type { RunCause } from './schema.ts';
 
 /** The causes of a recorded run after a change of its events. */
@@ -80,9 +82,9 @@ describe('nine failures with kube-vip', () => {
       const processesDown = [{ host: event.target, process: 'kube-vip', how: 'paused' }] as const;
       return { ...event, effect: { ...event.effect, processesDown } };
     });
-    const failed = scenarioResult(record);
-    expect(causesOf(record, failed)).toHaveLength(1);
-    expect(causesOf({ ...record, events: stopped }, failed)).toEqual([]);
+    const failed = { ...scenarioResult(record), causes: undefined };
+    expect(explained(record, failed).causes).toHaveLength(1);
+    expect(explained({ ...record, events: stopped }, failed).causes).toBeUndefined();
   });
 });
 
@@ -193,8 +195,10 @@ describe('etcd', () => {
 
   test('starts late, because kubelet needs it to delete the copy of its pod', () => {
     const name = 'v1.34.3-stacked-etcd';
-    const causeOf = (record: RunRecord): RunCause | undefined =>
-      judgeRun(record).causes?.find((cause) => cause.name === 'own-apiserver-without-etcd');
+    const causeOf = ({ scenarios: [record] }: RunRecord): Proof | undefined =>
+      record && ownApiserverWithoutEtcd.prove(record, scenarioResult(record));
+    // The outage that broke the limit came before.
+    expect(namesIn(judgeRun(recorded(name)))).not.toContain(ownApiserverWithoutEtcd.name);
     const cause = causeOf(recorded(name));
     expect(Math.round((cause?.effectMs ?? 0) / 1000)).toBe(91);
     expect(cause?.remedy).toMatch(/^List all etcd members in --etcd-servers .* instead of 1 min 31 s late/);

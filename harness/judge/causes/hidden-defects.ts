@@ -4,7 +4,7 @@ import { groupedBy } from '../../util/grouped.ts';
 import { named } from '../../util/text.ts';
 import { triggeredDefects } from '../triggered-defects.ts';
 import { eventsOfType, recordEndMs } from '../scenario-view.ts';
-import { type Cause, injection } from './cause.ts';
+import { ANY_AVAILABILITY, type Cause, injection } from './cause.ts';
 
 /** Probes notice these. The others explain no outage. */
 const MEASURABLE = /^(path-|certificate-|pinned-|apiserver-|vip-|standby-|login-|dns-)/;
@@ -19,7 +19,8 @@ export function hiddenDefects(record: ScenarioRecord): readonly Cause[] {
       const asked = eventsOfType(record.events, 'survivor.asked').find(
         ({ fromMs }) => fromMs >= fault.beganMs && fromMs <= untilMs,
       );
-      const atMs = isBoot || MEASURABLE.test(name) ? fault.injected.fromMs : (asked?.fromMs ?? untilMs - 1);
+      const isMeasurable = isBoot || MEASURABLE.test(name);
+      const atMs = isMeasurable ? fault.injected.fromMs : (asked?.fromMs ?? untilMs - 1);
       const proof = {
         steps: same.map((one) => ({
           atMs,
@@ -34,6 +35,7 @@ export function hiddenDefects(record: ScenarioRecord): readonly Cause[] {
           name,
           title: same.map((one) => one.defect.what).join('; '),
           explanation,
+          explains: isMeasurable ? ANY_AVAILABILITY : ['survivor'],
           wasThereBefore: true,
           prove: () => proof,
         },

@@ -2,10 +2,11 @@
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { counts, type RunResultFile, type ScenarioResult } from '../result.ts';
-import { overlap } from '../timelines/span.ts';
+import { unexplainedIn } from '../violations/violations.ts';
 import { allPodsOnOneNode } from './all-pods-on-one-node.ts';
 import { busyMachine } from './busy-machine.ts';
-import { type Cause, failureTimes, timeOfProof } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { claimsOf } from './claims.ts';
 import { etcdConnectsFromTheVip } from './etcd/etcd-connects-from-the-vip.ts';
 import { etcdElectsNoLeader } from './etcd/etcd-elects-no-leader.ts';
 import { etcdWithoutQuorum } from './etcd/etcd-without-quorum.ts';
@@ -23,7 +24,7 @@ import { nodeKeepsLostServer } from './node-keeps-lost-server.ts';
 import { podsOfADeadNode } from './pods-of-a-dead-node.ts';
 import { rejectedCertificate } from './rejected-certificate.ts';
 import { restartBackOff } from './restart-back-off.ts';
-import type { RunCause, ScenarioCause } from './schema.ts';
+import type { RunCause } from './schema.ts';
 import { unreachablePodsStayReady } from './unreachable-pods-stay-ready.ts';
 import { unreachableWebhook } from './unreachable-webhook.ts';
 import { balancerKeepsLostServer } from './vip/balancer-keeps-lost-server.ts';
@@ -83,43 +84,41 @@ export const CAUSES: readonly Cause[] = [
   nodeKeepsLostServer,
 ];
 
-/** These explain a failure only if nothing else does. */
-const LAST: readonly Cause[] = [busyMachine];
+/** The ids that holdfast.yaml can accept, apart from hidden defects. */
+export const CAUSE_NAMES: readonly string[] = [...CAUSES, busyMachine].map(({ name }) => name);
 
-/** Why a scenario failed. Empty if it did not fail, or if no rule proves its cause. */
-export function causesOf(record: ScenarioRecord, result: ScenarioResult): readonly ScenarioCause[] {
-  if (result.verdict !== 'fail' || record.started.changedByOthers) return [];
-  const proven = provenBy([...hiddenDefects(record), ...CAUSES], record, result);
-  return proven.length > 0 ? proven : provenBy(LAST, record, result);
-}
-
-function provenBy(
-  causes: readonly Cause[],
-  record: ScenarioRecord,
-  result: ScenarioResult,
-): readonly ScenarioCause[] {
-  const proven = causes.flatMap((cause) => {
-    const proof = cause.prove(record, result);
-    return proof ? [{ cause, proof }] : [];
-  });
-  const [first] = failureTimes(result).toSorted((one, other) => one.fromMs - other.fromMs);
-  // If it is unknown why that went wrong, everything later may be its consequence.
-  if (first && !proven.some(({ proof }) => overlap(timeOfProof(proof), first))) return [];
-  // Of two that each explain everything, the first in the list remains.
-  const root = proven.find(({ cause }) => cause.consequences === 'all')?.cause.name;
-  const isConsequence = (name: string): boolean =>
-    root === undefined ? proven.some(({ cause }) => cause.consequences?.includes(name)) : name !== root;
-  return proven
-    .filter(({ cause }) => cause.wasThereBefore ?? !isConsequence(cause.name))
-    .map(({ cause: { name, title, explanation }, proof }) => ({ name, title, explanation, ...proof }));
+/** Adds the causes that the record proves, to the result and to each violation that they explain. */
+export function explained(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {
+  if (!result.violations || record.started.changedByOthers) return result;
+  const proven = claimsOf([...hiddenDefects(record), ...CAUSES], record, result);
+  // A busy machine explains a failure only if nothing else does.
+  const claims = proven.length > 0 ? proven : claimsOf([busyMachine], record, result);
+  if (claims.length === 0) return result;
+  return {
+    ...result,
+    violations: result.violations.map((violation) => {
+      const causes = claims.flatMap(({ cause, violations }) =>
+        violations.includes(violation) ? cause.name : [],
+      );
+      return causes.length === 0 ? violation : { ...violation, causes };
+    }),
+    causes: claims.map(({ cause: { name, title, explanation }, proof: { steps, remedy, effectMs } }) => ({
+      name,
+      title,
+      explanation,
+      steps,
+      remedy,
+      effectMs,
+    })),
+  };
 }
 
 /** The failures of a run by cause, the one with the largest effect first. Both are absent when they would be empty. */
 export function explainedFailures(
   scenarios: readonly ScenarioResult[],
 ): Pick<RunResultFile, 'causes' | 'unexplained'> {
-  const failed = scenarios.filter((one) => counts(one) && one.verdict === 'fail');
-  const proven = failed.flatMap(({ name: scenario, causes = [] }) =>
+  const counted = scenarios.filter(counts);
+  const proven = counted.flatMap(({ name: scenario, causes = [] }) =>
     causes.map((cause) => ({ scenario, cause })),
   );
   const causes = [...groupedBy(proven, ({ cause }) => cause.name).values()]
@@ -131,9 +130,7 @@ export function explainedFailures(
       return [{ ...worst.cause, effectMs, scenarios: namesOf(ordered.map(({ scenario }) => scenario)) }];
     })
     .toSorted((one, other) => other.effectMs - one.effectMs);
-  const unexplained = namesOf(
-    failed.filter((one) => (one.causes ?? []).length === 0).map(({ name }) => name),
-  );
+  const unexplained = namesOf(counted.filter((one) => unexplainedIn(one).length > 0).map(({ name }) => name));
   return {
     causes: causes.length === 0 ? undefined : causes,
     unexplained: unexplained.length === 0 ? undefined : unexplained,

@@ -6,7 +6,7 @@ import type { PodState, Sample, ScenarioRecord } from '../../record/events.ts';
 import { count } from '../../util/text.ts';
 import type { VipMove } from '../result.ts';
 import { eventsOfType, seriesOf } from '../scenario-view.ts';
-import { type Cause, hasFailedDuring, logged, type Proof } from './cause.ts';
+import { type Cause, hasFailedDuring, logged, POD_USERS, type Proof } from './cause.ts';
 
 /** Seconds: after how long without data client-go asks for a sign of life, and how long it waits for it. */
 const DEFAULT = { idleS: 30, answerS: 15 };
@@ -20,6 +20,7 @@ export const missedChanges: Cause = {
   title: 'After the VIP has moved, nodes send requests to pods that are gone',
   explanation:
     'kube-proxy keeps waiting for changes on its connection to the former holder of the VIP. Until it notices that this connection is dead, its node does not learn of new and removed pods.',
+  explains: POD_USERS,
   prove(record, result) {
     const [worst] = result.vip.moves
       .flatMap((move) => missedAfter(record, move))

@@ -1,19 +1,28 @@
 // A cluster with one control-plane node loses the API with it. No setting changes that.
 import { hostsWithRole } from '../../model/description.ts';
 import { injectedFaults } from '../scenario-view.ts';
-import { type Cause, clientOutages, forbiddenOutages, hasFailed, hits, injection } from './cause.ts';
+import {
+  type Cause,
+  clientOutages,
+  forbiddenOutages,
+  hasFailed,
+  hits,
+  injection,
+  VIP_USERS,
+} from './cause.ts';
 
 export const noOtherMaster: Cause = {
   name: 'no-other-master',
   title: 'There is only one control-plane node',
   explanation: 'No other host runs an apiserver, so clients wait until this one works again.',
   consequences: ['vip-does-not-move'],
+  explains: VIP_USERS,
   prove(record, result) {
     const [only, another] = hostsWithRole(record.run.topology, 'master');
     if (!only || another) return undefined;
     // The design predicts the outage: it fails only a scenario that demands a failover, or a limit.
     const demandsFailover = hasFailed(result, 'vip-moved-within-budget');
-    const outages = demandsFailover ? clientOutages(result) : forbiddenOutages(record, result);
+    const outages = demandsFailover ? clientOutages(result) : forbiddenOutages(result);
     for (const fault of injectedFaults(record).filter((one) => hits(one, only.name))) {
       const outage = outages.find(
         ({ startMs, endMs = Infinity }) =>

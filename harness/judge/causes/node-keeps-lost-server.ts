@@ -8,7 +8,7 @@ import { compareVersions } from '../../model/versions.ts';
 import { formatDuration } from '../../util/text.ts';
 import { otherNodesLost } from '../expectations/other-nodes.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';
-import { type Cause, hasFailed, hits, injection } from './cause.ts';
+import { type Cause, hasFailed, hits, injection, POD_USERS } from './cause.ts';
 import { silentFormerHolders } from './vip/connections-from-the-vip.ts';
 
 export const nodeKeepsLostServer: Cause = {
@@ -16,6 +16,7 @@ export const nodeKeepsLostServer: Cause = {
   title: 'A node kept using a control-plane host that was gone',
   explanation:
     'Kubelet reaches the API through a load balancer on its node, or through a fixed host. While that address leads to a failed host, kubelet cannot report its status, and Kubernetes marks this node as not Ready too.',
+  explains: ['nodes', 'node-api', 'scheduling', ...POD_USERS],
   prove(record, result) {
     if (!hasFailed(result, 'other-nodes-ready')) return undefined;
     const { topology } = record.run;

@@ -9,7 +9,7 @@ import { damageBy } from '../expectations/damage.ts';
 import { endpointsRemoved } from '../expectations/timers.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults } from '../scenario-view.ts';
-import { type Cause, forbiddenOutages, injection } from './cause.ts';
+import { type Cause, forbiddenOutages, injection, POD_USERS } from './cause.ts';
 import { quorumLostBy } from './etcd/etcd-without-quorum.ts';
 
 const BETTER_GRACE_MS = 20_000;
@@ -20,6 +20,7 @@ export const podsOfADeadNode: Cause = {
   title: 'A Service sends requests to the pods of a dead node',
   explanation:
     'Kubernetes waits for a grace period before it marks an unresponsive node as not Ready. Until then, the pods of that node stay in their Services, and requests routed to them fail on all nodes.',
+  explains: POD_USERS,
   prove(record, result) {
     const [worst] = injectedFaults(record)
       .flatMap((fault) => failuresAfter(record, result, fault))
@@ -63,7 +64,7 @@ function failuresAfter(record: ScenarioRecord, result: ScenarioResult, fault: In
         ? { atMs: noticed.atMs, text: `Kubernetes marks ${node} and its pods as not ready` }
         : healed && { atMs: healed.atMs, text: `${node} is back, and was ready for Kubernetes all the time` };
     if (!end || !hasServingPod(record, node, injected.fromMs)) return [];
-    return forbiddenOutages(record, result, SERVICE).flatMap((outage) => {
+    return forbiddenOutages(result, SERVICE).flatMap((outage) => {
       const through = result.probes.find(({ name }) => name === outage.probe)?.host;
       const isDuring = outage.startMs >= injected.fromMs && outage.startMs < end.atMs;
       return isDuring && through !== undefined && damage.runs(through)

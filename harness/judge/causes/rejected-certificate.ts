@@ -8,6 +8,7 @@ import { formatDuration } from '../../util/text.ts';
 import { injectedFaults, mastersOf } from '../scenario-view.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
 import {
+  API_USERS,
   type Cause,
   clientOutages,
   clientSamples,
@@ -23,6 +24,7 @@ export const rejectedCertificate: Cause = {
   explanation:
     'Each apiserver has a certificate of its own. One that has expired, or is not valid for the VIP, shuts out the clients that are sent there. Health checks that do not verify it keep sending them.',
   consequences: ['impaired-holder-keeps-vip'],
+  explains: API_USERS,
   prove(record, result) {
     const outages = clientOutages(result).filter((outage) => hasFailedDuring(result, spanOf(outage)));
     const rejected = clientSamples(record).filter(

@@ -10,7 +10,7 @@ import type { ScenarioResult } from '../result.ts';
 import { injectedFaults, mastersOf } from '../scenario-view.ts';
 import { lengthMs, overlap, type Span } from '../timelines/span.ts';
 import { certainVipTimelineOf } from '../timelines/vip-view.ts';
-import { type Cause, hasFailedDuring, hits, logged } from './cause.ts';
+import { type Cause, hasFailedDuring, hits, logged, VIP_USERS } from './cause.ts';
 import { betterLease } from './vip/kube-vip-settings.ts';
 
 export const restartBackOff: Cause = {
@@ -18,6 +18,7 @@ export const restartBackOff: Cause = {
   title: 'A program stays down, because kubelet waits longer before each restart',
   explanation:
     'kubelet doubles the time before it restarts a container that keeps ending, up to 5 minutes. A program that ends whenever it loses the API is therefore missing long after the API is back.',
+  explains: [...VIP_USERS, 'steady state'],
   prove(record, result) {
     const all = backOffs(record);
     const missing = all.filter(

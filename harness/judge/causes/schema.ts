@@ -42,9 +42,7 @@ const runCause = z
 export const scenarioCauses = z
   .array(scenarioCause)
   .readonly()
-  .describe(
-    'causes of the failure that the journal proves; absent if the scenario did not fail or no cause is known',
-  );
+  .describe('causes that the journal proves, each for at least one violation; absent without any');
 
 export const failureCauses = {
   causes: z
@@ -56,7 +54,7 @@ export const failureCauses = {
     .array(z.string())
     .readonly()
     .optional()
-    .describe('names of failed scenarios without a known cause'),
+    .describe('names of scenarios with a violation that no known cause explains'),
 };
 
 export type ScenarioCause = z.infer<typeof scenarioCause>;

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 import { RECORDED, recorded } from '../../../fixtures/runs/recorded/read.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { scenarioResult } from '../results/judge.ts';
-import { causesOf } from './index.ts';
+import { SUBJECTS, type Violation, type ViolationSubject } from '../violations/schema.ts';
+import { explained } from './index.ts';
 
 const RELEASED_LATE = ['kube-vip-releases-late', 'vip-waits-for-lease'];
 const RENEWAL_MISSED = ['kube-vip-misses-renewal'];
@@ -20,7 +21,9 @@ const MECHANISMS: Readonly<Record<string, Readonly<Record<string, readonly strin
   'v1.34.3-certificate': { 'power-off-vip-holder': ['rejected-certificate'] },
   'v1.34.3-hang-apiserver': { 'hang-apiserver-on-vip-holder': ['hanging-health-check'] },
   'v1.34.3-long-lease': { 'scale-without-controller-manager': ['leader-lease-not-expired'] },
-  'v1.34.3-member-returns': { 'isolate-vip-holder': ['vip-waits-for-lease'] },
+  'v1.34.3-member-returns': {
+    'isolate-vip-holder': ['vip-waits-for-lease', 'member-returns-without-leader'],
+  },
   'v1.34.3-restart-back-off': { 'many-failovers': ['vip-waits-for-lease', 'restart-back-off'] },
   'v1.34.3-roll-after-vip-moved': { 'roll-after-vip-moved': ['missed-changes'] },
   'v1.34.3-interrupted': { 'power-off-vip-holder': [] },
@@ -66,7 +69,22 @@ function mechanismsIn(record: ScenarioRecord): readonly string[] {
   const checks = result.checks.map((check) => {
     return { ...check, verdict: 'fail' as const, moment: { fromMs: started.atMs } };
   });
-  return causesOf(strict, { ...result, verdict: 'fail', checks }).map(({ name }) => name);
+  const always = (Object.keys(SUBJECTS) as ViolationSubject[]).map((subject): Violation => ({
+    check: '',
+    harm: SUBJECTS[subject],
+    subject,
+    explanation: '',
+    moment: { fromMs: started.atMs },
+  }));
+  const violations = [...always, ...(result.violations ?? [])];
+  const { causes = [] } = explained(strict, {
+    ...result,
+    verdict: 'fail',
+    checks,
+    violations,
+    causes: undefined,
+  });
+  return causes.map(({ name }) => name);
 }
 
 test.each(RECORDED)('%s has only its own causes', (name) => {

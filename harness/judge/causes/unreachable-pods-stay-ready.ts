@@ -6,7 +6,7 @@ import { placementAt } from '../expectations/placement.ts';
 import type { ProbeResult } from '../result.ts';
 import { type InjectedFault, injectedFaults } from '../scenario-view.ts';
 import { overlap } from '../timelines/span.ts';
-import { type Cause, forbiddenOutages, injection, notReadyMs, spanOf, timeOf } from './cause.ts';
+import { type Cause, forbiddenOutages, injection, notReadyMs, POD_USERS, spanOf, timeOf } from './cause.ts';
 
 const SERVICES: ReadonlySet<Capability | undefined> = new Set(['service', 'dns']);
 
@@ -15,10 +15,11 @@ export const unreachablePodsStayReady: Cause = {
   title: 'A Service keeps pods that other nodes cannot reach',
   explanation:
     'Kubernetes only checks that kubelet reaches the API and the pods on its own node. If the path between two nodes fails, both stay Ready, and each keeps sending requests to the pods on the other.',
+  explains: POD_USERS,
   prove(record, result) {
     const broken = [
       ...(result.promises ?? []).filter(({ verdict }) => verdict === 'fail'),
-      ...forbiddenOutages(record, result, SERVICES),
+      ...forbiddenOutages(result, SERVICES),
     ].map(({ probe }) => probe);
     const probes = result.probes.filter(
       ({ name, capability }) => SERVICES.has(capability) && broken.includes(name),

@@ -5,13 +5,14 @@
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { injectedFaults, seriesOf } from '../scenario-view.ts';
-import { type Cause, hasFailedDuring, injection, logged, type Proof, spanOf } from './cause.ts';
+import { API_USERS, type Cause, hasFailedDuring, injection, logged, type Proof, spanOf } from './cause.ts';
 
 export const unreachableWebhook: Cause = {
   name: 'unreachable-webhook',
   title: 'Writes fail, because an admission webhook does not answer',
   explanation:
     'The apiserver calls the webhook before each write that matches its rules, and rejects the write if the webhook does not answer. This happens even if etcd and the apiservers are healthy.',
+  explains: [...API_USERS, 'survivor'],
   prove(record, result) {
     const calls = failedCalls(record);
     const writes = result.probes

@@ -14,6 +14,7 @@ export const acknowledgedWritesKept = {
   name: 'acknowledged-writes-kept',
   question: 'Was every acknowledged write kept, exactly once and in order?',
   limit: LIMIT,
+  subject: 'data',
   judge(record) {
     const writes = judgeWrites(record);
     const members = judgeEtcdMembers(record);
@@ -22,6 +23,7 @@ export const acknowledgedWritesKept = {
     return {
       ...writes,
       limit: `${LIMIT}, and the same data on all etcd members`,
+      summary: writes.summary ?? members.summary,
       verdict: worstVerdict(both.map(({ verdict }) => verdict)),
       explanation: both
         .toSorted(byVerdict)
@@ -47,11 +49,9 @@ function judgeWrites(record: ScenarioRecord): Judgement {
     unit: `of ${count(acknowledged.length, 'acknowledged record')} lost`,
   };
   const forgotten = forgottenIn(record, acknowledged);
+  const gone = lost.filter((name) => !forgotten.has(name));
   const breaches = [
-    ...found(
-      lost.filter((name) => !forgotten.has(name)),
-      'acknowledged but missing',
-    ),
+    ...found(gone, 'acknowledged but missing'),
     ...found(
       [...forgotten].filter((name) => !lost.includes(name)),
       'written after the snapshot to which etcd was restored, but still served',
@@ -60,7 +60,11 @@ function judgeWrites(record: ScenarioRecord): Judgement {
     ...found(account.reordered, 'out of order'),
     ...found(account.refusedKept, 'refused by the server but stored'),
   ];
-  if (breaches.length > 0) return fail(sentences(breaches), measured);
+  if (breaches.length > 0) {
+    const summary =
+      gone.length > 0 ? `${count(gone.length, 'acknowledged write')} lost` : 'writes stored wrongly';
+    return { ...fail(sentences(breaches), measured), summary };
+  }
   const unsent = found(account.unsentKept, 'stored although recorded as never sent');
   if (unsent.length > 0) return invalid(sentences(unsent), measured);
   const doubts = doubtsAbout(record, account, read);

@@ -8,6 +8,7 @@ export const answersRight = {
   name: 'answers-right',
   question: 'Were consistent reads up to date, and did watches deliver each change once and in order?',
   limit: 'no stale read; no change missed, repeated or out of order',
+  subject: 'data',
   judge({ events }) {
     const wrong = eventsOfType(events, 'answer.wrong');
     const measured = { value: wrong.length, unit: 'wrong answers' };
@@ -19,6 +20,7 @@ export const answersRight = {
       });
       return {
         ...fail(sentences(kinds), measured),
+        summary: `${count(wrong.length, 'wrong answer')} (${[...new Set(wrong.map(({ rule }) => rule))].join(', ')})`,
         moment: { fromMs: first.atMs, toMs: wrong.at(-1)?.atMs },
       };
     }

@@ -1,6 +1,6 @@
 // Judges the demands that a scenario made while it ran.
 import { count, ms, sentences } from '../../util/text.ts';
-import { type Check, invalid, pass } from '../check.ts';
+import { type Breach, type Check, invalid, pass } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { worstVerdict } from '../verdict.ts';
 import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
@@ -16,19 +16,22 @@ export const demandsKept = {
     const measured = { value: demands.length - broken.length, unit: `of ${count(demands.length, 'demand')}` };
     const [first] = broken;
     if (first) {
-      const failures = broken.map(
-        ({ what, found, limitMs }) =>
-          `${what}: not met${limitMs === undefined ? '' : ` within ${ms(limitMs)}`}, ${found}`,
-      );
       const starved = starvedTimes(record);
-      const verdicts = broken.map(({ fromMs, atMs, limitMs }) =>
-        limitMs === undefined ? 'fail' : unlessStarved('fail', starved, { fromMs, toMs: atMs }),
-      );
+      const breaches = broken.map(({ what, found, fromMs, atMs: toMs, limitMs }): Breach => ({
+        verdict: limitMs === undefined ? 'fail' : unlessStarved('fail', starved, { fromMs, toMs }),
+        subject: 'demand',
+        explanation: sentences([
+          `${what}: not met${limitMs === undefined ? '' : ` within ${ms(limitMs)}`}, ${found}`,
+        ]),
+        moment: { fromMs, toMs },
+      }));
       const moment = { fromMs: first.fromMs, toMs: first.atMs };
       return {
-        verdict: worstVerdict(verdicts),
+        verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
+        breaches,
         measured,
-        explanation: sentences(failures) + starvedRemark(starved, moment),
+        explanation:
+          breaches.map(({ explanation }) => explanation).join(' ') + starvedRemark(starved, moment),
         moment,
       };
     }

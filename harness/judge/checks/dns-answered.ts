@@ -1,8 +1,8 @@
 // Judges the cluster DNS as a resolver sees it: single lost queries are retried, so only longer outages count.
 import { bounds, ms, percent } from '../../util/text.ts';
-import { type Check, invalid, pass } from '../check.ts';
+import { type Breach, type Check, invalid, judgedBy, pass } from '../check.ts';
 import { seriesOf } from '../scenario-view.ts';
-import { longestOf, stretchesOf } from '../timelines/series.ts';
+import { stretchesOf } from '../timelines/series.ts';
 import { judgeAtMost } from '../verdict.ts';
 import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
 
@@ -23,20 +23,20 @@ export const dnsAnswered = {
     const failures = samples.filter(({ ok }) => !ok).length;
     const overall = `${percent(1 - failures / samples.length)} of ${samples.length} DNS queries were answered.`;
     // A single answer ends an outage here.
-    const worst = longestOf(
-      asked.flatMap((one) =>
-        stretchesOf(one.samples, 0).map((outage) => ({ ...outage, name: one.definition.name })),
-      ),
+    const outages = asked.flatMap(({ definition: { name: probe }, samples: own }) =>
+      stretchesOf(own, 0).map(({ lowerMs, upperMs, startMs, endMs, lastFailedMs }): Breach => {
+        const verdict = judgeAtMost({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);
+        const time = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
+        return {
+          verdict: unlessStarved(verdict, starvedTimes(record), time, lowerMs - RESOLVER_TIMEOUT_MS),
+          subject: 'dns',
+          probe,
+          measured: { of: 'length', lowerMs, upperMs, limitMs: RESOLVER_TIMEOUT_MS },
+          explanation: `${probe} had no answer for ${bounds(lowerMs, upperMs)}; ${overall}`,
+          moment: { fromMs: startMs, toMs: endMs },
+        };
+      }),
     );
-    if (!worst) return pass(overall, { lowerMs: 0, upperMs: 0, unit: 'ms' });
-    const { name, lowerMs, upperMs, startMs, endMs, lastFailedMs } = worst;
-    const verdict = judgeAtMost({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);
-    const time = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
-    return {
-      verdict: unlessStarved(verdict, starvedTimes(record), time, lowerMs - RESOLVER_TIMEOUT_MS),
-      measured: { lowerMs, upperMs, unit: 'ms' },
-      explanation: `The longest time without an answer was ${bounds(lowerMs, upperMs)} (${name}); ${overall}`,
-      moment: { fromMs: startMs, toMs: endMs },
-    };
+    return judgedBy(outages) ?? pass(overall, { lowerMs: 0, upperMs: 0, unit: 'ms' });
   },
 } as const satisfies Check;

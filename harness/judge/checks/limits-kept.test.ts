@@ -35,7 +35,8 @@ test.each([
 
 test.each([
   ['api outage 5s', 'fail'],
-  ['api outage 8s', 'pass'],
+  ['api outage 8s', 'fail'],
+  ['api outage 20s', 'pass'],
   ['api availability 80%', 'fail'],
 ])('if every other request fails for 14 s, "%s" is judged %s', (limit, verdict) => {
   const record = withLimits(limit);

@@ -2,7 +2,7 @@
 import { clusterMembers } from '../../model/description.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, ms } from '../../util/text.ts';
-import { type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';
+import { type Breach, type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';
 import { repairsIn } from '../results/repairs.ts';
 import { eventsOfType, faultCourses } from '../scenario-view.ts';
 
@@ -10,10 +10,12 @@ export const nodesReadyAfterwards = {
   name: 'nodes-ready-afterwards',
   question: 'Are all nodes Ready and the cluster steady after the fault is healed?',
   limit: 'all nodes Ready, steady state afterwards',
+  subject: 'steady state',
   judge(record) {
     const nodes = clusterMembers(record.run.topology).map(({ name }) => name);
     const fromMs = healedAtMs(record);
     return {
+      summary: 'the cluster did not recover',
       ...judgeNodes(record, nodes),
       moment: fromMs === undefined ? undefined : { fromMs },
       limit: `all ${nodes.length} nodes Ready, steady state afterwards`,
@@ -42,7 +44,16 @@ function judgeNodes(record: ScenarioRecord, expected: readonly string[]): Judgem
   const before = eventsOfType(record.events, 'steady').find(({ when }) => when === 'before');
   const repairs = repairsIn(record, before?.atMs);
   if (repairs.length > 0) {
-    return fail(`The cluster did not recover by itself. ${repairs.join(' ')}`, measured);
+    const summary = 'the cluster did not recover by itself';
+    const breaches = repairs.map(({ text, moment }): Breach => ({
+      verdict: 'fail',
+      subject: 'repair',
+      summary,
+      explanation: text,
+      moment,
+    }));
+    const texts = repairs.map(({ text }) => text);
+    return { ...fail(`The cluster did not recover by itself. ${texts.join(' ')}`, measured), breaches };
   }
   const first = seen.find(({ ready }) => expected.every((node) => ready.includes(node))) ?? last;
   const afterMs = ms(first.atMs - healedMs);

@@ -13,6 +13,7 @@ export const oneHolderAfterwards = {
   question: 'Does exactly one host hold the VIP at the end?',
   limit: 'exactly one holder at the end',
   needs: ['vip'],
+  subject: 'steady state',
   judge(record) {
     const timeline = vipTimelineOf(record);
     const last = timeline.stretches.at(-1);
@@ -24,6 +25,7 @@ export const oneHolderAfterwards = {
     return {
       verdict,
       measured,
+      summary: `the VIP ended with ${holders.length === 0 ? 'no holder' : 'several holders'}`,
       explanation: `${explanation} ${meanwhile}`,
       moment: { fromMs: last.fromMs },
     };

@@ -1,9 +1,10 @@
 // Judges whether nodes that no fault affects stay Ready.
 import { count, ms, sentences } from '../../util/text.ts';
-import { type Check, pass } from '../check.ts';
+import { type Breach, type Check, pass } from '../check.ts';
 import { isSeenLongEnough, type LostNode, otherNodes, otherNodesLost } from '../expectations/other-nodes.ts';
 import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
 import { injectedFaults } from '../scenario-view.ts';
+import { worstVerdict } from '../verdict.ts';
 
 export const otherNodesReady = {
   name: 'other-nodes-ready',
@@ -23,8 +24,15 @@ export const otherNodesReady = {
     const starved = starvedTimes(record);
     const silence = { fromMs: first.silentFromMs, toMs: first.atMs };
     const faultMs = injectedFaults(record)[0]?.injected.fromMs ?? first.atMs;
+    const breaches = lost.map((one): Breach => ({
+      verdict: unlessStarved('fail', starved, { fromMs: one.silentFromMs, toMs: one.atMs }),
+      subject: 'nodes',
+      explanation: `${inWords(one, faultMs)}.`,
+      moment: { fromMs: one.atMs, toMs: one.readyAgainMs },
+    }));
     return {
-      verdict: unlessStarved('fail', starved, silence),
+      verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
+      breaches,
       measured,
       explanation: `${sentences(lost.map((one) => inWords(one, faultMs)))}${starvedRemark(starved, silence)}`,
       moment: { fromMs: first.atMs, toMs: first.readyAgainMs },

@@ -2,7 +2,7 @@
 import { missingRequirement } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, sentences } from '../../util/text.ts';
-import { type Check, inconclusive, invalid } from '../check.ts';
+import { type Breach, type Check, inconclusive, invalid } from '../check.ts';
 import { endedEarly } from '../ended-early.ts';
 import { compareScheduling, compareVip, type Comparison } from '../expectations/comparison-of-states.ts';
 import { possibleDamages } from '../expectations/damage.ts';
@@ -13,6 +13,8 @@ import { starvedRemark, starvedTimes } from '../measurement/machine.ts';
 import { type JudgedPromise, judgedPromises } from '../promises/judged.ts';
 import { isOfOneHost } from '../promises/promise.ts';
 import { type Verdict, worstVerdict } from '../verdict.ts';
+import type { ViolationSubject } from '../violations/schema.ts';
+import { SUBJECT_OF_PROBE } from '../violations/violations.ts';
 
 export const outcomeAsExpected = {
   name: 'outcome-as-expected',
@@ -26,11 +28,9 @@ export const outcomeAsExpected = {
     if (endedEarly(record).length > 0)
       return invalid('A fault ended before it was healed, so the promises for it do not apply.');
     const promises = judgedPromises(record);
-    const tested = [
-      ...promises.filter(({ part }) => !isOfOneHost(part.definition)),
-      ...missedFailovers(record, promises),
-      ...spans.flatMap((span) => statesIn(record, span)),
-    ].filter(isTested);
+    const ofClients = promises.filter(({ part }) => !isOfOneHost(part.definition));
+    const others = [...missedFailovers(record, promises), ...spans.flatMap((span) => statesIn(record, span))];
+    const tested = [...ofClients, ...others].filter(isTested);
     const measured = { value: tested.length, unit: tested.length === 1 ? 'comparison' : 'comparisons' };
     const verdict = worstVerdict(tested.map((one) => one.verdict));
     const isProven = promises.some(
@@ -49,9 +49,28 @@ export const outcomeAsExpected = {
       measured,
       explanation: explanation + starvedRemarkFor(record, verdict, moment),
       moment,
+      breaches: [...ofClients.flatMap(partsOfPromise), ...others]
+        .filter(isTested)
+        .map(({ text, ...one }) => ({ ...one, explanation: sentences([text]) })),
     };
   },
 } as const satisfies Check;
+
+type Compared = Comparison & Pick<Breach, 'subject' | 'probe'>;
+
+function partsOfPromise(judged: JudgedPromise): readonly Compared[] {
+  const { name: probe, capability } = judged.part.definition;
+  const subject = judged.promised.kind === 'loss' ? 'unexpected success' : SUBJECT_OF_PROBE[capability];
+  const parts = judged.verdict === 'fail' ? (judged.broken ?? [judged]) : [judged];
+  return parts.map(({ verdict, text, moment, measured }) => ({
+    verdict,
+    subject,
+    probe,
+    text,
+    moment,
+    measured,
+  }));
+}
 
 /** What went wrong first. Within the same second or two, the order of the series stays, which begins with API clients. */
 function byStart(one: Comparison, other: Comparison): number {
@@ -65,16 +84,27 @@ function starvedRemarkFor(record: ScenarioRecord, verdict: Verdict, moment: Comp
   return starvedRemark(starvedTimes(record), { fromMs, toMs });
 }
 
-function statesIn(record: ScenarioRecord, span: FaultSpan): Comparison[] {
+/** The capabilities that no series measures. */
+const STATES: Readonly<Record<string, ViolationSubject>> = {
+  vip: 'takeover',
+  'vip-unique': 'two holders',
+  scheduling: 'scheduling',
+};
+
+function statesIn(record: ScenarioRecord, span: FaultSpan): Compared[] {
   return span.predictions.flatMap((prediction) => {
-    const { capability } = prediction;
-    if (capability === 'vip' || capability === 'vip-unique') return compareVip(record, prediction, span);
-    return capability === 'scheduling' ? compareScheduling(record, prediction, span) : [];
+    const subject = STATES[prediction.capability];
+    if (!subject) return [];
+    const compare = subject === 'scheduling' ? compareScheduling : compareVip;
+    return {
+      ...compare(record, prediction, span),
+      subject: prediction.works === false ? 'unexpected success' : subject,
+    };
   });
 }
 
 /** When the holder is lost, no request through the VIP can succeed until that has moved. */
-function missedFailovers(record: ScenarioRecord, promises: readonly JudgedPromise[]): Comparison[] {
+function missedFailovers(record: ScenarioRecord, promises: readonly JudgedPromise[]): Compared[] {
   const failovers = failoversOf(record);
   if ('missing' in failovers || missingRequirement(record.run.topology, ['vip', 'vip limit'])) return [];
   return promises.flatMap(({ part: { definition, phase, samples, outages } }) => {
@@ -83,7 +113,7 @@ function missedFailovers(record: ScenarioRecord, promises: readonly JudgedPromis
     if (definition.capability !== 'api' || !failover || !isHolderLost(record, failover)) return [];
     if (outages.length > 0 || !samples.some(({ atMs }) => atMs >= phase.since.toMs)) return [];
     const text = `${definition.name} saw no outage although the VIP holder ${failover.holder} was cut off, so its requests did not go through the VIP`;
-    return { verdict: 'invalid', text };
+    return { verdict: 'invalid', subject: 'unexpected success', text };
   });
 }
 
@@ -97,7 +127,9 @@ function isHolderLost({ run: { topology } }: ScenarioRecord, { fault, holder }: 
   );
 }
 
-function isTested(comparison: Comparison): comparison is Comparison & { readonly verdict: Verdict } {
+function isTested<One extends Comparison>(
+  comparison: One,
+): comparison is One & { readonly verdict: Verdict } {
   return comparison.verdict !== undefined;
 }
 

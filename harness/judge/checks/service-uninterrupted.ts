@@ -12,6 +12,7 @@ export const serviceUninterrupted = {
   question: 'Was every request to the workload answered, through every node port and from inside the pods?',
   limit: '0 failed requests',
   needs: ['workload'],
+  subject: 'service',
   judge(record) {
     const asked = seriesOf(record).filter(({ definition }) => definition.capability === 'service');
     const samples = asked.reduce((sum, series) => sum + series.samples.length, 0);

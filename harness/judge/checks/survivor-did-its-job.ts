@@ -44,6 +44,12 @@ export const survivorDidItsJob = {
         verdict: worstVerdict(failures.map(({ verdict }) => verdict)),
         explanation,
         moment: first.moment,
+        breaches: failures.map(({ verdict, moment, text }) => ({
+          verdict,
+          subject: 'survivor',
+          explanation: sentences([text]),
+          moment,
+        })),
       };
     }
     const answers = asked.flatMap((one) => one.answers);

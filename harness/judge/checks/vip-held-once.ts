@@ -3,7 +3,8 @@ import { holderLease } from '../../model/facts.ts';
 import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
-import { type Check, inconclusive, pass } from '../check.ts';
+import { type Breach, type Check, inconclusive, pass } from '../check.ts';
+import { budgetOf, term } from '../expectations/budget.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { recordEndMs, vrrpInstancesAt } from '../scenario-view.ts';
 import { lengthMs, type Span } from '../timelines/span.ts';
@@ -23,7 +24,10 @@ export const vipHeldOnce = {
       return inconclusive('The keepalived configuration was not read, so the limit is unknown.');
     // Of two masters, the one with lower priority steps down at the first advert that it receives from the other.
     const intervalsMs = instances.map(({ advertIntervalS }) => 1000 * advertIntervalS);
-    const limitMs = Math.max(0, ...intervalsMs) + TAKEOVER_ALLOWANCE_MS;
+    const { terms, totalMs: limitMs } = budgetOf([
+      ...term('advert interval', Math.max(0, ...intervalsMs)),
+      ...term('takeover allowance', TAKEOVER_ALLOWANCE_MS),
+    ]);
     const limit = `≤ ${ms(limitMs)} at a time`;
     const { stretches } = possibleVipTimelineOf(record);
     if (stretches.length === 0) {
@@ -32,35 +36,47 @@ export const vipHeldOnce = {
     const allowed = joined(timesApart(record, limitMs));
     const certain = sharedSpells(certainVipTimelineOf(record).stretches);
     // The worst verdict first, then unexpected ones, then the longest.
-    const worst = sharedSpells(stretches)
+    const spells = sharedSpells(stretches)
       .map((spell) => judgeSpell(spell, certain, allowed, limitMs))
       .toSorted(
         (one, other) =>
           byVerdict(one, other) ||
           Number(one.isAllowed) - Number(other.isAllowed) ||
           other.upperMs - one.upperMs,
-      )[0];
+      );
+    const [worst] = spells;
     if (!worst) {
       return {
         ...pass('The VIP was never on two hosts at the same time.', { lowerMs: 0, upperMs: 0, unit: 'ms' }),
         limit,
       };
     }
-    const { lowerMs, upperMs, verdict, isAllowed, holders, moment } = worst;
+    const { lowerMs, upperMs, verdict, isAllowed, moment } = worst;
     const isExact = lowerMs === upperMs;
-    const duration = isExact ? ms(lowerMs) : bounds(lowerMs, upperMs);
-    const why =
-      verdict === 'inconclusive' ? ': the clock offsets between hosts are too uncertain to decide' : '';
     return {
       verdict,
       measured: { lowerMs, upperMs: isExact ? undefined : upperMs, unit: 'ms' },
       limit:
         isAllowed && upperMs > limitMs ? 'no limit while the fault keeps the hosts from resolving it' : limit,
-      explanation: `${holders.join(' and ')} held the VIP at the same time for ${duration}${why}.`,
+      explanation: inWords(worst),
+      breaches: spells.map((spell): Breach => ({
+        verdict: spell.verdict,
+        subject: 'two holders',
+        explanation: inWords(spell),
+        moment: spell.moment,
+        measured: { of: 'length', lowerMs: spell.lowerMs, upperMs: spell.upperMs, limitMs, terms },
+      })),
       moment,
     };
   },
 } as const satisfies Check;
+
+function inWords({ holders, lowerMs, upperMs, verdict }: JudgedSpell): string {
+  const duration = lowerMs === upperMs ? ms(lowerMs) : bounds(lowerMs, upperMs);
+  const why =
+    verdict === 'inconclusive' ? ': the clock offsets between hosts are too uncertain to decide' : '';
+  return `${holders.join(' and ')} held the VIP at the same time for ${duration}${why}.`;
+}
 
 interface JudgedSpell {
   readonly moment: Span;

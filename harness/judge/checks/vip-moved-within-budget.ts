@@ -2,7 +2,8 @@
 import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
 import type { FaultInjected, ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { bounds, count, ms } from '../../util/text.ts';
-import { type Check, fail, inconclusive, invalid, type Judgement } from '../check.ts';
+import { type Breach, type Check, fail, inconclusive, invalid, type Judgement } from '../check.ts';
+import { termsText } from '../expectations/budget.ts';
 import { earliestTakeoverMs } from '../expectations/departure.ts';
 import { type FailoverPremise, failoversOf, type NoFailover } from '../failover/premise.ts';
 import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
@@ -16,6 +17,7 @@ export const vipMovedWithinBudget = {
   question: 'Did the right host take over the VIP within the time that its timers allow, after each fault?',
   limit: 'the failover limit of keepalived or kube-vip',
   needs: ['vip', 'vip limit'],
+  subject: 'takeover',
   judge(record) {
     const failovers = failoversOf(record);
     if ('missing' in failovers) return judgeNoFailover(failovers);
@@ -26,7 +28,11 @@ export const vipMovedWithinBudget = {
       const untilMs = failovers[index + 1]?.fault.injected.fromMs;
       return { ...judgeTakeover(record, premise, untilMs), premise };
     });
-    return { ...worstOf(record, judged), limit: [...new Set(limits)].join('; ') };
+    return {
+      ...worstOf(record, judged),
+      limit: [...new Set(limits)].join('; '),
+      breaches: judged.map(breachOf),
+    };
   },
 } as const satisfies Check;
 
@@ -38,6 +44,16 @@ function judgeNoFailover({ missing, stuckAfter, hasNoQuorum }: NoFailover): Judg
 
 interface Failover extends Judgement {
   readonly premise: FailoverPremise;
+}
+
+function breachOf({ verdict, explanation, moment, measured, premise: { budget } }: Failover): Breach {
+  const { lowerMs, upperMs } = measured ?? {};
+  const found = { verdict, subject: 'takeover', explanation, moment } as const;
+  if (lowerMs === undefined) return found;
+  return {
+    ...found,
+    measured: { of: 'length', lowerMs, upperMs, limitMs: budget.totalMs, terms: budget.terms },
+  };
 }
 
 /** Of several failovers, also explains how the time depends on when in the advert cycle the holder failed. */
@@ -93,7 +109,6 @@ function judgeTakeover(record: ScenarioRecord, premise: FailoverPremise, untilMs
       measured,
     );
   }
-  const terms = budget.terms.map((term) => `${term.name} ${ms(term.ms)}`).join(' + ');
   const starved = starvedTimes(record);
   const time = { fromMs, toMs: atMs };
   const verdict = unlessStarved(
@@ -106,7 +121,7 @@ function judgeTakeover(record: ScenarioRecord, premise: FailoverPremise, untilMs
   return {
     verdict,
     measured,
-    explanation: `${took}; the limit consists of ${terms}.${remark}`,
+    explanation: `${took}; the limit consists of ${termsText(budget.terms)}.${remark}`,
     moment: time,
   };
 }

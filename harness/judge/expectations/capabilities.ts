@@ -8,6 +8,7 @@ import {
   holderLease,
   isServedByHolder,
 } from '../../model/facts.ts';
+import { slowest, term, type Terms } from './budget.ts';
 import {
   agreed,
   type Answer,
@@ -35,6 +36,7 @@ import { moveOf, moveOfClients } from './vip-move.ts';
 import {
   canSchedule,
   dnsFrom,
+  leaderChange,
   leaderChangeMs,
   NEW_POD,
   newPodOutcome,
@@ -75,31 +77,41 @@ export function measuredCapabilities(topology: Description): readonly Capability
   return capabilities;
 }
 
+const ETCD_CHECK = term("the apiserver's check of etcd", ETCD_CHECK_MS);
+const SILENT_MEMBER = term('the apiserver gives up a silent etcd member', ETCD_CLIENT_GIVES_UP_MS);
+const ELECTION = 'election of etcd (4 × election timeout)';
 const REFUSES_WRITES = 'etcd refuses every write until its alarm is disarmed';
 
 /** The answer once the guards have reacted, and how long they take if they change it. */
 function afterGuards(
   { vip, vipBeforeGuards }: ControlPlane,
   answerOf: (vip: readonly VipOutcome[]) => Answer,
-): { readonly answer: Answer; readonly guardsMs: number } {
+): { readonly answer: Answer; readonly guards: Terms } {
   const answer = answerOf(vip);
-  return { answer, guardsMs: answerOf(vipBeforeGuards) === answer ? 0 : GUARD_NOTICE_MS };
+  return {
+    answer,
+    guards: answerOf(vipBeforeGuards) === answer ? [] : term('the guard stops keepalived', GUARD_NOTICE_MS),
+  };
 }
 
 /** Requests through the VIP that need etcd: quorum reads, writes and readyz. */
 function apiOutcome(plane: ControlPlane): Outcome {
-  const { answer, guardsMs } = afterGuards(plane, (vip) =>
+  const { answer, guards } = afterGuards(plane, (vip) =>
     throughVip(plane, (host) => plane.serves(host), vip),
   );
   const quorum = storeInWords(plane);
-  if (plane.quorum.state === 'lost') return outcome(answer, quorum, ETCD_CHECK_MS);
+  if (plane.quorum.state === 'lost') return outcome(answer, quorum, ETCD_CHECK);
   const move = moveOfClients(plane);
   const because = `${move.because}${answer === true ? '' : `; ${holdersInWords(plane)}`}; ${quorum}`;
-  const noticeMs =
+  const notice =
     answer === false
-      ? 0
-      : Math.max(etcdChangeMs(plane), cutMemberMs(usedByClients(plane), plane), balancerMs(plane));
-  return outcome(answer, because, Math.max(move.ms, guardsMs, noticeMs));
+      ? []
+      : slowest(
+          etcdChange(plane),
+          cutMember(usedByClients(plane), plane),
+          term('health checks of the balancer', balancerMs(plane)),
+        );
+  return outcome(answer, because, slowest(move.terms, guards, notice));
 }
 
 /** Unlike reads, writes need a majority of etcd in every release. */
@@ -129,13 +141,13 @@ function cachedOutcome(plane: ControlPlane): Outcome {
 }
 
 function vipOutcome(plane: ControlPlane): Outcome {
-  const { answer, guardsMs } = afterGuards(plane, (vip) =>
+  const { answer, guards } = afterGuards(plane, (vip) =>
     agreed(vip.map(({ holders }) => holders.length > 0)),
   );
   const move = moveOf(plane);
   const because =
     answer === true ? move.because : `no running ${keeperOf(plane)} can take the VIP${guardsInWords(plane)}`;
-  return outcome(answer, because, Math.max(guardsMs, move.leavesGap ? move.ms : 0));
+  return outcome(answer, because, slowest(guards, move.leavesGap ? move.terms : []));
 }
 
 function keeperOf({ topology }: ControlPlane): string {
@@ -151,7 +163,7 @@ function guardsInWords({ topology, damage }: ControlPlane): string {
 }
 
 function uniqueOutcome(plane: ControlPlane): Outcome {
-  const { answer, guardsMs } = afterGuards(plane, (vip) =>
+  const { answer, guards } = afterGuards(plane, (vip) =>
     agreed(vip.map(({ holders }) => holders.length <= 1)),
   );
   if (answer === true) {
@@ -159,7 +171,7 @@ function uniqueOutcome(plane: ControlPlane): Outcome {
       ? 'only the holder of the lease has the VIP'
       : "all hosts that can hold the VIP receive each other's adverts, so only one is elected";
     const because = `${elected}${guardsInWords(plane)}`;
-    return outcome(answer, because, guardsMs);
+    return outcome(answer, because, guards);
   }
   const several = plane.vip.map(({ holders }) => holders).find((holders) => holders.length > 1) ?? [];
   const left = plane.vip.flatMap(({ holders, masters }) => holders.filter((host) => !masters.includes(host)));
@@ -167,7 +179,7 @@ function uniqueOutcome(plane: ControlPlane): Outcome {
     left.length > 0
       ? `${left[0]} keeps the address because its ${keeperOf(plane)} hangs or is gone, while another host takes it over`
       : `${several.join(' and ')} do not receive each other's adverts, so each becomes master`;
-  return outcome(answer, why, Math.max(moveOf(plane).ms, guardsMs));
+  return outcome(answer, why, slowest(moveOf(plane).terms, guards));
 }
 
 function apiserverOutcome(host: string, plane: ControlPlane): Outcome {
@@ -182,7 +194,7 @@ function apiserverOutcome(host: string, plane: ControlPlane): Outcome {
   return outcome(
     answer,
     because,
-    answer === false ? ETCD_CHECK_MS : Math.max(etcdChangeMs(plane), cutMemberMs([host], plane)),
+    answer === false ? ETCD_CHECK : slowest(etcdChange(plane), cutMember([host], plane)),
   );
 }
 
@@ -197,7 +209,10 @@ function etcdOutcome(host: string, plane: ControlPlane): Outcome {
   const isImpaired = quorum.alive.some((member) => damage.impairment(member) !== undefined);
   const certain = quorum.state === 'possible' || isImpaired ? undefined : true;
   const answer = quorum.serving.includes(host) ? certain : false;
-  return outcome(answer, quorumInWords(quorum), leavingMs(plane) + electionWithin(plane));
+  return outcome(answer, quorumInWords(quorum), [
+    ...term('shutdown of the member', leavingMs(plane)),
+    ...term(ELECTION, electionWithin(plane)),
+  ]);
 }
 
 function schedulingOutcome(plane: ControlPlane): Outcome {
@@ -218,7 +233,7 @@ function schedulingOutcome(plane: ControlPlane): Outcome {
     changeMs === 0
       ? `all schedulers and controller-managers work; ${quorum}`
       : `a leader may be lost; another one takes over after ${times}; ${quorum}`;
-  return outcome(answer, because, changeMs + etcdChangeMs(plane));
+  return outcome(answer, because, [...leaderChange(plane), ...etcdChange(plane)]);
 }
 
 /** Works when any node serves, as for a client that tries all of them. */
@@ -238,16 +253,16 @@ function leavingMs({ quorum, damage, topology }: ControlPlane): number {
 }
 
 /** How long clients of a lost member take to switch to another: immediately if it closed its connections, else after a timeout. */
-function etcdChangeMs(plane: ControlPlane): number {
+function etcdChange(plane: ControlPlane): Terms {
   const { quorum, damage, topology, etcdLeader } = plane;
-  if (quorum.members.length === 0) return electionWithin(plane);
+  if (quorum.members.length === 0) return term('election of the datastore', electionWithin(plane));
   // Without a quorum, switching to another member does not help.
-  if (quorum.state === 'lost' || quorum.serving.length === quorum.members.length) return 0;
+  if (quorum.state === 'lost' || quorum.serving.length === quorum.members.length) return [];
   // With stacked etcd, apiservers use only their local member and cannot switch.
   const masters = hostsWithRole(topology, 'master');
   if (masters.every(({ name }) => etcdMembersOf(topology, name)?.length === 1)) {
     const keepsLeader = quorum.state === 'kept' && quorum.serving.some((member) => member === etcdLeader);
-    return keepsLeader ? 0 : etcdElectionMs(topology);
+    return keepsLeader ? [] : term(ELECTION, etcdElectionMs(topology));
   }
   const hasClosedConnections = quorum.members.every((member) => {
     const how = damage.lostProcess(member, 'etcd')?.how ?? 'killed';
@@ -256,7 +271,7 @@ function etcdChangeMs(plane: ControlPlane): number {
       (damage.runs(member) && !quorum.alive.includes(member) && how !== 'paused')
     );
   });
-  return etcdElectionMs(topology) + (hasClosedConnections ? 0 : ETCD_CLIENT_GIVES_UP_MS);
+  return [...term(ELECTION, etcdElectionMs(topology)), ...(hasClosedConnections ? [] : SILENT_MEMBER)];
 }
 
 function usedByClients({ topology, vip }: ControlPlane): readonly string[] {
@@ -267,10 +282,8 @@ function usedByClients({ topology, vip }: ControlPlane): readonly string[] {
 }
 
 /** An apiserver keeps sending to a member that it no longer reaches (fixtures/runs/cases/apiserver-cut-from-one-member.jsonl.gz). */
-function cutMemberMs(masters: readonly string[], { topology, damage, quorum, serves }: ControlPlane): number {
+function cutMember(masters: readonly string[], { topology, damage, quorum, serves }: ControlPlane): Terms {
   const hasCutMember = (master: string): boolean =>
     (etcdMembersOf(topology, master) ?? quorum.members).some((member) => !damage.linked(master, member));
-  return masters.some((master) => serves(master) === true && hasCutMember(master))
-    ? ETCD_CLIENT_GIVES_UP_MS
-    : 0;
+  return masters.some((master) => serves(master) === true && hasCutMember(master)) ? SILENT_MEMBER : [];
 }

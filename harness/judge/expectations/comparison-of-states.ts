@@ -10,6 +10,7 @@ import { clipped, lengthMs, totalMs } from '../timelines/span.ts';
 import type { VipStretch } from '../timelines/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-view.ts';
 import type { Verdict } from '../verdict.ts';
+import type { Reading } from '../violations/schema.ts';
 import type { FaultSpan } from './fault-spans.ts';
 import type { Prediction } from './prediction.ts';
 
@@ -20,6 +21,8 @@ export interface Comparison {
   readonly text: string;
   /** When the capability was not as expected. */
   readonly moment?: Moment | undefined;
+  /** What was compared with the limit. */
+  readonly measured?: Reading | undefined;
 }
 
 /** Whether the VIP had a holder, or more than one, as expected. */
@@ -46,7 +49,18 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
   if (works && brokenMs > TAKEOVER_ALLOWANCE_MS) {
     const moment = longest && { fromMs: longest.fromMs, toMs: longest.toMs };
     const verdict = moment ? unlessStarved('fail', span.starved, moment) : 'fail';
-    return { verdict, text: `${state} for ${ms(brokenMs)}. Expected: ${because}`, ...(moment && { moment }) };
+    const measured = {
+      of: 'length',
+      lowerMs: brokenMs,
+      upperMs: perhapsBrokenMs,
+      limitMs: TAKEOVER_ALLOWANCE_MS,
+    } as const;
+    return {
+      verdict,
+      measured,
+      text: `${state} for ${ms(brokenMs)}. Expected: ${because}`,
+      ...(moment && { moment }),
+    };
   }
   // An expected failure must last the whole time, except for a short moment at the start.
   if (!works && wholeMs - perhapsBrokenMs - blindMs > TAKEOVER_ALLOWANCE_MS) {

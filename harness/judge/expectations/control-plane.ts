@@ -5,6 +5,7 @@ import { type Description, type HostPlan, hostsWithRole } from '../../model/desc
 import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf, rowOf } from '../../model/facts.ts';
 import type { Placement } from '../../model/snapshot.ts';
 import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
+import { sumOf, type Terms } from './budget.ts';
 import type { Damage } from './damage.ts';
 import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
 import { guardedDamage } from './guard.ts';
@@ -24,6 +25,8 @@ export interface Outcome {
    * ones may still answer pending requests.
    */
   readonly transitionMs: number;
+  /** The parts of that time. */
+  readonly terms: Terms;
   /** The reason, as a clause without a full stop. */
   readonly because: string;
   /** The hosts that still provide the capability, if it lives on redundancy (redundancy.ts). */
@@ -32,8 +35,8 @@ export interface Outcome {
   readonly unread?: readonly string[];
 }
 
-export function outcome(works: Answer, because: string, transitionMs = 0): Outcome {
-  return { works, transitionMs, because };
+export function outcome(works: Answer, because: string, terms: Terms = []): Outcome {
+  return { works, transitionMs: sumOf(terms), terms, because };
 }
 
 export interface ControlPlane {

@@ -24,7 +24,7 @@ import {
   type VrrpInstance,
 } from '../../model/vrrp.ts';
 import type { Budget } from '../result.ts';
-import { type BudgetTerm, budgetOf } from './budget.ts';
+import { budgetOf, type BudgetTerm, slowest, type Terms } from './budget.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { hearsAdverts, prioritiesOf } from './election.ts';
 import { GUARD_NOTICE_MS, GUARD_RETURN_MS, guardStops } from './guard.ts';
@@ -152,8 +152,8 @@ function checkTerm({ trackScripts }: VrrpInstance, agreeing: 'fall' | 'rise', ma
 }
 
 /** Longest time from the injection to the takeover, for any possible taker. */
-export function latestTakeoverMs(departure: Departure): number {
-  return Math.max(...departure.takers.map((taker) => departureBudget({ ...departure, taker }).totalMs));
+export function latestTakeover(departure: Departure): Terms {
+  return slowest(...departure.takers.map((taker) => departureBudget({ ...departure, taker }).terms));
 }
 
 /** A clause that follows "the VIP moves to m2". */

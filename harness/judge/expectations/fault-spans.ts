@@ -16,6 +16,7 @@ import {
 } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
+import { slowest, sumOf } from './budget.ts';
 import { impact } from './impact.ts';
 import { etcdLeaderAt, placementAt } from './placement.ts';
 import { asExpectation, type Prediction } from './prediction.ts';
@@ -158,15 +159,25 @@ function whileRecovering(
 ): readonly Prediction[] {
   return without.map((one) => {
     const all = [one, ...others.flat().filter(({ capability }) => capability === one.capability)];
-    const transitionMs = Math.max(...all.map((each) => each.transitionMs));
+    const terms = slowest(...all.map((each) => each.terms));
+    const transitionMs = sumOf(terms);
     const isSettled = all.every(({ works }) => works === one.works);
     const isSure = isSettled && (one.works === false || (one.works === true && transitionMs === 0));
-    if (isSure) return { ...one, transitionMs };
+    if (isSure) return { ...one, transitionMs, terms };
     const because = `an earlier fault may still have an effect; ${one.because}`;
     const { capability } = one;
     const atWorst = worstOfLosses(all);
     const mayBeLost = one.works === false && !one.isAvoidable ? one.because : one.mayBeLost;
-    return { capability, expected: 'may-fail', because, works: undefined, transitionMs, atWorst, mayBeLost };
+    return {
+      capability,
+      expected: 'may-fail',
+      because,
+      works: undefined,
+      transitionMs,
+      terms,
+      atWorst,
+      mayBeLost,
+    };
   });
 }
 

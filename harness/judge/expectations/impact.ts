@@ -48,6 +48,7 @@ export function impact(
       expected: 'may-fail',
       works: undefined,
       transitionMs: 0,
+      terms: [],
       because,
       unread,
       ...(left && { left }),
@@ -187,7 +188,7 @@ function settled(outcomeIn: Capability[1], situation: Situation): Outcome {
   const found = outcomeIn(situation);
   if (found.works !== true || found.transitionMs === 0 || !isDamaged(situation.present)) return found;
   const alone = outcomeIn({ ...situation, plane: situation.failed() });
-  return alone.works === true && alone.transitionMs === 0 ? { ...found, transitionMs: 0 } : found;
+  return alone.works === true && alone.transitionMs === 0 ? { ...found, transitionMs: 0, terms: [] } : found;
 }
 
 function isDamaged({ damage: { hostsDown = [], processesDown = [] }, cuts }: Present): boolean {

@@ -3,9 +3,10 @@
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import type { DescribedSnapshot } from '../../model/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
+import { slowest, type Terms } from './budget.ts';
 import { membersCutFromLeader } from './cut-from-etcd.ts';
 import type { Prediction } from './prediction.ts';
-import { limitOf, worstOfLosses } from './worst-case.ts';
+import { limitOf, worstCase, worstOfLosses } from './worst-case.ts';
 
 type Faults = readonly FaultEffect[];
 
@@ -32,7 +33,7 @@ export function withLimitsAtWorst(
     const tight = ofImpaired.length === 0 ? one : limitedBy(own(ofImpaired), one);
     if (tight.atWorst || !OF_CLIENTS.test(one.capability)) return tight;
     ofDoubtful ??= doubtfulAsLost(effects, design, holder).map(predict);
-    return { ...tight, ...widestLimit(own(ofDoubtful), one.transitionMs) };
+    return { ...tight, ...widestLimit(own(ofDoubtful), one.terms) };
   });
 }
 
@@ -76,18 +77,18 @@ function doubtfulAsLost(effects: Faults, design: Description, holder: string | u
 }
 
 /**
- * @param transitionMs of the faults themselves: a deaf holder's check fails only once its apiserver has noticed the loss of etcd
+ * @param transition of the faults themselves: a deaf holder's check fails only once its apiserver has noticed the loss of etcd
  * (fixtures/runs/cases/deaf-holder.jsonl.gz)
  */
 function widestLimit(
   losses: readonly Prediction[],
-  transitionMs: number,
+  transition: Terms,
 ): Pick<Prediction, 'atWorst' | 'mayBeLost'> {
   const [worst] = losses;
   if (worst?.works === false && !worst.isAvoidable) return { mayBeLost: worst.because };
   if (!worst || limitOf(worst) === undefined) return {};
   const atWorst = worstOfLosses(losses.filter((loss) => limitOf(loss) !== undefined));
-  return { atWorst: atWorst && { ...atWorst, ms: Math.max(atWorst.ms, transitionMs) } };
+  return { atWorst: atWorst && worstCase(atWorst.kind, slowest(atWorst.terms, transition), atWorst.because) };
 }
 
 function hung(hosts: readonly string[]): FaultEffect {

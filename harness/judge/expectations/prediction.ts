@@ -2,6 +2,7 @@
 import type { ProbeDefinition } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import type { Expectation } from '../result.ts';
+import { slowest, sumOf, term } from './budget.ts';
 import { agreed, type Outcome } from './control-plane.ts';
 import { UNDER_WAY_MS } from './timers.ts';
 import { NEW_POD } from './workload.ts';
@@ -30,20 +31,36 @@ export function capabilityOf({ capability, cached, host, from, task }: ProbeDefi
 /** Combines the outcomes of all states in which the faults may leave the cluster. */
 export function combined(capability: string, outcomes: readonly Outcome[]): Prediction {
   const works = agreed(outcomes.map((one) => one.works));
-  const transitionMs = Math.max(...outcomes.map((one) => one.transitionMs));
+  const terms = slowest(...outcomes.map((one) => one.terms));
+  const transitionMs = sumOf(terms);
   const because = [...new Set(outcomes.map((one) => one.because))].join('; or ');
   const [{ left, unread } = {}] = outcomes;
   const reason = { ...(left && { left }), ...(unread && { unread }) };
   if (transitionMs === Infinity) {
     const unlimited = `${because}; how long that takes is unknown`;
-    return { capability, expected: 'may-fail', because: unlimited, works: undefined, transitionMs: 0 };
+    return {
+      capability,
+      expected: 'may-fail',
+      because: unlimited,
+      works: undefined,
+      transitionMs: 0,
+      terms: [],
+    };
   }
   if (works === false) {
-    const underWayMs = Math.max(transitionMs, UNDER_WAY_MS);
-    return { capability, expected: 'must-fail', because, works, transitionMs: underWayMs, ...reason };
+    const underWay = slowest(terms, term('requests under way', UNDER_WAY_MS));
+    return {
+      capability,
+      expected: 'must-fail',
+      because,
+      works,
+      transitionMs: sumOf(underWay),
+      terms: underWay,
+      ...reason,
+    };
   }
   const expected = works === true && transitionMs === 0 ? 'must-not-fail' : 'may-fail';
-  return { capability, expected, because, works, transitionMs, ...reason };
+  return { capability, expected, because, works, transitionMs, terms, ...reason };
 }
 
 /** The form used in result.json. */

@@ -10,7 +10,10 @@ import type { Quorum } from './quorum.ts';
  * With etcd's members as they were before the first fault. The steady state has shown that those of the topology are healthy, but it knows
  * nothing of votes and of other members.
  */
-export function recordedCluster({ run: { topology: design }, events }: ScenarioRecord): DescribedSnapshot {
+export function recordedCluster({
+  run: { topology: design },
+  events,
+}: Pick<ScenarioRecord, 'run' | 'events'>): DescribedSnapshot {
   const hosts = hostsWithRole(design, 'etcd').map(({ name }) => name);
   const members = ifRead(eventsOfType(events, 'snapshot')[0]?.snapshot.etcd) ?? [];
   const own = hosts.map((host) => {

@@ -1,6 +1,7 @@
 // Timers of Kubernetes and etcd that expectations depend on, with their sources. VRRP timers are in vrrp.ts.
 import type { ClusterTimers, Description } from '../../model/description.ts';
 import { timerOf } from '../../model/facts.ts';
+import { sumOf, term, type Terms } from './budget.ts';
 
 /** Infinity: unknown. The API then gets a generous limit (worst-case.ts), and nothing else is judged by it. */
 function timerMs(facts: Description, name: keyof ClusterTimers): number {
@@ -35,7 +36,7 @@ export const ETCD_CLIENT_GIVES_UP_MS = 30_000 + 10_000;
  * Clients of the API, such as kubelet: how long they keep using a connection that no longer answers: a ping after 30 s, and 15 s for its
  * answer (k8s.io/apimachinery, pkg/util/net/http.go).
  */
-export const CONNECTION_GIVEN_UP_MS = 30_000 + 15_000;
+export const CONNECTION_GIVEN_UP = term('kubelet gives up a silent connection', 30_000 + 15_000);
 
 export interface LeaseTimes {
   readonly durationMs: number;
@@ -68,7 +69,7 @@ export function leaderTakeoverMs(facts: Description): number {
 
 /** From steady state until new pods run: another scheduler may have to take over, and kubelets to connect again. */
 export function schedulingReturnsMs(facts: Description): number {
-  return leaderTakeoverMs(facts) + CONNECTION_GIVEN_UP_MS;
+  return leaderTakeoverMs(facts) + sumOf(CONNECTION_GIVEN_UP);
 }
 
 export const NODE_MONITOR_MS = 5_000;
@@ -78,10 +79,20 @@ export const ENDPOINTS_ALLOWANCE_MS = 5_000;
  * kube-controller-manager: a node becomes NotReady after --node-monitor-grace-period, checked every --node-monitor-period
  * (5 s). Its pods are then removed from the endpoints, and kube-proxy updates its rules within seconds.
  */
-export function endpointsRemoved(facts: Description): { readonly ms: number; readonly because: string } {
+export function endpointsRemoved(facts: Description): {
+  readonly ms: number;
+  readonly terms: Terms;
+  readonly because: string;
+} {
   const graceMs = timerMs(facts, 'nodeGrace');
+  const terms = [
+    ...term('node monitor grace period', graceMs),
+    ...term('node monitor period', NODE_MONITOR_MS),
+    ...term('update of the endpoints', ENDPOINTS_ALLOWANCE_MS),
+  ];
   return {
-    ms: graceMs + NODE_MONITOR_MS + ENDPOINTS_ALLOWANCE_MS,
+    ms: sumOf(terms),
+    terms,
     because: `node monitor grace period ${graceMs / 1000} s + 5 s, propagation 5 s`,
   };
 }

@@ -1,20 +1,21 @@
 // Predicts whether the VIP moves under a fault, where to, and how long that takes.
 import type { KubeVipLease } from '../../model/description.ts';
 import { hasVipHolder, holderLease } from '../../model/facts.ts';
+import { term, type Terms } from './budget.ts';
 import { type ControlPlane, electionWithin } from './control-plane.ts';
-import { departureOf, latestTakeoverMs, whenTakenOver } from './departure.ts';
-import { leaseTakeoverMs } from './lease-election.ts';
+import { departureOf, latestTakeover, whenTakenOver } from './departure.ts';
+import { leaseBudget } from './lease-election.ts';
 
 interface Move {
   /** Latest time after the injection at which the VIP has moved. */
-  readonly ms: number;
+  readonly terms: Terms;
   /** No host holds the VIP in the meantime. */
   readonly leavesGap: boolean;
   readonly because: string;
 }
 
 export function moveOf(plane: ControlPlane): Move {
-  const stays = (because: string): Move => ({ ms: 0, leavesGap: false, because });
+  const stays = (because: string): Move => ({ terms: [], leavesGap: false, because });
   if (!hasVipHolder(plane.topology)) {
     return stays(
       plane.topology.cluster.vip.bgp
@@ -32,7 +33,7 @@ export function moveOf(plane: ControlPlane): Move {
   const to = departure.takers.map(({ host }) => host).join(' or ');
   const mayStay = plane.vip.some(({ masters }) => masters.join() === departure.holder);
   return {
-    ms: latestTakeoverMs(departure),
+    terms: latestTakeover(departure),
     // A holder that lowers its priority keeps the address until it hears a better master; others may never lose it.
     leavesGap:
       departure.kind !== 'priority-drop' &&
@@ -49,8 +50,8 @@ export function moveOfClients(plane: ControlPlane): Move {
     const [first, second] = holders.filter((host) => damage.linked(topology.observer.name, host));
     return first !== undefined && first === holder && second === undefined;
   });
-  return isUnnoticed && move.ms > 0
-    ? { ms: 0, leavesGap: false, because: 'the VIP stays on the only holder that clients reach' }
+  return isUnnoticed && move.terms.length > 0
+    ? { terms: [], leavesGap: false, because: 'the VIP stays on the only holder that clients reach' }
     : move;
 }
 
@@ -61,7 +62,7 @@ function leaseMoveOf(plane: ControlPlane, lease: KubeVipLease): Move | undefined
   const isLost = vip.some(({ masters }) => !masters.includes(holder));
   if (!isLost) return undefined;
   return {
-    ms: lease.isGuess ? Infinity : leaseTakeoverMs(lease, electionWithin(plane)),
+    terms: lease.isGuess ? term('unknown lease', Infinity) : leaseBudget(lease, electionWithin(plane)).terms,
     leavesGap: vip.some(({ holders }) => !holders.includes(holder)),
     because:
       others.length === 0

@@ -2,6 +2,7 @@
 // kernel rules that keep working without the API.
 import { hostsWithRole } from '../../model/description.ts';
 import { hasVipHolder, releaseOf } from '../../model/facts.ts';
+import { slowest, term, type Terms } from './budget.ts';
 import {
   agreed,
   type Answer,
@@ -13,7 +14,7 @@ import {
 } from './control-plane.ts';
 import { CONTROLLERS } from './present-damage.ts';
 import {
-  CONNECTION_GIVEN_UP_MS,
+  CONNECTION_GIVEN_UP,
   endpointsRemoved,
   leaseTimes,
   POD_START_MS,
@@ -92,7 +93,12 @@ function untilReplaced(node: string, nodes: readonly string[], plane: ControlPla
   return outcome(
     true,
     `${all}, so requests to ${node} can fail until new pods run on another node (${times})`,
-    removed.ms + leaderChangeMs(plane) + stayMs + POD_START_MS,
+    [
+      ...removed.terms,
+      ...leaderChange(plane),
+      ...term('toleration of the pods', stayMs),
+      ...term('start of new pods', POD_START_MS),
+    ],
   );
 }
 
@@ -132,7 +138,7 @@ function withoutSilent(requests: string, silent: readonly string[], plane: Contr
     ? outcome(
         true,
         `${requests} that go to pods on ${lost} fail until these are removed from the endpoints (${removed.because})`,
-        removed.ms + leaderChangeMs(plane),
+        [...removed.terms, ...leaderChange(plane)],
       )
     : outcome(
         undefined,
@@ -161,16 +167,16 @@ export function newPodOutcome(plane: ControlPlane, writes: Outcome): Outcome {
   if (apart !== undefined) return outcome(undefined, `${apart} does not reach every control-plane node`);
   const lost = nodes.filter((node) => !PROGRAMS.every((program) => damage.runsProcess(node, program)));
   const removed = endpointsRemoved(topology);
-  const changeMs = writes.transitionMs + leaderChangeMs(plane);
+  const change = [...writes.terms, ...leaderChange(plane)];
   const waits = [
-    ...(changeMs > 0 ? ['another scheduler may have to take over, and kubelets to connect again'] : []),
+    ...(change.length > 0 ? ['another scheduler may have to take over, and kubelets to connect again'] : []),
     ...(lost.length > 0 ? [`${lost.join(' and ')} may be chosen until NotReady (${removed.because})`] : []),
   ];
-  const longestMs = Math.max(changeMs > 0 ? CONNECTION_GIVEN_UP_MS : 0, lost.length > 0 ? removed.ms : 0);
+  const noticed = slowest(change.length > 0 ? CONNECTION_GIVEN_UP : [], lost.length > 0 ? removed.terms : []);
   return outcome(
     lost.length === nodes.length ? undefined : agreed([writes.works, scheduler]),
     waits.join('; ') || 'the API, all schedulers and all nodes work',
-    changeMs + longestMs,
+    [...change, ...noticed],
   );
 }
 
@@ -193,6 +199,10 @@ export function leaderChangeMs(plane: ControlPlane): number {
       plane.serves(host) === true && CONTROLLERS.every((program) => damage.runsProcess(host, program)),
   );
   return isWhole ? 0 : leaseTimes(topology).takeoverMs;
+}
+
+export function leaderChange(plane: ControlPlane): Terms {
+  return term('new leader (lease duration + 4.4 × retry period)', leaderChangeMs(plane));
 }
 
 /** Leaders may reach the API through the VIP or a balancer, and renew their leases in etcd. */

@@ -3,6 +3,7 @@ import { hostsWithRole } from '../../model/description.ts';
 import { hasVipHolder } from '../../model/facts.ts';
 import { advertMs, TAKEOVER_ALLOWANCE_MS, type VrrpInstance } from '../../model/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
+import { slowest, sumOf, term, type Terms } from './budget.ts';
 import { answersOfHolders, type ControlPlane, electionWithin, type Outcome } from './control-plane.ts';
 
 export interface WorstCase {
@@ -12,7 +13,12 @@ export interface WorstCase {
    */
   readonly kind: 'lost host' | 'two holders' | 'unknown';
   readonly ms: number;
+  readonly terms: Terms;
   readonly because: string;
+}
+
+export function worstCase(kind: WorstCase['kind'], terms: Terms, because: string): WorstCase {
+  return { kind, ms: sumOf(terms), terms, because };
 }
 
 interface Bounded extends Outcome {
@@ -23,28 +29,35 @@ interface Bounded extends Outcome {
  * For an endpoint whose timers are unknown. Slow load balancers give up a server after three checks of 30 s. It ends before the default of
  * --abort-when, so that the scenario fails instead of being aborted.
  */
-export const GENEROUS_MS = 100_000;
+export const GENEROUS = term('default for an unknown time', 100_000);
 
 /** The longest outage that is allowed; undefined without a limit. */
 export function limitOf({ works, transitionMs, atWorst }: Bounded): number | undefined {
   return works === true ? transitionMs : atWorst?.ms;
 }
 
+export function limitTermsOf({ works, terms, atWorst }: Bounded): Terms | undefined {
+  return works === true ? terms : atWorst?.terms;
+}
+
 /** While the VIP passes between two hosts that both serve, both have it until one hears the other (RFC 5798, section 6.4.3); at least a second. */
-export function handoverMs(instances: readonly VrrpInstance[]): number {
-  return Math.max(1_000, ...instances.map(advertMs)) + TAKEOVER_ALLOWANCE_MS;
+export function handoverTerms(instances: readonly VrrpInstance[]): Terms {
+  return [
+    ...term('advert interval', Math.max(1_000, ...instances.map(advertMs))),
+    ...term('takeover allowance', TAKEOVER_ALLOWANCE_MS),
+  ];
 }
 
 /** @returns undefined if one of them has no limit */
 export function worstOfLosses(losses: readonly Bounded[]): WorstCase | undefined {
-  const limitsMs = losses.flatMap((loss) => limitOf(loss) ?? []);
-  if (limitsMs.length === 0 || limitsMs.length < losses.length) return undefined;
-  return { kind: 'lost host', ms: Math.max(...limitsMs), because: 'the host is at worst lost' };
+  const limits = losses.map(limitTermsOf).filter((terms) => terms !== undefined);
+  if (limits.length === 0 || limits.length < losses.length) return undefined;
+  return worstCase('lost host', slowest(...limits), 'the host is at worst lost');
 }
 
 /** As long as an apiserver works, the endpoint has to lead clients there. */
 export function worstCaseOfApi(
-  { works, transitionMs }: Outcome,
+  { works, terms }: Outcome,
   planes: readonly ControlPlane[],
   effects: readonly FaultEffect[],
 ): { readonly atWorst?: WorstCase; readonly isAvoidable?: true } {
@@ -60,12 +73,12 @@ export function worstCaseOfApi(
   );
   if (!reached.some((answers) => answers.length > 1)) {
     const because = 'it is unknown when the endpoint notices the fault';
-    return { atWorst: { kind: 'unknown', ms: GENEROUS_MS, because } };
+    return { atWorst: worstCase('unknown', GENEROUS, because) };
   }
   // Nothing keeps clients from a holder that cannot serve them.
   if (reached.flat().some((answer) => answer !== true)) return {};
-  const ms = Math.max(handoverMs(plane.instances), electionWithin(plane) > 0 ? transitionMs : 0);
-  return { atWorst: { kind: 'two holders', ms, because: 'both holders serve clients' } };
+  const change = slowest(handoverTerms(plane.instances), electionWithin(plane) > 0 ? terms : []);
+  return { atWorst: worstCase('two holders', change, 'both holders serve clients') };
 }
 
 function hasWorkingApiserver({ topology, damage, quorum, serves }: ControlPlane): boolean {

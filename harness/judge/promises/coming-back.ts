@@ -2,29 +2,35 @@
 import { hasVrrp } from '../../model/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
+import { slowest, sumOf, term, type Terms } from '../expectations/budget.ts';
 import { predictorAt } from '../expectations/fault-spans.ts';
 import {
+  CONNECTION_GIVEN_UP,
   ENDPOINTS_ALLOWANCE_MS,
   ETCD_CHECK_MS,
   ETCD_CLIENT_GIVES_UP_MS,
-  schedulingReturnsMs,
+  leaderTakeoverMs,
   START_MS,
 } from '../expectations/timers.ts';
-import { GENEROUS_MS, limitOf } from '../expectations/worst-case.ts';
-import { eventsOfType, type InjectedFault, mastersOf, noticeMs, seriesOf } from '../scenario-view.ts';
+import { GENEROUS, limitTermsOf } from '../expectations/worst-case.ts';
+import { eventsOfType, type InjectedFault, mastersOf, seriesOf } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
-import type { Deadline, Promised, Subject } from './promise.ts';
+import { type Deadline, deadlineOf, type Promised, type Subject } from './promise.ts';
 
-type Due = readonly [atMs: number, because: string];
+/** The terms count from the start of the healing. */
+type Due = readonly [terms: Terms, because: string];
 
 /** @param before the promise under the fault */
 export function deadlineOfReturn(subject: Subject, before: Promised): Deadline | undefined {
-  const { phase, series } = subject;
+  const { phase } = subject;
   if (!phase.fault) return undefined;
-  const [atMs, because] = dueAfter(subject, phase.fault, before);
-  const withinMs = Math.max(atMs, healingOf(phase.fault).toMs) - phase.fromMs + noticeMs(series.definition);
-  return { after: 'healing', since: phase.since, withinMs, because };
+  const [terms, because] = dueAfter(subject, phase.fault, before);
+  return deadlineOf(subject, 'healing', slowest(terms, untilHealed(subject, phase.fault)), because);
+}
+
+function untilHealed({ phase }: Subject, fault: InjectedFault): Terms {
+  return term('the healing', healingOf(fault).toMs - phase.fromMs);
 }
 
 function dueAfter(subject: Subject, fault: InjectedFault, before: Promised): Due {
@@ -34,28 +40,37 @@ function dueAfter(subject: Subject, fault: InjectedFault, before: Promised): Due
   const steady = eventsOfType(record.events, 'steady').find(
     ({ when, ok, atMs }) => ok && when !== 'before' && atMs >= healing.toMs,
   );
-  const backMs = Math.min(steady?.atMs ?? Infinity, healing.toMs + START_MS);
+  const startMs = Math.min((steady?.atMs ?? Infinity) - healing.toMs, START_MS);
+  const untilSteady = [...untilHealed(subject, fault), ...term('wait for the steady state', startMs)];
   const back = `programs must be back within ${START_MS / 1000} s, and when the cluster is steady`;
   if (task === 'new-pod') {
     return [
-      backMs + schedulingReturnsMs(record.run.topology),
+      [
+        ...untilSteady,
+        ...term('new leader of the scheduler', leaderTakeoverMs(record.run.topology)),
+        ...CONNECTION_GIVEN_UP,
+      ],
       `${back}; another scheduler may have to take over, and kubelets to connect again`,
     ];
   }
-  if (!THROUGH_VIP.has(capability)) return [backMs + ENDPOINTS_ALLOWANCE_MS, back];
+  if (!THROUGH_VIP.has(capability))
+    return [[...untilSteady, ...term('update of the endpoints', ENDPOINTS_ALLOWANCE_MS)], back];
   const { isAvoidable, atWorst } = predictionUnder(fault) ?? {};
   // Clients may be using a host that was frozen or half connected, and its programs have to recover first.
   const wasDoubtful = atWorst?.kind === 'lost host' && !fault.effect?.impaired;
   const wasServed = before.kind === 'limits' && !before.mayBeLost && !isAvoidable && !wasDoubtful;
-  const [readyMs, because] = wasServed
-    ? [healing.toMs, 'the fault ends with its healing']
+  const [ready, because] = wasServed
+    ? [untilHealed(subject, fault), 'the fault ends with its healing']
     : apiReady(subject, healing);
   const keptConnections = wasServed && !fault.effect?.cuts && !fault.effect?.impaired;
   const waitMs = capability === 'api' || keptConnections ? 0 : reconnectMs(fault);
   const reconnects =
     waitMs > 0 ? '; apiservers may need as long as the fault lasted to reach etcd again' : '';
-  return readyMs + waitMs < backMs ? [readyMs + waitMs, `${because}${reconnects}`] : [backMs, back];
+  const served = [...ready, ...term(RECONNECTION, waitMs)];
+  return sumOf(served) < sumOf(untilSteady) ? [served, `${because}${reconnects}`] : [untilSteady, back];
 }
+
+export const RECONNECTION = 'reconnection to etcd';
 
 export function healingOf({ healingMs, healed, injected }: InjectedFault): Span {
   const fromMs = healingMs ?? injected.toMs;
@@ -86,13 +101,22 @@ function apiReady({ record, phase }: Subject, healing: Span): Due {
     phase.instances,
     healing.fromMs,
   )([hung], holder).find(({ capability }) => capability === 'api');
-  const movedMs = firstMs + ((failover && limitOf(failover)) ?? GENEROUS_MS);
+  const moved = [
+    ...term('start of etcd and an apiserver', firstMs - phase.fromMs),
+    ...((failover && limitTermsOf(failover)) ?? GENEROUS),
+  ];
   const { topology } = record.run;
   const isDirect = hasVrrp(topology) && !topology.cluster.balancer && holdersAt(record, firstMs).length === 1;
-  const ownMs = isDirect ? Math.max(etcdMs, apiservers.get(holder) ?? Infinity) + ETCD_CHECK_MS : Infinity;
-  return ownMs < movedMs
-    ? [ownMs, `etcd and the apiserver on ${holder}, which has the VIP, are ready`]
-    : [movedMs, 'once etcd and an apiserver are ready, clients must get there within the time of a failover'];
+  const own = [
+    ...term(
+      "start of etcd and the holder's apiserver",
+      Math.max(etcdMs, apiservers.get(holder) ?? Infinity) - phase.fromMs,
+    ),
+    ...term("the apiserver's check of etcd", ETCD_CHECK_MS),
+  ];
+  return isDirect && sumOf(own) < sumOf(moved)
+    ? [own, `etcd and the apiserver on ${holder}, which has the VIP, are ready`]
+    : [moved, 'once etcd and an apiserver are ready, clients must get there within the time of a failover'];
 }
 
 /** Host → since when all its health checks succeed; Infinity: never. */

@@ -3,11 +3,11 @@ import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
 import { ms } from '../../util/text.ts';
-import { outageLimitMs } from '../limits.ts';
 import { starvedTimes } from '../measurement/machine.ts';
 import { isExcused, samplersOf } from '../measurement/samplers.ts';
 import { faultCourses, seriesOf } from '../scenario-view.ts';
-import { isSilent, type Kept, type Part, partsOf } from './keeping.ts';
+import { isSilent, type Kept } from './keeping.ts';
+import { type Part, partsOf } from './parts.ts';
 import { phasesOf } from './phases.ts';
 import { isOfOneHost, type Promised } from './promise.ts';
 import { promisesOf } from './promises.ts';
@@ -29,16 +29,16 @@ export const judgedPromises = memoize(
       .filter(({ definition }) => definition.capability !== 'control')
       .flatMap((series) => {
         const promises = promisesOf(record, series, phases);
-        const parts = partsOf(series.definition, series.samples, phases);
+        const parts = partsOf(series.definition, series.samples, phases, promises);
         const served = withServedUnready(record, series);
-        const servedParts = served && partsOf(series.definition, served, phases);
+        const servedParts = served && partsOf(series.definition, served, phases, promises);
         return parts.map((part, index) => {
           const promised = promises[index];
           if (!promised)
             throw new Error(`no promise for ${part.definition.name} at ${ms(part.phase.fromMs)}`);
           const judge = (one: Part): WithStalls => judgeBesideStalls(record, one, promised, starved);
           const kept = unlessServed(judge(part), servedParts?.[index], judge);
-          const judged = withoutStoppedSampler(record, asPredictedLoss({ ...kept, part, promised }));
+          const judged = withoutStoppedSampler(record, { ...kept, part, promised });
           return { ...judged, ...withoutEarlierCauses(judged, index, parts) };
         });
       });
@@ -53,20 +53,6 @@ function unlessServed(
 ): WithStalls {
   const again = served && (kept.verdict ?? 'pass') !== 'pass' ? judge(served) : undefined;
   return again?.verdict === 'pass' ? again : kept;
-}
-
-/** If the faults may take something away, the record shows whether they did: the outage then lasts until the next phase. */
-function asPredictedLoss(judged: JudgedPromise): JudgedPromise {
-  const { part, promised } = judged;
-  const because = promised.kind === 'limits' ? promised.mayBeLost : undefined;
-  if (because === undefined || !part.open || part.open.failures < 2 || part.phase.endsWith === 'record')
-    return judged;
-  return {
-    ...judged,
-    promised: { kind: 'loss', fromMs: part.open.startMs, untilMs: part.phase.untilMs, because },
-    verdict: 'pass',
-    text: `${part.definition.name} failed, as it may`,
-  };
 }
 
 /** A sampler in a pod that the fault itself stops makes nothing inconclusive. */
@@ -110,6 +96,8 @@ export function promiseResults(record: ScenarioRecord): readonly PromiseResult[]
         withinMs: promised.deadline?.withinMs,
         longestMs: promised.longestMs,
         totalMs: promised.totalMs,
+        terms: (figure ?? promised.deadline) && { withinMs: promised.deadline?.terms, ...promised.terms },
+        mayBeLost: promised.mayBeLost === undefined ? undefined : true,
       }),
       reason: promised.because,
       verdict,
@@ -123,25 +111,4 @@ export function mispredictions(record: ScenarioRecord): readonly string[] {
   return judgedPromises(record).flatMap(({ part, verdict, text }) =>
     isOfOneHost(part.definition) && verdict === 'fail' ? `${text}.` : [],
   );
-}
-
-export interface Allowed {
-  readonly ms: number;
-  readonly by: 'design' | 'user';
-}
-
-/** The longest outage during faults. @param promises of one series */
-export function allowedBy(
-  promises: readonly JudgedPromise[],
-  { started }: ScenarioRecord,
-): Allowed | undefined {
-  const own = promises.filter(({ part }) => part.phase.kind === 'fault');
-  const designedMs = Math.max(
-    ...own.map(({ promised }) =>
-      promised.kind === 'limits' ? (promised.deadline?.withinMs ?? promised.longestMs) : Infinity,
-    ),
-  );
-  const setMs = own[0] && outageLimitMs(started.limits ?? [], own[0].part.definition);
-  if (setMs !== undefined && setMs < designedMs) return { ms: setMs, by: 'user' };
-  return Number.isFinite(designedMs) ? { ms: designedMs, by: 'design' } : undefined;
 }

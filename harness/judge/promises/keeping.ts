@@ -1,12 +1,15 @@
 // Judges whether the samples of one series keep the promise of one phase.
 import { THROUGH_VIP } from '../../record/capabilities.ts';
-import type { FailureKind, ProbeDefinition, Sample } from '../../record/events.ts';
+import type { FailureKind, Sample } from '../../record/events.ts';
 import { bounds, count, ms } from '../../util/text.ts';
+import { termsText } from '../expectations/budget.ts';
 import type { Comparison } from '../expectations/comparison-of-states.ts';
 import { type Starved, unlessStarved } from '../measurement/machine.ts';
-import { longestOf, MERGE_GAP_MS, type Outage, outagesOf } from '../timelines/series.ts';
-import { overlap } from '../timelines/span.ts';
+import { disruptionsOf } from '../timelines/disruptions.ts';
+import { longestOf, MERGE_GAP_MS, type Outage } from '../timelines/series.ts';
+import { overlap, type Span } from '../timelines/span.ts';
 import { type Bounds, judgeAtMost, VERDICTS } from '../verdict.ts';
+import type { Part } from './parts.ts';
 import type { Phase } from './phases.ts';
 import { type Deadline, dueMs, type Limits, type Loss, type Promised } from './promise.ts';
 import type { Figure } from './schema.ts';
@@ -14,52 +17,8 @@ import type { Figure } from './schema.ts';
 export interface Kept extends Comparison {
   /** The one that decided the verdict; if all limits were kept, the longest outage. Absent if nothing failed. */
   readonly figure?: Figure | undefined;
-}
-
-/** The part of a series in one phase. */
-export interface Part {
-  readonly definition: ProbeDefinition;
-  readonly phase: Phase;
-  readonly samples: readonly Sample[];
-  /** Cut at the edges of the phase. */
-  readonly outages: readonly Outage[];
-  /** The last one, if it lasts beyond the phase. */
-  readonly open: Outage | undefined;
-  /** When that one ended; undefined: never. */
-  readonly backMs: number | undefined;
-}
-
-/** A sample belongs to the phase in which it started. Failures that begin with a request that was under way belong to the next one. */
-export function partsOf(
-  definition: ProbeDefinition,
-  all: readonly Sample[],
-  phases: readonly Phase[],
-): Part[] {
-  let first = 0;
-  return phases.map((phase, index) => {
-    const edgeMs = index === phases.length - 1 ? Infinity : phase.untilMs;
-    let end = first;
-    while ((all[end]?.atMs ?? Infinity) < edgeMs) end += 1;
-    const underWay = all.slice(first, end).findIndex(({ ok, atMs, durationMs, uncertaintyMs = 0 }, at) => {
-      return !ok && all[first + at - 1]?.ok !== false && atMs + durationMs + uncertaintyMs >= edgeMs;
-    });
-    if (underWay !== -1) end = first + underWay;
-    const samples = all.slice(first, end);
-    const [before, after] = [all[first - 1], all[end]];
-    const backMs = all.find((sample, at) => at >= end && sample.ok)?.atMs;
-    first = end;
-    const edge = (atMs: number | undefined): { atMs: number; ok: true }[] =>
-      atMs === undefined ? [] : [{ atMs, ok: true }];
-    const last = samples.at(-1);
-    const outages = outagesOf([
-      ...edge(before?.atMs ?? (samples[0] && samples[0].atMs - definition.intervalMs)),
-      ...samples,
-      ...edge(after?.atMs ?? (last && last.atMs + definition.intervalMs)),
-    ]);
-    // What works again only once the healing has begun may be due to that.
-    const isOpen = last?.ok === false && (phase.endsWith === 'return' || after?.ok !== true);
-    return { definition, phase, samples, outages, open: isOpen ? outages.at(-1) : undefined, backMs };
-  });
+  /** Each outage and sum that did not keep its limit. */
+  readonly broken?: readonly Kept[];
 }
 
 export function judgePromise(part: Part, promised: Promised, starved: readonly Starved[]): Kept {
@@ -131,34 +90,49 @@ function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): K
       (outage.upperMs ?? Infinity) <= limits.longestMs;
     if (recovery.verdict === 'pass' || !crosses) recoveries.set(outage, recovery);
   }
-  const late = outages.filter((outage) => !recoveries.has(outage));
-  const judged = [
-    ...recoveries.values(),
-    ...late.map((outage) => judgeLength(part, outage, limits, starved)),
-    ...judgeSum(part, late, limits, starved),
-  ];
+  const singly = outages.map(
+    (outage) => recoveries.get(outage) ?? judgeLength(part, outage, limits, starved),
+  );
+  // An outage that is too long by itself is not reported again as a sum.
+  const others = outages.filter((_, index) => singly[index]?.verdict !== 'fail');
+  const judged = [...singly, ...judgeSum(part, others, limits, starved)];
   const rank = ({ verdict }: Kept): number => (verdict === undefined ? 0.5 : VERDICTS.indexOf(verdict));
-  const [worst = { verdict: 'pass', text: '' }] = judged.toSorted(
+  const sorted = judged.toSorted(
     (one, other) =>
       rank(other) - rank(one) ||
       (rank(one) > 0 ? 0 : (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0)),
   );
-  const why = rank(worst) < 1 ? '' : `. Expected: ${limits.because}`;
-  return { ...worst, text: `${name} ${worst.text}${why}` };
+  const told = sorted.map((one) => ({
+    ...one,
+    text: `${name} ${one.text}${rank(one) < 1 ? '' : `${limitInWords(one)}. Expected: ${limits.because}`}`,
+  }));
+  const [worst = { verdict: 'pass', text: '' }] = told;
+  return { ...worst, broken: told.filter((one) => rank(one) >= 1) };
+}
+
+function limitInWords({ measured }: Kept): string {
+  return measured?.terms ? `. The limit consists of ${termsText(measured.terms)}` : '';
 }
 
 /** An outage that begins before the deadline is measured from the fault or its healing. */
 function judgeRecovery(part: Part, outage: Outage, deadline: Deadline, starved: readonly Starved[]): Kept {
-  const { since, withinMs, after } = deadline;
+  const { since, withinMs, after, terms } = deadline;
   const { startMs, lastFailedMs, endMs = Infinity, failureKinds, uncertaintyMs = 0 } = outage;
   const isOpen = outage === part.open;
   // The injection is timestamped by holdfast's clock, the samples by the sampler's.
   const lowerMs = Math.max(0, lastFailedMs - since.toMs - uncertaintyMs);
   const measured = {
+    of: after,
+    limitMs: withinMs,
+    terms,
     lowerMs,
     upperMs: isOpen ? undefined : Math.max(0, endMs - since.fromMs + uncertaintyMs),
   };
-  const seen = { figure: figureOf(part, outage, withinMs, measured), moment: momentOf(part, outage) };
+  const seen = {
+    figure: figureOf(part, outage, withinMs, measured),
+    measured,
+    moment: momentOf(part, outage),
+  };
   if (lowerMs <= withinMs && lastsToEnd(part, outage) && part.phase.untilMs < dueMs(deadline)) {
     if (returnsWithBoot(part, outage))
       return { ...seen, verdict: 'pass', text: 'had recovered, and failed again when the host came back' };
@@ -176,10 +150,10 @@ function judgeRecovery(part: Part, outage: Outage, deadline: Deadline, starved: 
 }
 
 /** Also if only some requests fail, as behind a balancer that still uses a lost server. */
-function lastsToEnd({ open, outages, phase }: Part, outage: Outage): boolean {
-  if (phase.endsWith === 'record') return outage === open;
-  const recent = outages.filter(({ lastFailedMs }) => lastFailedMs > phase.untilMs - 2 * MERGE_GAP_MS);
-  return outage === open || (outage === recent.at(-1) && recent.length > 2);
+function lastsToEnd({ open, outages, phase, samples }: Part, outage: Outage): boolean {
+  if (phase.endsWith === 'record' || outage !== outages.at(-1)) return outage === open;
+  const recent = samples.filter(({ ok, atMs }) => !ok && atMs > phase.untilMs - 2 * MERGE_GAP_MS);
+  return outage === open || (recent.length > 2 && outage.lastFailedMs > phase.untilMs - MERGE_GAP_MS);
 }
 
 /**
@@ -187,9 +161,10 @@ function lastsToEnd({ open, outages, phase }: Part, outage: Outage): boolean {
  * have shown that they do without it, and the next phase limits the rest (fixtures/runs/cases/fails-again-at-boot.jsonl.gz).
  */
 function returnsWithBoot({ outages, phase }: Part, outage: Outage): boolean {
-  const { endMs: recoveredMs = Infinity } = outages[outages.indexOf(outage) - 1] ?? {};
+  const { endMs: recoveredMs = phase.fromMs } = outages[outages.indexOf(outage) - 1] ?? {};
   const reboots = phase.kind === 'fault' && Boolean(phase.fault?.effect?.hostsComeBack?.length);
-  return reboots && phase.endsWith === 'return' && outage.startMs - recoveredMs > 2 * MERGE_GAP_MS;
+  const isLate = outage.startMs > (phase.fromMs + phase.untilMs) / 2;
+  return reboots && isLate && phase.endsWith === 'return' && outage.startMs - recoveredMs > 2 * MERGE_GAP_MS;
 }
 
 /** The service might have recovered in time, or not. */
@@ -211,11 +186,37 @@ function cutShort({ definition, phase }: Part, after: string, sinceMs: number, l
 }
 
 /** Any other outage is judged by its own length. */
-function judgeLength(part: Part, outage: Outage, { longestMs }: Limits, starved: readonly Starved[]): Kept {
+function judgeLength(
+  part: Part,
+  outage: Outage,
+  { longestMs, terms, mayBeLost }: Limits,
+  starved: readonly Starved[],
+): Kept {
   const { phase, definition } = part;
   const { startMs, lastFailedMs, lowerMs, upperMs, failureKinds } = outage;
   const figure = figureOf(part, outage, longestMs);
-  const seen = { figure, moment: momentOf(part, outage) };
+  const measured = {
+    of: 'length',
+    lowerMs,
+    upperMs: figure.upperMs,
+    limitMs: longestMs,
+    terms: terms.longestMs,
+  } as const;
+  const seen = { figure, measured, moment: momentOf(part, outage) };
+  if (
+    mayBeLost !== undefined &&
+    outage === part.open &&
+    outage.failures > 1 &&
+    phase.endsWith !== 'record' &&
+    lowerMs <= longestMs
+  ) {
+    // The next phase goes on judging an outage that no healing has ended.
+    return {
+      ...seen,
+      verdict: phase.endsWith === 'return' ? undefined : 'pass',
+      text: `was down for the last ${ms(lowerMs)} of a fault that the design may not survive: ${mayBeLost}`,
+    };
+  }
   const isMost = lowerMs > Math.max(definition.timeoutMs, (phase.untilMs - phase.fromMs) / 2);
   if (outage === part.open && phase.kind === 'fault' && isMost && lowerMs <= longestMs) {
     return { ...seen, ...cutShort(part, 'fault', phase.untilMs - phase.since.toMs, longestMs) };
@@ -241,35 +242,58 @@ function isEndless({ open, phase }: Part, outage: Outage): boolean {
   return outage === open && phase.endsWith === 'record' && outage.failures > 1;
 }
 
-/** Empty if the limit is kept. */
+/** Adds up the requests that failed after the deadline, in whatever pattern. Empty if the limit is kept. */
 function judgeSum(
   part: Part,
   outages: readonly Outage[],
-  { totalMs }: Limits,
+  { totalMs, deadline, terms }: Limits,
   starved: readonly Starved[],
 ): Kept[] {
   const { definition, phase } = part;
-  const [first, second] = outages;
-  if (!first || !second) return [];
-  const toMs = outages.at(-1)?.lastFailedMs ?? first.lastFailedMs;
-  const failed = part.samples.filter(({ ok, atMs }) => !ok && atMs >= first.startMs && atMs <= toMs);
-  const sumOf = (some: readonly Sample[]): number => some.length * definition.intervalMs;
+  const lateMs = deadline ? dueMs(deadline) : -Infinity;
+  const failed = part.samples.filter(
+    ({ ok, atMs, uncertaintyMs = 0 }) =>
+      !ok &&
+      atMs - uncertaintyMs > lateMs &&
+      outages.some((one) => atMs >= one.startMs && atMs <= one.lastFailedMs),
+  );
+  const [startMs, toMs] = [failed[0]?.atMs, failed.at(-1)?.atMs];
+  if (startMs === undefined || toMs === undefined) return [];
+  // A single outage counts from its first failure to its last, as for its own limit.
+  const isSingle = outages.filter(({ lastFailedMs }) => lastFailedMs >= startMs).length === 1;
+  const sumOf = (some: readonly Sample[]): number => (some.length - Number(isSingle)) * definition.intervalMs;
   if (sumOf(failed) <= totalMs) return [];
   const undisturbed = failed.filter(
     ({ atMs }) => !starved.some((busy) => overlap(busy, { fromMs: atMs, toMs: atMs })),
   );
   // Only the late failures count, but the reader must learn when the trouble began.
-  const fromMs = (part.outages[0] ?? first).startMs;
+  const fromMs = part.outages[0]?.startMs ?? startMs;
   const all = part.samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
-  const counted = fromMs < first.startMs ? `the ${failed.length} after it had to be back` : 'together they';
+  const counted = fromMs < startMs ? `the ${failed.length} after it had to be back` : 'together they';
+  const sum = { lowerMs: sumOf(failed), upperMs: sumOf(failed), limitMs: totalMs };
+  const measured = { ...sum, of: 'sum', terms: terms.totalMs } as const;
   return [
     {
       verdict: sumOf(undisturbed) > totalMs ? 'fail' : 'inconclusive',
       text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${ms(toMs - fromMs)}, starting ${whenInWords(phase, fromMs)}; ${counted} stand for ${ms(sumOf(failed))}, and the limit is ${ms(totalMs)}`,
-      moment: { fromMs: first.startMs, toMs },
-      figure: { lowerMs: sumOf(failed), upperMs: sumOf(failed), limitMs: totalMs, isSum: true },
+      moment: withoutStrays(part, { fromMs: startMs, toMs }, totalMs),
+      figure: { ...sum, isSum: true },
+      measured,
     },
   ];
+}
+
+/** Narrows the time to its large disruptions, if the other failures alone would have kept the limit. */
+function withoutStrays({ samples, definition }: Part, time: Span, limitMs: number): Span {
+  const { intervalMs, timeoutMs } = definition;
+  const all = disruptionsOf(
+    samples.filter(({ atMs }) => atMs >= time.fromMs && atMs <= time.toMs),
+    definition,
+  );
+  const large = all.filter(({ failures }) => failures * intervalMs > timeoutMs);
+  const straysMs = all.reduce((sum, one) => sum + (large.includes(one) ? 0 : one.failures * intervalMs), 0);
+  const [first, last] = [large[0], large.at(-1)];
+  return first && last && straysMs <= limitMs ? { fromMs: first.startMs, toMs: last.lastFailedMs } : time;
 }
 
 function momentOf({ open, backMs }: Part, outage: Outage): Comparison['moment'] {

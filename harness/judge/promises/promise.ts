@@ -1,7 +1,8 @@
 // What the design promises the clients of one series in one phase.
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
+import { sumOf, type Terms } from '../expectations/budget.ts';
 import type { Prediction } from '../expectations/prediction.ts';
-import type { Series } from '../scenario-view.ts';
+import { noticeTerms, type Series } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import type { Phase } from './phases.ts';
 
@@ -14,8 +15,9 @@ export interface Limits {
   readonly longestMs: number;
   /** For the time that all failed requests stand for: their number × the interval. */
   readonly totalMs: number;
+  readonly terms: { readonly longestMs: Terms; readonly totalMs: Terms };
   readonly because: string;
-  /** Why the faults may take it away until they are healed. An outage that lasts until then is that loss, and breaks no limit. */
+  /** Why the faults may take it away until they are healed. An outage that the healing ends within the limit is then not judged. */
   readonly mayBeLost?: string | undefined;
 }
 
@@ -37,12 +39,24 @@ export interface Deadline {
   /** When that happened. */
   readonly since: Span;
   readonly withinMs: number;
+  readonly terms: Terms;
   readonly because: string;
+}
+
+/** Adds the time that the probe needs to notice the recovery. */
+export function deadlineOf(
+  { series, phase }: Subject,
+  after: Deadline['after'],
+  recovery: Terms,
+  because: string,
+): Deadline {
+  const terms = [...recovery, ...noticeTerms(series.definition)];
+  return { after, since: phase.since, withinMs: sumOf(terms), terms, because };
 }
 
 /** An outage that may happen at any time of the phase. */
 export interface Allowance {
-  readonly ms: number;
+  readonly terms: Terms;
   readonly times: number;
   /** It breaks connections, so of new ones, only requests that are under way count for the sum. */
   readonly isHandover?: true;

@@ -1,17 +1,21 @@
 // Makes a promise for every phase of a series, so that no moment of the record is without a limit or a reason.
+import { hasVipHolder } from '../../model/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
+import { slowest, sumOf, term, type Terms } from '../expectations/budget.ts';
 import { capabilityOf, type Prediction } from '../expectations/prediction.ts';
-import { GENEROUS_MS } from '../expectations/worst-case.ts';
-import { noticeMs, type Series } from '../scenario-view.ts';
+import { ETCD_CHECK_MS } from '../expectations/timers.ts';
+import { GENEROUS } from '../expectations/worst-case.ts';
+import { noticeTerms, type Series, seriesOf } from '../scenario-view.ts';
 import { MERGE_GAP_MS } from '../timelines/series.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
-import { deadlineOfReturn } from './coming-back.ts';
+import { deadlineOfReturn, readyTimes } from './coming-back.ts';
 import { lostUntilMs } from './end-of-hang.ts';
 import type { Phase } from './phases.ts';
 import {
   type Allowance,
   type Deadline,
+  deadlineOf,
   dueMs,
   isOfOneHost,
   type Limits,
@@ -23,9 +27,6 @@ import { staleConnections } from './stale-connections.ts';
 
 /** Beside one outage that is shorter than the timeout, so many requests may fail at any time: clients that retry do not notice that. */
 const TOLERATED_SHARE = 0.02;
-
-/** If API clients have not noticed a fault for this long, they will not once it is healed. */
-const UNNOTICED_MS = 3_000;
 
 /** One for each phase. */
 export function promisesOf(
@@ -67,9 +68,9 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
   }
   if (works === undefined && !atWorst && mayBeLost !== undefined) {
     const interruption = {
-      ms: GENEROUS_MS,
+      terms: GENEROUS,
       times: 1,
-      because: `an outage ends by itself, or else lasts until the healing: at worst, ${mayBeLost}`,
+      because: `the design may not survive this fault: at worst, ${mayBeLost}`,
     };
     return { ...limitsOf(subject, earlier, [interruption], undefined), mayBeLost };
   }
@@ -85,13 +86,10 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
       because: 'clients do not use it directly, and it does not have to come back',
     };
   }
-  const withinMs = atWorst?.kind === 'unknown' ? atWorst.ms : works ? transitionMs : 0;
-  const own: Deadline | undefined =
-    withinMs > 0 && phase.kind === 'fault'
-      ? {
-          ...{ after: 'fault', since: phase.since, withinMs: withinMs + noticeMs(series.definition) },
-          because: atWorst ? `${atWorst.because}; ${because}` : because,
-        }
+  const recovery = atWorst?.kind === 'unknown' ? atWorst.terms : works ? prediction.terms : [];
+  const own =
+    sumOf(recovery) > 0 && phase.kind === 'fault'
+      ? deadlineOf(subject, 'fault', recovery, atWorst ? `${atWorst.because}; ${because}` : because)
       : undefined;
   const allowances = [
     ...allowancesOfFault(subject),
@@ -134,31 +132,60 @@ function limitsOf(
     .filter((one) => one !== undefined)
     .toSorted((one, other) => dueMs(other) - dueMs(one));
   const granted = allowances.filter(({ times }) => times > 0);
-  const lengthOf = ({ ms }: Allowance): number => ms + noticeMs(definition);
+  const notice = noticeTerms(definition);
   const restMs = Math.max(0, phase.untilMs - Math.max(phase.fromMs, deadline ? dueMs(deadline) : -Infinity));
   const reasons = [deadline?.because ?? because, ...granted.map((one) => one.because)];
-  const costOf = (one: Allowance): number =>
-    one.times * (one.isHandover && definition.connection === 'new' ? noticeMs(definition) : lengthOf(one));
-  const longestMs = Math.max(timeoutMs, ...granted.map(lengthOf));
-  const sumMs = granted.reduce((sum, one) => sum + costOf(one), timeoutMs + TOLERATED_SHARE * restMs);
+  const costOf = ({ terms, times, isHandover }: Allowance): Terms => {
+    const once =
+      isHandover && definition.connection === 'new'
+        ? term('requests under way at a change of holder', sumOf(notice))
+        : [...terms, ...notice];
+    return times === 1 ? once : once.map(({ name, ms }) => ({ name: `${times} × ${name}`, ms: times * ms }));
+  };
+  const timeout = term('request timeout', timeoutMs);
+  const longest = slowest(timeout, ...granted.map(({ terms }) => [...terms, ...notice]));
+  const tolerated = term(`${100 * TOLERATED_SHARE} % of the time`, TOLERATED_SHARE * restMs);
+  const total = slowest(longest, [...granted.flatMap(costOf), ...timeout, ...tolerated]);
   return {
     kind: 'limits',
     deadline,
-    longestMs,
-    totalMs: Math.max(longestMs, sumMs),
+    longestMs: sumOf(longest),
+    totalMs: sumOf(total),
+    terms: { longestMs: longest, totalMs: total },
     because: reasons.filter((one) => one !== undefined).join('; ') || 'nothing disturbs clients',
   };
 }
 
-/** A deadline outlasts its phase, except for API clients that have recovered, or did not notice the fault. */
-function pendingDeadline({ series, phase }: Subject, { deadline }: Limits): Deadline | undefined {
+/**
+ * A deadline outlasts its phase, except for API clients once the failover is over and the fault is healed. What the clients have seen must
+ * not matter here, or else an earlier failure would excuse a later one.
+ */
+function pendingDeadline(subject: Subject, before: Limits): Deadline | undefined {
+  const { series, phase } = subject;
+  const { deadline } = before;
   if (!deadline || dueMs(deadline) <= phase.fromMs) return undefined;
   if (!THROUGH_VIP.has(series.definition.capability) || deadline.after === 'healing') return deadline;
-  const last = series.outages.findLast(({ startMs }) => startMs < phase.fromMs);
-  const endMs = last ? (last.endMs ?? Infinity) : -Infinity;
-  const isOver =
-    endMs > deadline.since.fromMs
-      ? endMs < phase.fromMs - MERGE_GAP_MS
-      : phase.kind === 'return' && phase.fromMs - deadline.since.toMs > UNNOTICED_MS;
-  return isOver ? undefined : deadline;
+  if (phase.kind === 'baseline') return undefined;
+  const isOver = phase.kind === 'return' && phase.inForce.length === 0 && hasFailedOver(subject, deadline);
+  const back = isOver ? deadlineOfReturn(subject, before) : undefined;
+  return back && dueMs(back) < dueMs(deadline) ? back : deadline;
+}
+
+/** Whether the VIP had settled on a host with a working apiserver when the healing began. */
+function hasFailedOver({ record, phase }: Subject, { since }: Deadline): boolean {
+  if (phase.fromMs - since.toMs <= ETCD_CHECK_MS) return false;
+  if (!hasVipHolder(record.run.topology)) return true;
+  const time = { fromMs: phase.fromMs - MERGE_GAP_MS, toMs: phase.fromMs };
+  const ready = readyTimes(record, 'apiserver', time);
+  const isProbed = (host: string): boolean =>
+    seriesOf(record).some(
+      ({ definition, samples }) =>
+        definition.capability === 'apiserver' && definition.host === host && samples.length > 0,
+    );
+  const hit = phase.fault?.prepared.target.split(',') ?? [];
+  const works = (host: string): boolean =>
+    isProbed(host) ? ready.get(host) === time.fromMs : !hit.includes(host);
+  return holdersAt(record, time.toMs).some(
+    (host) => holdersAt(record, time.fromMs).includes(host) && works(host),
+  );
 }

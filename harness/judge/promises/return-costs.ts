@@ -1,32 +1,25 @@
-// What it may cost clients when a host comes back, and takes the VIP or joins etcd. Each is allowed only if the record shows that it happened.
-import { hostsWithRole } from '../../model/description.ts';
+// What it may cost clients when a host comes back, and takes the VIP or serves again. Each is allowed only if the record shows that it happened.
 import { hasVrrp, isServedByHolder } from '../../model/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
-import { damageBy } from '../expectations/damage.ts';
+import { sumOf, term } from '../expectations/budget.ts';
 import { predictorAt } from '../expectations/fault-spans.ts';
-import { etcdQuorum } from '../expectations/quorum.ts';
-import { etcdElectionMs } from '../expectations/timers.ts';
-import { GENEROUS_MS, handoverMs, limitOf } from '../expectations/worst-case.ts';
+import { handoverTerms, limitOf } from '../expectations/worst-case.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
-import { hasElected } from '../timelines/elections.ts';
-import { clipped, type Span, totalMs } from '../timelines/span.ts';
+import { lengthMs, type Span } from '../timelines/span.ts';
 import { arpTimelineOf, holdersAt } from '../timelines/vip-view.ts';
-import { healingOf, readyTimes, reconnectMs } from './coming-back.ts';
+import { healingOf, readyTimes, RECONNECTION, reconnectMs } from './coming-back.ts';
 import type { Allowance, Subject } from './promise.ts';
 
 /** An outage and what caused it can be on both sides of the edge of a phase. */
 const NEARBY_MS = 1_500;
 /** kube-vip repeats its gratuitous ARP (kube-vip, pkg/vip: arpBroadcastRate). */
 const KUBE_VIP_ARP_MS = 3_000;
-const UNTIL_ANNOUNCED = 'clients learn the remaining holder of the VIP from its next gratuitous ARP';
 
 export function allowancesOfReturn(subject: Subject): readonly Allowance[] {
   if (!THROUGH_VIP.has(subject.series.definition.capability)) return [];
-  return [vipReturn, endOfSplit, silentEndsOfSplits, reconnection, election, rejoiningApiserver].flatMap(
-    (of) => of(subject) ?? [],
-  );
+  return [vipReturn, endsOfSplits, reconnection, rejoiningApiserver].flatMap((of) => of(subject) ?? []);
 }
 
 function around({ phase }: Subject): Span {
@@ -107,72 +100,63 @@ function vipReturn(subject: Subject): Allowance | undefined {
   const because = 'connections break when the VIP returns';
   if (phase.recovering.length > 0 && (hasVrrp(record.run.topology) || wasSplit(subject))) {
     const times = handovers(subject, false) || Number(wasSplit(subject) && !arpTimelineOf(record));
-    return { ms: handoverMs(phase.instances), times, because, isHandover: true };
+    return { terms: handoverTerms(phase.instances), times, because, isHandover: true };
   }
   if (!hasVrrp(record.run.topology)) return undefined;
   // kubeadm may still be at work on that host (fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz).
-  const stepMs = phase.fault?.prepared.changes ? prediction.transitionMs : 0;
+  const step = phase.fault?.prepared.changes ? prediction.terms : [];
   const times = returnsOfVip(subject);
-  const ms = handoverMs(phase.instances);
-  return stepMs > ms ? { ms: stepMs, times, because } : { ms, times, because, isHandover: true };
+  const terms = handoverTerms(phase.instances);
+  return sumOf(step) > sumOf(terms)
+    ? { terms: step, times, because }
+    : { terms, times, because, isHandover: true };
 }
 
 /**
- * The holder that remains has no reason to announce it, so clients of the other one wait for its next gratuitous ARP
- * (fixtures/runs/cases/clients-after-a-split.jsonl.gz).
+ * When one of two holders gives way, the other has no reason to announce the VIP, so clients wait for its next gratuitous ARP
+ * (fixtures/runs/cases/clients-after-a-split.jsonl.gz). The wait can begin while both have the VIP (announces-and-gives-way.jsonl.gz). If
+ * the fault swallows that ARP, clients wait until the holder is replaced (split-ends-during-the-fault.jsonl.gz).
  */
-function endOfSplit(subject: Subject): Allowance | undefined {
-  const longestMs = announcedMs(subject);
-  if (longestMs === Infinity || !wasSplit(subject)) return undefined;
-  const arp = arpTimelineOf(subject.record);
-  const { fromMs, untilMs: toMs } = subject.phase;
-  const stale = clipped(arp?.stretches.filter(({ state }) => state !== 'fresh') ?? [], { fromMs, toMs });
-  const staleMs = Math.min(longestMs, arp ? totalMs(stale) : Infinity);
-  if (staleMs <= handoverMs(subject.phase.instances)) return undefined;
-  const ms = Math.min(longestMs, staleMs + splitBeforeMs(subject, stale[0]));
-  return { ms, times: 1, because: UNTIL_ANNOUNCED };
-}
-
-/**
- * A split can also end while the fault lasts, as when a flapping link comes up. If the link is down again when the remaining holder
- * repeats its gratuitous ARP, clients wait until it is replaced (fixtures/runs/cases/split-ends-during-the-fault.jsonl.gz).
- */
-function silentEndsOfSplits(subject: Subject): readonly Allowance[] {
+function endsOfSplits(subject: Subject): readonly Allowance[] {
   const { record, phase, prediction } = subject;
   const longestMs = announcedMs(subject) + (prediction.atWorst?.ms ?? 0);
-  const maySplit = splitsOf(record).some((fault) => phase.inForce.includes(fault));
-  if (!hasVrrp(record.run.topology) || longestMs === Infinity || !maySplit || wasSplit(subject)) return [];
+  const isHealed = wasSplit(subject);
+  const isSplit =
+    hasVrrp(record.run.topology) && splitsOf(record).some((fault) => phase.inForce.includes(fault));
+  if (longestMs === Infinity || !(isHealed || isSplit)) return [];
+  const handover = handoverTerms(phase.instances);
   const stretches = arpTimelineOf(record)?.stretches ?? [];
-  return eventsOfType(record.events, 'vip.address')
-    .filter(({ present, atMs }) => !present && isWithin(atMs, { ...phase, toMs: phase.untilMs }))
-    .filter((release) => isUnannounced(subject, release))
-    .flatMap(({ host, atMs }) => {
-      const next = stretches.find((one) => one.toMs > atMs && (one.state !== 'stale' || one.host !== host));
-      const ms = Math.min(next?.fromMs ?? Infinity, phase.untilMs, atMs + longestMs) - atMs;
-      return ms > handoverMs(phase.instances) ? { ms, times: 1, because: UNTIL_ANNOUNCED } : [];
+  const because = 'clients learn the remaining holder of the VIP from its next gratuitous ARP';
+  const waits = eventsOfType(record.events, 'vip.address')
+    .filter(({ present, source, atMs }) => !present && source === 'event' && atMs <= phase.untilMs)
+    .filter((release) => isHealed || isUnannounced(subject, release))
+    .map(({ host, atMs }): Span => {
+      const learned = stretches.find(
+        (one) => one.toMs > atMs && (one.state === 'fresh' || (!isHealed && one.host !== host)),
+      );
+      return {
+        fromMs: Math.max(atMs, phase.fromMs),
+        toMs: Math.min(learned?.fromMs ?? Infinity, phase.untilMs),
+      };
+    });
+  return waits
+    .filter((wait, index) => lengthMs(wait) > sumOf(handover) && wait.toMs !== waits[index - 1]?.toMs)
+    .map((wait) => {
+      const untilAnnounced = term('wait for the next gratuitous ARP', Math.min(lengthMs(wait), longestMs));
+      const bothMs = isHealed ? Math.min(wait.fromMs - phase.fromMs, sumOf(handover)) : 0;
+      return { terms: [...term('both hosts have the VIP', bothMs), ...untilAnnounced], times: 1, because };
     });
 }
 
 /** Whether one of two holders gave way, and the other announced nothing. One that announces in vain is the cause brief-takeover. */
-function isUnannounced({ record, phase }: Subject, { host, source, atMs }: VipAddress): boolean {
-  const nearMs = handoverMs(phase.instances);
+function isUnannounced({ record, phase }: Subject, { host, atMs }: VipAddress): boolean {
+  const nearMs = sumOf(handoverTerms(phase.instances));
   const sent = eventsOfType(record.events, 'arp.gratuitous').filter((one) => one.atMs <= atMs + nearMs);
   return (
-    source === 'event' &&
     holdersAt(record, atMs - 1).length > 1 &&
     sent.at(-1)?.host === host &&
     sent.every((one) => one.host === host || one.atMs < atMs - nearMs)
   );
-}
-
-/**
- * The wait begins while both hosts still have the VIP: the one that was cut off announces it at once, cannot serve yet, and gives way only
- * with the next advert (fixtures/runs/cases/announces-and-gives-way.jsonl.gz).
- */
-function splitBeforeMs({ record, phase }: Subject, stale: Span | undefined): number {
-  if (!stale) return 0;
-  const isSplit = [phase.fromMs, stale.fromMs - 1].every((atMs) => holdersAt(record, atMs).length > 1);
-  return isSplit ? stale.fromMs - phase.fromMs : 0;
 }
 
 /** Clients are back on a host that was cut off. */
@@ -187,19 +171,7 @@ function reconnection(subject: Subject): Allowance | undefined {
     ...cutOff.map((one) => healingOf(one).toMs + reconnectMs(one) - (backMs ?? Infinity)),
   );
   const because = 'an apiserver that was cut off may need as long again to reach etcd';
-  return ms > 0 ? { ms, times: 1, because } : undefined;
-}
-
-/** Without pre-vote, the default before etcd 3.5, a member that returns forces an election (etcd, --pre-vote). */
-function election(subject: Subject): Allowance | undefined {
-  const { record, phase } = subject;
-  const { topology } = record.run;
-  const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
-  const { state, serving } = etcdQuorum(members, damageBy(...phase.recovering));
-  if (state === 'lost' || serving.length === members.length) return undefined;
-  if (hasElected(record, { ...around(subject), fromMs: phase.fromMs }) === false) return undefined;
-  const ms = Math.min(etcdElectionMs(topology), GENEROUS_MS);
-  return { ms, times: 1, because: 'etcd may elect a leader when a member returns' };
+  return ms > 0 ? { terms: term(RECONNECTION, ms), times: 1, because } : undefined;
 }
 
 /** A balancer may use an apiserver as soon as it listens. That may cost as much as its loss, until it is ready. */
@@ -214,6 +186,10 @@ function rejoiningApiserver({ record, phase, predictionUnder }: Subject): Allowa
   });
   const ms = Math.max(0, ...costsMs);
   return ms > 0
-    ? { ms, times: 1, because: 'a balancer may use an apiserver that is not ready yet' }
+    ? {
+        terms: term('start of the apiserver', ms),
+        times: 1,
+        because: 'a balancer may use an apiserver that is not ready yet',
+      }
     : undefined;
 }

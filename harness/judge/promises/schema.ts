@@ -5,6 +5,10 @@ import { VERDICTS } from '../verdict.ts';
 const durationMs = z.number().nonnegative().describe('milliseconds');
 const atMs = z.number().describe('milliseconds since the start of the run');
 
+export const termsSchema = z
+  .array(z.object({ name: z.string().describe('what takes this time'), ms: durationMs }).readonly())
+  .readonly();
+
 const figure = z
   .object({
     lowerMs: durationMs.describe('lower bound of the outage'),
@@ -38,6 +42,23 @@ const promise = z
       .optional()
       .describe(
         'limit for the sum of the outages after the recovery, counted as failed requests × probe interval',
+      ),
+    terms: z
+      .object({
+        withinMs: termsSchema.optional().describe('the parts of withinMs'),
+        longestMs: termsSchema.describe('the parts of longestMs'),
+        totalMs: termsSchema.describe('the parts of totalMs'),
+      })
+      .readonly()
+      .optional()
+      .describe(
+        'the named parts of each limit, which add up to it; absent if clients lost nothing and needed no time to recover',
+      ),
+    mayBeLost: z
+      .literal(true)
+      .optional()
+      .describe(
+        'set if the design may not survive these faults, so that an outage can last until the healing',
       ),
     reason: z.string().describe('why the design makes this promise'),
     verdict: z

@@ -3,6 +3,7 @@
 // The node that forwards them keeps each unanswered attempt in its connection tracking for two minutes, with the pod that it chose
 // (nf_conntrack_tcp_timeout_syn_sent), and kube-proxy removes such entries only for UDP. A client that uses the same source port again
 // meets that entry (fixtures/runs/cases/source-port-used-again.jsonl.gz).
+import { term } from '../expectations/budget.ts';
 import { hostsAway } from '../expectations/damage.ts';
 import { workloadNodes } from '../expectations/workload.ts';
 import { injectedFaults } from '../scenario-view.ts';
@@ -16,22 +17,16 @@ export function staleConnections({ record, series, phase }: Subject): readonly A
   const { capability, connection, timeoutMs } = series.definition;
   if (capability !== 'service' || connection !== 'new') return [];
   const workers = workloadNodes(record.run);
-  const losses = injectedFaults(record).filter(({ effect }) =>
-    hostsAway(effect).some((host) => workers.includes(host)),
+  const hasLostWorker = injectedFaults(record).some(
+    ({ effect, beganMs, healingMs = Infinity }) =>
+      beganMs < phase.untilMs &&
+      healingMs > phase.fromMs - SYN_SENT_MS &&
+      hostsAway(effect).some((host) => workers.includes(host)),
   );
-  if (losses.length === 0) return [];
-  const hasUnanswered = series.samples.some(
-    ({ atMs, failure, connectMs }) =>
-      failure === 'timeout' &&
-      connectMs === undefined &&
-      atMs > phase.fromMs - SYN_SENT_MS &&
-      atMs < phase.untilMs &&
-      losses.some(({ beganMs, healingMs = Infinity }) => atMs >= beganMs && atMs < healingMs),
-  );
-  if (!hasUnanswered) return [];
+  if (!hasLostWorker) return [];
   return [
     {
-      ms: timeoutMs,
+      terms: term('connections to a lost pod', timeoutMs),
       times: BURSTS,
       because: 'a connection that reuses a source port can still go to a lost pod',
     },

@@ -8,15 +8,16 @@ import { saturatedTimes, type Starved } from '../measurement/machine.ts';
 import { eventsOfType, seriesOf } from '../scenario-view.ts';
 import { hasElected } from '../timelines/elections.ts';
 import { type Outage, outagesOf } from '../timelines/series.ts';
-import { overlap, type Span } from '../timelines/span.ts';
-import { judgePromise, type Kept, type Part } from './keeping.ts';
+import { lengthMs, overlap, type Span } from '../timelines/span.ts';
+import { judgePromise, type Kept } from './keeping.ts';
+import type { Part } from './parts.ts';
 import type { Promised } from './promise.ts';
 
 /** Below the 7 s after which etcd gives a request up, so that a wait for a lost member is not taken for one for a CPU. */
 const SLOWEST_MS = 5_000;
 /** With more failures than this in a phase, too little of it is left to judge. */
 const MOST_SHARE = 0.25;
-/** From an election or a move of the VIP to the failures that it may cause. */
+/** From an election, a move of the VIP or a lack of CPU time to the failures that it may cause. */
 const NEARBY_MS = 3_000;
 
 export interface WithStalls extends Kept {
@@ -84,24 +85,26 @@ function isUnimpaired({ definition, phase }: Part): boolean {
 /** Timeouts while all cores were busy. */
 function stallsAmong(
   record: ScenarioRecord,
-  { timeoutMs, capability }: ProbeDefinition,
+  { name, timeoutMs, capability }: ProbeDefinition,
   outages: readonly Outage[],
 ): readonly Outage[] {
   const saturated = saturatedTimes(record);
+  const { disruptions = [] } = seriesOf(record).find(({ definition }) => definition.name === name) ?? {};
   return outages.filter((outage) => {
+    const whole = disruptions.findLast(({ startMs }) => startMs <= outage.startMs) ?? outage;
     const time = { fromMs: outage.startMs, toMs: outage.lastFailedMs + timeoutMs };
     const hasOnlyTimeouts = [...outage.failureKinds.keys()].every((kind) => kind === 'timeout');
     return (
       hasOnlyTimeouts &&
-      saturated.some((busy) => overlap(busy, time)) &&
-      (wasOnlySlow(record, outage, time, timeoutMs) ||
+      isThroughout(saturated, time) &&
+      (wasOnlySlow(record, whole, time, timeoutMs) ||
         (capability === 'dns' && wasDnsLate(record, time, timeoutMs)))
     );
   });
 }
 
-/** Nothing changed hands, and a client that waits longer got every answer. */
-function wasOnlySlow(record: ScenarioRecord, outage: Outage, time: Span, timeoutMs: number): boolean {
+/** Nothing changed hands, and a client that waits longer got every answer. @param disruption includes the outage of that time */
+function wasOnlySlow(record: ScenarioRecord, disruption: Outage, time: Span, timeoutMs: number): boolean {
   const patient = seriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
   if (!patient || changesHands(record, { ...time, fromMs: time.fromMs - NEARBY_MS })) return false;
   const meanwhile = patient.samples.filter(({ atMs, durationMs }) =>
@@ -109,8 +112,24 @@ function wasOnlySlow(record: ScenarioRecord, outage: Outage, time: Span, timeout
   );
   if (meanwhile.some(({ ok, durationMs }) => !ok || durationMs > SLOWEST_MS)) return false;
   // A short stall can fall between two of its requests. A longer one must show there, or else requests were lost.
-  const isShort = outage.lowerMs < patient.definition.intervalMs;
-  return isShort || meanwhile.some(({ durationMs }) => durationMs > timeoutMs / 2);
+  const isShort =
+    lengthMs(time) - timeoutMs < patient.definition.intervalMs && disruption.lowerMs <= SLOWEST_MS;
+  return isShort || isThroughout(lateAnswers(patient.samples, timeoutMs), time);
+}
+
+function lateAnswers(samples: readonly Sample[], timeoutMs: number): Span[] {
+  return samples.flatMap(({ ok, atMs, durationMs }) =>
+    ok && durationMs > timeoutMs / 2 ? { fromMs: atMs, toMs: atMs + durationMs } : [],
+  );
+}
+
+/** Every moment needs evidence nearby. If one moment were enough, a longer outage would be excused more easily than a short one. */
+function isThroughout(evidence: readonly Span[], { fromMs, toMs }: Span): boolean {
+  let coveredMs = fromMs;
+  for (const one of evidence.toSorted((first, second) => first.fromMs - second.fromMs)) {
+    if (one.fromMs - NEARBY_MS <= coveredMs) coveredMs = Math.max(coveredMs, one.toMs + NEARBY_MS);
+  }
+  return coveredMs >= toMs;
 }
 
 /**
@@ -119,13 +138,10 @@ function wasOnlySlow(record: ScenarioRecord, outage: Outage, time: Span, timeout
  */
 function wasDnsLate(record: ScenarioRecord, time: Span, timeoutMs: number): boolean {
   if (time.toMs - time.fromMs > SLOWEST_MS) return false;
-  return seriesOf(record)
-    .filter(({ definition }) => definition.capability === 'dns')
-    .flatMap(({ samples }) => samples)
-    .some(
-      ({ ok, atMs, durationMs }) =>
-        ok && durationMs > timeoutMs / 2 && overlap({ fromMs: atMs, toMs: atMs + durationMs }, time),
-    );
+  const queries = seriesOf(record).flatMap(({ definition, samples }) =>
+    definition.capability === 'dns' ? samples : [],
+  );
+  return isThroughout(lateAnswers(queries, timeoutMs), time);
 }
 
 /** Whether the VIP moved, or etcd elected a leader. */

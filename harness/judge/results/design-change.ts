@@ -4,6 +4,7 @@ import { API_CLIENTS } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import type { ChangedOutage, DesignChangeResult } from '../design-change-schema.ts';
 import { counts, type ScenarioResult } from '../result.ts';
+import { disruptionsIn } from './outage-results.ts';
 
 type Capability = ChangedOutage['capability'];
 
@@ -29,7 +30,7 @@ type Length = Pick<OutageRange, 'lowerMs' | 'upperMs'>;
 
 /** undefined: not measured. */
 function longestOutage(result: ScenarioResult, capability: Capability): Length | undefined {
-  const { vip, probes, outages, faults } = result;
+  const { vip, probes, faults } = result;
   // No probe stands for it: its holders are observed.
   if (capability === 'vip') return { lowerMs: vip.noHolderMs, upperMs: vip.noHolderMs };
   const names = probes
@@ -37,7 +38,7 @@ function longestOutage(result: ScenarioResult, capability: Capability): Length |
     .map(({ name }) => name);
   if (names.length === 0) return undefined;
   const faultMs = faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs ?? 0;
-  const [longest] = outages
+  const [longest] = disruptionsIn(result)
     .filter(({ probe, endMs = Infinity }) => names.includes(probe) && endMs > faultMs)
     .toSorted((one, other) => other.lowerMs - one.lowerMs);
   return longest ?? { lowerMs: 0, upperMs: 0 };

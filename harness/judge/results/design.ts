@@ -1,15 +1,17 @@
 // What the design promises for the loss of each single host, whichever scenarios ran.
-import { type Description, hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../model/description.ts';
 import { hasVipHolder, hasVrrp } from '../../model/facts.ts';
+import type { DescribedSnapshot } from '../../model/snapshot.ts';
 import { electMaster, type VrrpInstance } from '../../model/vrrp.ts';
 import { impact } from '../expectations/impact.ts';
 import type { Designed } from '../result.ts';
 
 /** Without losses whose outcome is uncertain. undefined if keepalived's configuration was not read. */
 export function designResult(
-  topology: Description,
+  cluster: DescribedSnapshot,
   instances: readonly VrrpInstance[],
 ): Designed[] | undefined {
+  const { design: topology } = cluster;
   if (hasVrrp(topology) && instances.length === 0) return undefined;
   const [first] = hostsWithRole(topology, 'master');
   const holder = hasVipHolder(topology) ? (electMaster(instances)?.host ?? first?.name) : first?.name;
@@ -23,7 +25,7 @@ export function designResult(
       lost === 'host'
         ? { hostsDown: [host] }
         : ({ processesDown: [{ host, process: 'kube-apiserver' }] } as const);
-    const [writes] = impact({ design: topology, vrrp: instances }, [effect], ['api-write']);
+    const [writes] = impact({ ...cluster, vrrp: instances }, [effect], ['api-write']);
     if (writes?.works === undefined) return [];
     return { lost, host, withinMs: writes.works ? writes.transitionMs : undefined, reason: writes.because };
   });

@@ -33,7 +33,7 @@ const STALE_MS = 2_000;
 function keptToLastHolder(record: ScenarioRecord): string[] {
   const lostMs = arpTimelineOf(record)?.misledMs ?? 0;
   const stale = `For ${ms(lostMs)} a client kept sending to a host that no longer held the VIP, while another host did: ${whyMisled(record)}`;
-  return [...(lostMs >= STALE_MS ? [stale] : []), ...repairsIn(record)];
+  return [...(lostMs >= STALE_MS ? [stale] : []), ...repairsIn(record).map(({ text }) => text)];
 }
 
 function staticFindings({ run, events }: ScenarioRecord): string[] {

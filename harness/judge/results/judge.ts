@@ -1,14 +1,13 @@
 // Computes every number and verdict of result.json from the record alone, so a run can be judged again at any time.
-import { missingRequirement } from '../../model/facts.ts';
 import type { RunFrame, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import { applicationsOf } from '../bystanders/applications.ts';
 import { bystandersOf, workloadLossesOf } from '../bystanders/bystanders.ts';
-import { causesOf, explainedFailures } from '../causes/index.ts';
+import { explained, explainedFailures } from '../causes/index.ts';
 import { enoughSamples } from '../checks/enough-samples.ts';
-import { checkNames, CHECKS } from '../checks/index.ts';
 import { expectationsFor } from '../expectations/fault-spans.ts';
+import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { decompositionOf } from '../failover/decomposition.ts';
 import { failoverPremise } from '../failover/premise.ts';
 import { writesOf } from '../ledger.ts';
@@ -25,7 +24,9 @@ import {
 import { runTimers } from '../run-timers.ts';
 import { eventsOfType, faultCourses, latestInstances } from '../scenario-view.ts';
 import { worstCleanliness, worstVerdict } from '../verdict.ts';
+import { withAcceptance } from '../violations/acceptance.ts';
 import { betterOrders } from './better-order.ts';
+import { judgeCheck, judgeChecks, type JudgedChecks } from './check-results.ts';
 import { compareFingerprints } from './cleanliness.ts';
 import { changesOf } from './cluster-changes.ts';
 import { conditionsOf } from './conditions.ts';
@@ -33,25 +34,27 @@ import { designChangeResult } from './design-change.ts';
 import { designResult } from './design.ts';
 import { findingsOf } from './findings.ts';
 import { loadResult } from './load.ts';
-import { outageResults, stretchResults } from './outage-results.ts';
+import { disruptionResults, outageResults, stretchResults } from './outage-results.ts';
 import { probeResults } from './probe-results.ts';
 import { overheadMsOf, summarizeNoise, summarizeProvision } from './run-summary.ts';
 import { vipResult } from './vip-results.ts';
 
 export function scenarioResult(record: ScenarioRecord): ScenarioResult {
-  const result = judgedScenario(record);
+  const judged = judgeChecks(record);
+  const result = judgedScenario(record, judged);
   try {
-    const causes = causesOf(record, result);
-    return causes.length === 0 ? result : { ...result, causes };
+    return withAcceptance(explained(record, result), record.run.accept ?? [], judged.doubts);
   } catch (thrown) {
     const error = `The causes could not be computed: ${asError(thrown).message}`;
     return { ...result, findings: [...result.findings, error] };
   }
 }
 
-function judgedScenario(record: ScenarioRecord): ScenarioResult {
+function judgedScenario(
+  record: ScenarioRecord,
+  { checks, skipped, violations, undecided }: JudgedChecks,
+): ScenarioResult {
   const { started, finished, run } = record;
-  const { checks, skipped } = judgeChecks(record);
   const { cleanliness, differences } = compareFingerprints(record);
   const failover = failoverPremise(record);
   // Additional information must not prevent a verdict: an error becomes a finding.
@@ -68,8 +71,6 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
   const expectations = derive('The expectations', () => expectationsFor(record));
   const verdict = worstVerdict(checks.map((check) => check.verdict));
   const promised = derive('The promises', () => promisedIn(record, checks, verdict));
-  const stretches = stretchResults(record);
-  const conditions = conditionsOf(record);
   const betterOrder = derive('The better order', () => betterOrders(record)) ?? [];
   const writes = derive('The summary of writes', () => writesOf(record));
 
@@ -97,9 +98,7 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     checks,
     load: loadResult(record),
     probes: probeResults(record),
-    outages: outageResults(record),
-    ...(stretches.length > 0 && { stretches }),
-    ...(conditions.length > 0 && { conditions }),
+    ...outagesIn(record),
     vip: vipResult(record),
     budget: 'missing' in failover ? undefined : failover.budget,
     decomposition,
@@ -107,8 +106,22 @@ function judgedScenario(record: ScenarioRecord): ScenarioResult {
     ...promised,
     ...(betterOrder.length > 0 && { betterOrder }),
     writes,
+    ...(violations.length > 0 && { violations }),
+    ...(undecided.length > 0 && { undecided }),
     ...derive('The bystanders', () => workloadsIn(record)),
     findings: [...differences, ...findings, ...doubtsAbout(record), ...skipped, ...errors],
+  };
+}
+
+function outagesIn(
+  record: ScenarioRecord,
+): Pick<ScenarioResult, 'outages' | 'disruptions' | 'stretches' | 'conditions'> {
+  const [stretches, conditions] = [stretchResults(record), conditionsOf(record)];
+  return {
+    outages: outageResults(record),
+    disruptions: disruptionResults(record),
+    ...(stretches.length > 0 && { stretches }),
+    ...(conditions.length > 0 && { conditions }),
   };
 }
 
@@ -143,19 +156,6 @@ function timestamp(run: ScenarioRecord['run'], atMs: number): string {
   return new Date(Date.parse(run.startedAt) + atMs - run.atMs).toISOString();
 }
 
-/** @returns also a sentence for each check that the cluster does not support */
-function judgeChecks(record: ScenarioRecord): { readonly checks: CheckResult[]; readonly skipped: string[] } {
-  const { started, run } = record;
-  const checks: CheckResult[] = [];
-  const skipped: string[] = [];
-  for (const name of started.changedByOthers ? started.checks : checkNames(started.checks)) {
-    const missing = missingRequirement(run.topology, CHECKS.get(name)?.needs);
-    if (missing === undefined) checks.push(...judgeCheck(name, record));
-    else skipped.push(`Not judged: ${name}, because ${missing}.`);
-  }
-  return { checks, skipped };
-}
-
 function recoveryWaitsOf({ events }: ScenarioRecord): ScenarioResult['recoveryWaitsMs'] {
   const afterwards = eventsOfType(events, 'steady').filter(({ when }) => when !== 'before');
   return sumsOf(afterwards.map(({ waitedMs = {} }) => waitedMs));
@@ -171,7 +171,7 @@ function doubtsAbout(record: ScenarioRecord): string[] {
   const { changedByOthers, checks } = record.started;
   if (!changedByOthers || checks.includes(enoughSamples.name)) return [];
   return judgeCheck(enoughSamples.name, record)
-    .filter(({ verdict }) => verdict !== 'pass')
+    .flatMap(({ breaches }) => breaches)
     .map(({ explanation }) => `Doubtful: ${explanation}`);
 }
 
@@ -213,7 +213,7 @@ export function runResult(frame: RunFrame, judged: readonly ScenarioResult[]): R
     }),
     design: eventsOfType(events, 'scenario.started').some(({ changedByOthers }) => changedByOthers)
       ? undefined
-      : designResult(run.topology, latestInstances(events)),
+      : designResult(recordedCluster(frame), latestInstances(events)),
     ...(run.change && { change: designChangeResult(run.change, scenarios) }),
     scenarios,
     noise: summarizeNoise(events),
@@ -255,33 +255,6 @@ function markSuperseded(scenarios: readonly ScenarioResult[]): ScenarioResult[] 
     });
     return isRetried ? { ...one, superseded: true } : one;
   });
-}
-
-/** Empty if the record cannot answer its question. A check that throws or is unknown to this version is invalid. */
-function judgeCheck(name: string, record: ScenarioRecord): readonly CheckResult[] {
-  const check = CHECKS.get(name);
-  if (!check) {
-    const explanation = 'This version of holdfast does not have this check.';
-    return [{ name, verdict: 'invalid', limit: 'unknown', explanation }];
-  }
-  try {
-    const judgement = check.judge(record);
-    if (!judgement) return [];
-    const { verdict, measured, limit = check.limit, explanation, moment } = judgement;
-    return [
-      {
-        name,
-        verdict,
-        measured,
-        limit,
-        explanation,
-        moment: verdict === 'pass' ? undefined : moment,
-      },
-    ];
-  } catch (thrown) {
-    const explanation = `The check itself failed: ${asError(thrown).message}`;
-    return [{ name, verdict: 'invalid', limit: 'unknown', explanation }];
-  }
 }
 
 function faultResults(record: ScenarioRecord): FaultResult[] {

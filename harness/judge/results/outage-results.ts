@@ -1,31 +1,43 @@
-// Computes the outages and bad stretches of result.json.
+// Computes the outages, disruptions and bad stretches of result.json.
+import { FULL_PACE } from '../../model/pace.ts';
 import type { FailureKind, ScenarioRecord } from '../../record/events.ts';
 import { failureInWords } from '../../record/failures.ts';
 import { weightOf } from '../../record/folding.ts';
 import { groupedBy } from '../../util/grouped.ts';
+import type { DisruptionResult } from '../outage-schema.ts';
 import type { OutageResult, ScenarioResult, StretchResult } from '../result.ts';
 import { type Series, seriesOf } from '../scenario-view.ts';
-import { longestOf, type Outage } from '../timelines/series.ts';
+import { groupedFailures } from '../timelines/disruptions.ts';
+import type { Outage } from '../timelines/series.ts';
 
 export function outageResults(record: ScenarioRecord): OutageResult[] {
-  return seriesOf(record).flatMap(({ definition, samples, outages }) => {
-    const failed = outages.length === 0 ? [] : samples.filter(({ ok }) => !ok);
-    return outages.map(({ startMs, lastFailedMs, endMs, lowerMs, upperMs, failures, failureKinds }) => {
-      const own = failed.filter(({ atMs }) => startMs <= atMs && atMs <= lastFailedMs);
-      const reasons = [...groupedBy(own, (one) => failureInWords(one, definition.timeoutMs))];
-      const [reason] = reasons.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
-      return {
-        probe: definition.name,
-        startMs,
-        endMs,
-        lowerMs,
-        upperMs,
-        failures,
-        cause: causeOf(failureKinds),
-        reason,
-      };
-    });
+  return seriesOf(record).flatMap((series) => series.outages.map(describerOf(series)));
+}
+
+export function disruptionResults(record: ScenarioRecord): DisruptionResult[] {
+  return seriesOf(record).flatMap((series) => {
+    const describe = describerOf(series);
+    return series.disruptions.map((one) => ({ ...describe(one), samples: one.samples }));
   });
+}
+
+function describerOf({ definition, samples }: Series): (outage: Outage) => OutageResult {
+  const failed = samples.filter(({ ok }) => !ok);
+  return ({ startMs, lastFailedMs, endMs, lowerMs, upperMs, failures, failureKinds }) => {
+    const own = failed.filter(({ atMs }) => startMs <= atMs && atMs <= lastFailedMs);
+    const reasons = [...groupedBy(own, (one) => failureInWords(one, definition.timeoutMs))];
+    const [reason] = reasons.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
+    return {
+      probe: definition.name,
+      startMs,
+      endMs,
+      lowerMs,
+      upperMs,
+      failures,
+      cause: causeOf(failureKinds),
+      reason,
+    };
+  };
 }
 
 /** "timeout (31), refused (2)", the most frequent first. */
@@ -62,31 +74,31 @@ export function stretchResult(
   };
 }
 
-/** An outage, or a bad stretch with the bounds of its longest outage. */
-export interface Episode extends OutageResult {
-  readonly stretch?: StretchResult;
-}
-
-/** The outages, with those of a bad stretch as one. */
-export function episodesOf({
+/** Older results have no disruptions. They are estimated from the outages, so that an update of holdfast does not look like a regression. */
+export function disruptionsIn({
+  disruptions,
   outages,
-  stretches = [],
-}: Pick<ScenarioResult, 'outages' | 'stretches'>): Episode[] {
-  const stretchOf = new Map(
-    stretches.flatMap((stretch) => outagesIn(stretch, outages).map((outage) => [outage, stretch] as const)),
+  faults,
+}: Pick<ScenarioResult, 'disruptions' | 'outages' | 'faults'>): readonly DisruptionResult[] {
+  if (disruptions) return disruptions;
+  const actionsMs = faults.flatMap(({ injectedAtMs, healedAtMs }) =>
+    [injectedAtMs ?? [], healedAtMs ?? []].flat(),
   );
-  return outages.flatMap((outage): Episode | [] => {
-    const stretch = stretchOf.get(outage);
-    if (!stretch) return outage;
-    const { startMs, endMs, failures } = stretch;
-    if (startMs !== outage.startMs) return [];
-    return { ...(longestOf(outagesIn(stretch, outages)) ?? outage), startMs, endMs, failures, stretch };
+  return [...groupedBy(outages, ({ probe }) => probe).values()].flatMap((own) => {
+    // The bounds of an outage are two intervals apart.
+    const intervalsMs = own
+      .flatMap(({ lowerMs, upperMs = lowerMs }) => (upperMs - lowerMs) / 2 || [])
+      .toSorted((one, other) => one - other);
+    const intervalMs = intervalsMs[Math.floor(intervalsMs.length / 2)] ?? FULL_PACE.intervalMs;
+    return groupedFailures(own, { ...FULL_PACE, intervalMs }, actionsMs).map((group) => {
+      const whole = group.reduce((one, next) => ({
+        ...one,
+        endMs: next.endMs,
+        lowerMs: next.startMs - one.startMs + next.lowerMs,
+        upperMs: next.upperMs && next.startMs - one.startMs + next.upperMs,
+        failures: one.failures + next.failures,
+      }));
+      return { ...whole, samples: Math.max(whole.failures, Math.round(whole.lowerMs / intervalMs) + 1) };
+    });
   });
-}
-
-export function outagesIn(
-  { probe, startMs, endMs = Infinity }: StretchResult,
-  outages: readonly OutageResult[],
-): OutageResult[] {
-  return outages.filter((one) => one.probe === probe && one.startMs >= startMs && one.startMs < endMs);
 }

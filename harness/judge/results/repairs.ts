@@ -2,22 +2,26 @@
 import type { ScenarioRecord } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import { eventsOfType, latestInstances } from '../scenario-view.ts';
+import type { Span } from '../timelines/span.ts';
 
 /** One sentence for each repair. @param sinceMs leaves out earlier ones */
-export function repairsIn(record: ScenarioRecord, sinceMs = -Infinity): readonly string[] {
+export function repairsIn(
+  record: ScenarioRecord,
+  sinceMs = -Infinity,
+): readonly { readonly text: string; readonly moment: Span }[] {
   const misled = eventsOfType(record.events, 'vip.misled').map(({ atMs, hosts, holder, forMs }) => {
     const text =
       `For at least ${ms(forMs)} ${hosts.join(', ')} kept sending to a host that no longer held the VIP, although only ${holder} did, ` +
       `until holdfast cleared the ARP entries: ${whyMisled(record)}`;
-    return { atMs, text };
+    return { text, moment: { fromMs: atMs - forMs, toMs: atMs } };
   });
   const ended = eventsOfType(record.events, 'connections.ended').map(({ atMs, hosts, forMs }) => {
     const text =
       `For at least ${ms(forMs)} clients on ${hosts.join(', ')}, such as kubelet, did not reach the API, until holdfast ended their ` +
       'connections: they had opened these from the VIP while their host held it. Such a node becomes NotReady.';
-    return { atMs, text };
+    return { text, moment: { fromMs: atMs - forMs, toMs: atMs } };
   });
-  return [...misled, ...ended].filter(({ atMs }) => atMs >= sinceMs).map(({ text }) => text);
+  return [...misled, ...ended].filter(({ moment }) => moment.toMs >= sinceMs);
 }
 
 export function whyMisled({ run: { topology }, events }: ScenarioRecord): string {

@@ -36,11 +36,11 @@ export function withoutThrottling(samples: readonly Sample[]): readonly Sample[]
  * Samples have the time of their start, but take a while. The first failed one may have started before the outage, and the first good one may
  * have waited for its end.
  */
-export function withTravel(
+export function withTravel<One extends Outage>(
   { usualMs }: ProbeDefinition,
   samples: readonly Sample[],
-  outages: readonly Outage[],
-): readonly Outage[] {
+  outages: readonly One[],
+): readonly One[] {
   if (usualMs === undefined || outages.length === 0) return outages;
   const ends = new Set(outages.map(({ endMs }) => endMs));
   const waitedMs = new Map(

@@ -112,7 +112,7 @@ function clockDoubt(stamps: readonly (SampleResult | Outage | undefined)[]): Pic
   return uncertaintyMs > 0 ? { uncertaintyMs } : {};
 }
 
-function joined(one: Outage, next: Outage): Outage {
+export function joined(one: Outage, next: Outage): Outage {
   const failureKinds = new Map(one.failureKinds);
   for (const [kind, count] of next.failureKinds)
     failureKinds.set(kind, (failureKinds.get(kind) ?? 0) + count);

@@ -1,20 +1,19 @@
 // What happened in a scenario that failed without a known cause: the first thing that deviated, and the events that led there.
 import { etcdLeaderAt, placementAt } from '../../judge/expectations/placement.ts';
 import { messageOf } from '../../judge/log-lines.ts';
-import { judgedPromises } from '../../judge/promises/judged.ts';
-import { isOfOneHost } from '../../judge/promises/promise.ts';
-import type { CheckResult, ScenarioResult } from '../../judge/result.ts';
+import type { ScenarioResult } from '../../judge/result.ts';
 import { beginningMs, eventsOfType } from '../../judge/scenario-view.ts';
 import { inOrder } from '../../judge/timelines/series.ts';
-import type { Span } from '../../judge/timelines/span.ts';
 import { holdersAt } from '../../judge/timelines/vip-view.ts';
+import type { Violation } from '../../judge/violations/schema.ts';
+import { unexplainedIn } from '../../judge/violations/violations.ts';
 import { changesIn } from '../../record/cluster-changes.ts';
-import type { Capability, LogLine, PodState, ScenarioRecord } from '../../record/events.ts';
+import type { LogLine, PodState, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { count, withReadableTimes } from '../../util/text.ts';
 import type { Account, StoryLine } from '../report.ts';
 import { changeText } from './cluster-change-text.ts';
-import { firstSentence } from './digest.ts';
+import { firstSentence, MUCH_LONGER_MS } from './digest.ts';
 import { faultLines, vipLine } from './story.ts';
 
 /** Events and log lines this close to the deviation still belong to it. */
@@ -22,33 +21,37 @@ const NEARBY_MS = 3_000;
 
 const OF_API = /keepalived|kube-vip|haproxy|etcd|kube-apiserver|k3s|rke2|k0s|kubelite/i;
 /** Which log lines concern a deviation, by what deviated. For the API, the program decides. */
-const CONCERNS: Readonly<Partial<Record<Capability, RegExp>>> = {
+const CONCERNS: Readonly<Partial<Record<Violation['subject'], RegExp>>> = {
   service: /logapi|Node became|NodeNotReady/,
   dns: /kube-dns|coredns|Node became|NodeNotReady/,
   scheduling: /^kube-scheduler |Node became|NodeNotReady|webhook/,
 };
 
-/** undefined unless the scenario failed without a known cause. */
+/** undefined unless a violation has no known cause. It is about harmed data, or else about the earliest such violation. */
 export function accountOf(record: ScenarioRecord, result: ScenarioResult): Account | undefined {
-  if (result.verdict !== 'fail' || result.causes || result.watched) return undefined;
-  const startOf = ({ moment }: CheckResult): number => moment?.fromMs ?? Number.MAX_VALUE;
-  const [check] = result.checks
-    .filter(({ verdict }) => verdict === 'fail')
-    .toSorted((one, other) => startOf(one) - startOf(other));
-  if (!check) return undefined;
+  const unexplained = result.watched ? [] : unexplainedIn(result);
+  const startOf = ({ moment }: Violation): number => moment?.fromMs ?? Number.MAX_VALUE;
+  const firstMs = Math.min(...unexplained.map(startOf));
+  const earliest = unexplained.filter((one) => startOf(one) <= firstMs + MUCH_LONGER_MS);
+  const placeOf = ({ probe }: Violation): number =>
+    probe === undefined ? result.probes.length : result.probes.findIndex(({ name }) => name === probe);
+  const violation =
+    unexplained.find(({ harm }) => harm === 'data') ??
+    earliest.toSorted((one, other) => placeOf(one) - placeOf(other))[0];
+  if (!violation) return undefined;
   const beganMs = beginningMs(record) ?? result.startedAtMs;
-  const { fromMs = beganMs, toMs = Infinity } = check.moment ?? {};
-  const deviation = firstSentence(withReadableTimes(check.explanation));
+  const { fromMs = beganMs, toMs = Infinity } = violation.moment ?? {};
+  const deviation = firstSentence(withReadableTimes(violation.explanation));
   const events = eventsOf(record, result).filter(({ atMs }) => atMs >= beganMs && atMs <= toMs + NEARBY_MS);
   const lines = [
     { atMs: beganMs, text: stateAt(record, beganMs) },
     ...events,
-    ...(check.moment ? [{ atMs: fromMs, text: `first deviation, found by ${check.name}` }] : []),
+    ...(violation.moment ? [{ atMs: fromMs, text: `first deviation, found by ${violation.check}` }] : []),
   ];
   return {
     deviation,
     lines: lines.filter(({ text }) => text !== '').toSorted((one, other) => one.atMs - other.atMs),
-    logs: logsAbout(record, beganMs, { fromMs, toMs }),
+    logs: logsAbout(record, beganMs, toMs, CONCERNS[violation.subject]),
   };
 }
 
@@ -111,12 +114,12 @@ function stateOf({ ready, deleted }: PodState): string {
 }
 
 /** Those about what deviated, from the fault until the deviation ended. What a program logged before the fault too is its usual noise. */
-function logsAbout(record: ScenarioRecord, beganMs: number, { fromMs, toMs }: Span): readonly LogLine[] {
-  const broken = judgedPromises(record).find(
-    ({ part, verdict, moment }) =>
-      verdict === 'fail' && moment?.fromMs === fromMs && !isOfOneHost(part.definition),
-  );
-  const pattern = broken && CONCERNS[broken.part.definition.capability];
+function logsAbout(
+  record: ScenarioRecord,
+  beganMs: number,
+  toMs: number,
+  pattern: RegExp | undefined,
+): readonly LogLine[] {
   const lines = record.logs?.lines ?? [];
   const usual = new Set(lines.filter(({ atMs }) => atMs < beganMs - NEARBY_MS).map(messageOf));
   return lines.filter(

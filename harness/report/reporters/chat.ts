@@ -7,12 +7,12 @@ import { plain } from './sections/blocks.ts';
 import { rowLines } from './sections/failure-table.ts';
 
 export function badNews({ result, earlier, baseline }: RunReport): string[] {
-  const notSurvived = rowsOf(result.scenarios).filter(
-    ({ outcome }) => outcome !== 'survives' && outcome !== 'expected',
+  const harmful = rowsOf(result.scenarios).filter(
+    ({ outcome, others = [] }) => outcome !== 'expected' && (outcome !== 'survives' || others.length > 0),
   );
   const { isWorse, texts } = sinceLastTime(nightOf(result), earlier, baseline);
   return [
-    ...rowLines(notSurvived),
+    ...rowLines(harmful),
     ...(result.causes ?? []).map(
       ({ title, scenarios: names, remedy }) => `${title} (${names.join(', ')}). ${remedy}`,
     ),

@@ -1,16 +1,16 @@
 // Short texts about a run that several reports share.
+import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { NotJudged } from '../../judge/promises/schema.ts';
 import type {
   ProbeResult,
   RunResultFile,
   ScenarioResult,
-  StretchResult,
   VipMove,
   WritesResult,
 } from '../../judge/result.ts';
-import { episodesOf } from '../../judge/results/outage-results.ts';
+import { disruptionsIn } from '../../judge/results/outage-results.ts';
+import { partialShare } from '../../judge/timelines/disruptions.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
-import type { Bounds } from '../../judge/verdict.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { sumsOf } from '../../util/grouped.ts';
 import {
@@ -43,7 +43,8 @@ export function isJudged({ checks }: ScenarioResult): boolean {
 }
 
 /** The verdict, and whether a later attempt replaced it. */
-export function verdictText({ verdict, superseded, unavailable }: ScenarioResult): string {
+export function verdictText({ verdict, superseded, unavailable, violations }: ScenarioResult): string {
+  if (verdict === 'pass' && violations) return 'accepted';
   if (unavailable !== undefined) return 'unavailable';
   return superseded ? `${verdict}; retried` : verdict;
 }
@@ -86,48 +87,24 @@ export function apiImpact(result: ScenarioResult): string | undefined {
   const [probe] = apiProbes(result);
   if (!probe) return undefined;
   const { name, availability } = probe;
-  const outages = result.outages.filter((outage) => outage.probe === name);
+  const outages = disruptionsIn(result).filter((outage) => outage.probe === name);
   const longest = longestOf(outages);
   const succeeded =
     availability === undefined ? 'no requests sent' : `${percent(availability)} of requests succeeded`;
   if (!longest) return `${name}: no outage, ${succeeded}`;
-  const [bad] = episodesOf(result).filter((one) => one.probe === name && isRagged(one));
-  if (bad?.stretch && bad.lowerMs === longest.lowerMs)
-    return `${name}: ${stretchText(bad.stretch, bad)}; ${succeeded}`;
+  const share = shareText(longest);
+  if (share !== undefined) return `${name}: ${share}; ${succeeded}`;
   const others = outages.length > 1 ? ` (longest of ${outages.length} outages)` : '';
   return `${name}: ${longest.reason?.startsWith('no answer') && result.changes ? 'no answer' : 'down'} for ${readableBounds(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
 }
 
-/** Whether the longest outage of a bad stretch leaves out much of it. */
-export function isRagged({ stretch, lowerMs }: Bounds & { readonly stretch?: StretchResult }): boolean {
-  return stretch !== undefined && stretch.lengthMs > lowerMs + 1_000;
-}
-
-/** With its longest outage. */
-interface BadStretch extends Bounds {
-  readonly stretch: StretchResult;
-  /** The time that its failed requests stand for. */
-  readonly lostMs: number;
-}
-
-/** Stretches of these probes that cost clearly more than their longest outage, the most costly first. */
-export function badStretchesOf(result: ScenarioResult, probes: readonly string[]): readonly BadStretch[] {
-  return episodesOf(result)
-    .filter((one) => probes.includes(one.probe))
-    .flatMap(({ stretch, lowerMs, upperMs }) =>
-      stretch
-        ? { stretch, lowerMs, upperMs, lostMs: (stretch.lengthMs * stretch.failures) / stretch.samples }
-        : [],
-    )
-    .filter(({ lostMs, upperMs = Infinity }) => lostMs > upperMs + 1_000)
-    .toSorted((one, other) => other.lostMs - one.lostMs);
-}
-
-/** "51 of 117 requests failed within 11.6 s (44 %), longest gap 500–700 ms" */
-export function stretchText({ failures, samples, lengthMs }: StretchResult, longest: Bounds): string {
-  const share = Math.round((100 * failures) / samples);
-  const gap = readableBounds(longest.lowerMs, longest.upperMs);
-  return `${failures} of ${samples} requests failed within ${readableTime(lengthMs)} (${share} %), longest gap ${gap}`;
+/** "51 of 117 requests failed within 11.6 s (44 %)"; undefined if nearly all failed. */
+export function shareText(disruption: DisruptionResult): string | undefined {
+  const { failures, samples, lowerMs } = disruption;
+  const share = partialShare(disruption);
+  return share === undefined
+    ? undefined
+    : `${failures} of ${samples} requests failed within ${readableTime(lowerMs)} (${Math.round(100 * share)} %)`;
 }
 
 /** With the limit that would judge it. */

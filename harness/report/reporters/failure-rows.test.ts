@@ -105,7 +105,7 @@ test('a second fault on the host that took over is a fault of the VIP holder', (
 
 test('failures with one cause are one row', () => {
   expect(textOf(stored('scenarios/power-off-node1', 'scenarios/etcd-member-down'))).toEqual([
-    'Known weakness – Worker: power off (API outage: until repair + 8.2 s; etcd needs 2 of its 2 members; same cause: etcd member: stopped)',
+    'Known weakness – Worker: power off (API outage: until repair + 8.2 s; etcd needs 2 of its 2 members; same cause: etcd member: stopped; new pods: until repair + 17.5 s, limit 1 min 33 s)',
   ]);
 });
 
@@ -151,7 +151,7 @@ test.each([
   ],
   [
     'scenarios/partition-masters',
-    'Survives – All control-plane nodes: split (API outage: 5.3 s after repair)',
+    'Survives – All control-plane nodes: split (API outage: 5.3 s after repair; new pods: at least 25.0 s, limit 1 min 30 s)',
   ],
   ['scenarios/etcd-full', 'Known weakness – etcd: database full (API outage: until repair (writes); '],
   ['recorded/v1.36.2-etcd-member-down', 'Fails – etcd member: stopped (API outage: until repair'],

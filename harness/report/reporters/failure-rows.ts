@@ -1,15 +1,20 @@
 // The table of a run: one row for each kind of failure, from all scenarios that tried it. Failures with one cause are one row.
 import { type Cost, type Failure, OUTCOMES } from '../../judge/failure-schema.ts';
 import { counts, type Designed, type ScenarioResult } from '../../judge/result.ts';
+import { byGravity } from '../../judge/violations/violations.ts';
 import type { Description } from '../../model/description.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import type { ScenarioReport } from '../report.ts';
 import type { Night } from '../trend/measures.ts';
+import { columnOf } from './clients.ts';
 import { MUCH_LONGER_MS, nameOf, reasonIn } from './digest.ts';
-import { byCost, worstCost } from './failures.ts';
+import { byCost, worstCost, worstOfEach } from './failures.ts';
 import { labelOf, lossOf } from './loss.ts';
+import { causeTitles, type ViolationOfRun } from './worst-news.ts';
 
-export interface FailureRow extends Failure {
+export interface FailureRow extends Omit<Failure, 'violations'> {
+  /** Those of all failures in this row, the gravest first. */
+  readonly violations: readonly ViolationOfRun[];
   /** Where it was worst. Absent if the design predicts the failure, and no scenario tried it. */
   readonly scenario?: ScenarioResult;
   /** The labels of all failures in this row. */
@@ -25,22 +30,28 @@ export function rowsOf(results: readonly ScenarioResult[]): FailureRow[] {
   return [...groupedBy(rows, causeOf).values()].flatMap(merged).toSorted(byNews);
 }
 
-/** A scenario that did not pass always has a row. */
+/** A scenario that did not pass always has a row, and so has every violation. */
 function failuresIn(scenario: ScenarioResult): FailureRow[] {
-  const { verdict, checks, causes = [], failures = [] } = scenario;
+  const { verdict, checks, violations: all = [], failures = [] } = scenario;
   const { explanation = '' } = checks.find((check) => check.verdict === verdict) ?? {};
+  const unplaced = [...all.keys()].filter(
+    (index) => !failures.some(({ violations }) => violations?.includes(index)),
+  );
   const whole: Failure = {
     label: nameOf(scenario),
-    outcome: verdict === 'fail' ? 'fails' : 'unclear',
+    outcome: verdict === 'fail' ? 'fails' : verdict === 'pass' ? 'weakness' : 'unclear',
     // Without figures, the row has only this to say. The second sentence often has the remedy.
     because: reasonIn(explanation, 2),
+    violations: unplaced,
   };
-  return (failures.length === 0 && verdict !== 'pass' ? [whole] : failures).map((failure) => ({
-    ...failure,
-    because: causes[0]?.title ?? failure.because,
-    scenario,
-    labels: [failure.label],
-  }));
+  const needsWhole = unplaced.length > 0 || (failures.length === 0 && verdict !== 'pass');
+  return (needsWhole ? [...failures, whole] : failures).map((failure) => {
+    const violations = all.flatMap((one, index) =>
+      failure.violations?.includes(index) ? { ...one, scenario } : [],
+    );
+    const [title] = violations[0] && failure.outcome !== 'unclear' ? causeTitles(violations[0]) : [];
+    return { ...failure, because: title ?? failure.because, scenario, labels: [failure.label], violations };
+  });
 }
 
 function ofOneKind(same: readonly FailureRow[]): FailureRow[] {
@@ -52,7 +63,13 @@ function ofOneKind(same: readonly FailureRow[]): FailureRow[] {
   const untold = sorted.filter(
     (row) => isMerelyUntold(row) && telling.every((one) => isMuchLonger(row, one)),
   );
-  return [...merged(alike).map((row) => (share ? { ...row, share } : row)), ...merged(untold)];
+  const accepted = sorted.filter((row) => row.violations.length > 0 && !alike.includes(row));
+  const others = worstOfEach(same.flatMap((row) => row.others ?? []));
+  return [
+    ...merged(alike).map((row) => ({ ...row, others, ...(share && { share }) })),
+    ...merged(accepted),
+    ...merged(untold),
+  ];
 }
 
 function isMuchLonger({ api }: FailureRow, other: FailureRow): boolean {
@@ -75,8 +92,8 @@ function causeOf(row: FailureRow): string {
   return isUnnoticed(row) && label.includes(' + ') ? 'harmless combinations' : `label ${outcome} ${label}`;
 }
 
-function isUnnoticed({ outcome, api, application }: FailureRow): boolean {
-  return outcome === 'survives' && [api, application].every((cost) => !cost || cost.upperMs === 0);
+function isUnnoticed({ outcome, api, application, others = [] }: FailureRow): boolean {
+  return outcome === 'survives' && [api, application, ...others].every((cost) => !cost || cost.upperMs === 0);
 }
 
 /** @param rows the worst first */
@@ -84,7 +101,11 @@ function merged(rows: readonly FailureRow[]): FailureRow[] {
   return rows.slice(0, 1).map((worst) => ({
     ...worst,
     labels: [...new Set(rows.flatMap(({ labels }) => labels))],
-    application: worstCost(rows.map(({ application }) => application)),
+    application: worst.violations.some((one) => columnOf(one) === 'application')
+      ? worst.application
+      : worstCost(rows.map(({ application }) => application)),
+    others: worstOfEach(rows.flatMap(({ others = [] }) => others)),
+    violations: rows.flatMap(({ violations }) => violations).toSorted(byGravity),
   }));
 }
 
@@ -94,7 +115,12 @@ function byNews(one: FailureRow, other: FailureRow): number {
     if (isUnnoticed(row)) return OUTCOMES.length + 1;
     return isMerelyUntold(row) ? OUTCOMES.length : OUTCOMES.indexOf(row.outcome);
   };
-  return rank(one) - rank(other) || byCost(one.api, other.api) || byCost(one.application, other.application);
+  return (
+    rank(one) - rank(other) ||
+    byGravity(one.violations[0], other.violations[0]) ||
+    byCost(one.api, other.api) ||
+    byCost(one.application, other.application)
+  );
 }
 
 /** Single losses that the design is known not to survive, unless a scenario has shown that. */
@@ -120,7 +146,7 @@ export function untriedRows(
       shown.some((one) => one.event === event && one.hosts.join() === hosts.join()),
     );
     const [because] = same[0]?.reason.split(';') ?? [];
-    return isShown ? [] : [{ label, labels: [label], outcome: 'weakness', because }];
+    return isShown ? [] : [{ label, labels: [label], outcome: 'weakness', because, violations: [] }];
   });
 }
 

@@ -2,12 +2,20 @@
 import type { Cost, Failure } from '../../judge/failure-schema.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
+import type { Violation } from '../../judge/violations/schema.ts';
+import { isAccepted } from '../../judge/violations/violations.ts';
+import { groupedBy } from '../../util/grouped.ts';
 import { readableBounds, readableTime } from '../../util/text.ts';
+import { columnOf, subjectName } from './clients.ts';
+import { MUCH_LONGER_MS } from './digest.ts';
 import { isSingleFailure, labelOf } from './loss.ts';
-import type { Trial, Wait } from './trial.ts';
+import type { Trial } from './trial.ts';
+import { type Figure, lastsUntilRepair, type Wait } from './wait.ts';
 
 /** An outage after the repair takes the place of the failover only if it is longer by this much. */
 const LONGER_MS = 1000;
+/** An outage of this length is shown whatever its limit. */
+const NOTABLE_MS = 10_000;
 
 /** undefined if the scenario is invalid or has too few samples, because its figures then mean nothing. */
 export function failuresOf(result: ScenarioResult, trials: readonly Trial[]): Failure[] | undefined {
@@ -16,42 +24,157 @@ export function failuresOf(result: ScenarioResult, trials: readonly Trial[]): Fa
   // A scenario can pass with an outage over its limit, if a stall of the lab excuses it. That limit did not judge it.
   const shown = (wait: Wait): Cost => {
     const cost = costOf(wait);
-    const isExcused = result.verdict === 'pass' && cost.lowerMs > (cost.limitMs ?? Infinity);
-    return isExcused ? { ...cost, limitMs: undefined } : cost;
+    const isExcused = result.verdict === 'pass' && (cost.judged ?? cost).lowerMs > (cost.limitMs ?? Infinity);
+    return isExcused ? { ...cost, limitMs: undefined, judged: undefined } : cost;
   };
-  return trials.map((trial) => ({
-    label: labelOf(trial.losses),
-    outcome: outcomeOf(trial),
-    because: trial.because,
-    api: trial.api && shown(trial.api),
-    application: worstCost((trial.applications ?? []).map(shown)),
-  }));
+  return trials.map((trial) => {
+    const api = decidingCost(trial, 'api', result) ?? (trial.api && shown(trial.api));
+    const others = notableAmong(trial, api, shown);
+    const violations = (result.violations ?? []).flatMap((one, index) =>
+      trial.deciding?.includes(one) ? index : [],
+    );
+    return {
+      label: labelOf(trial.losses),
+      outcome: outcomeOf(trial),
+      because: trial.because,
+      api,
+      application:
+        decidingCost(trial, 'application', result) ?? worstCost((trial.applications ?? []).map(shown)),
+      ...(others.length > 0 && { others }),
+      ...(violations.length > 0 && { violations }),
+    };
+  });
 }
 
-function outcomeOf({ outcome, isExpected, losses }: Trial): Failure['outcome'] {
+/** Long outages of other clients, unless they only follow from the outage of the API that the row shows. */
+function notableAmong({ others = [] }: Trial, api: Cost | undefined, shown: (wait: Wait) => Cost): Cost[] {
+  const costs = others.flatMap((wait) => {
+    const cost = { ...shown(wait), of: wait.client };
+    const lengthMs = cost.kind === 'until repair' ? wait.lowerMs + cost.lowerMs : cost.lowerMs;
+    const isLonger =
+      byCost(cost, api && { ...api, upperMs: (api.upperMs ?? api.lowerMs) + NOTABLE_MS / 2 }) < 0;
+    // DNS works without the API.
+    return lengthMs >= NOTABLE_MS && (isLonger || wait.capability === 'dns') ? cost : [];
+  });
+  return worstOfEach(costs);
+}
+
+/** The worst for each kind of client. */
+export function worstOfEach(costs: readonly Cost[]): Cost[] {
+  return [...groupedBy(costs, ({ of }) => of).values()]
+    .flatMap((same) => worstCost(same) ?? [])
+    .toSorted(byCost);
+}
+
+/** The figure that decided the verdict. New connections stand for the API, unless other clients waited much longer. */
+function decidingCost(
+  { deciding = [], healedMs, api }: Trial,
+  column: 'api' | 'application',
+  result: ScenarioResult,
+): Cost | undefined {
+  const violation = representative(
+    deciding.filter((one) => columnOf(one) === column),
+    result,
+  );
+  const found = violation && costOfViolation(violation, healedMs);
+  if (!found) return undefined;
+  const cost = { ...found, of: partOf(subjectName(violation, result)) };
+  // The outage ended only because holdfast repaired the cluster.
+  if (column === 'api' && api?.isEndless) return { ...cost, kind: 'no recovery' };
+  const { lowerMs = Infinity, upperMs, limitMs = 0 } = violation.measured ?? {};
+  const isCutShort = upperMs === undefined && lowerMs <= limitMs && cost.kind !== 'partial';
+  return isCutShort ? { ...cost, kind: 'outage', lowerMs, upperMs, judged: undefined } : cost;
+}
+
+/** One of the gravest: that of the first probe, with the strictest limit. @param violations about one subject, the gravest first */
+export function representative(
+  violations: readonly Violation[],
+  { probes }: ScenarioResult,
+): Violation | undefined {
+  const [gravest] = violations;
+  if (!gravest?.disruption) return gravest;
+  const leastMs = gravest.disruption.lowerMs - MUCH_LONGER_MS;
+  const place = ({ probe }: Violation): number => probes.findIndex(({ name }) => name === probe);
+  const excessMs = ({ measured }: Violation): number =>
+    measured ? measured.lowerMs - measured.limitMs : -Number.MAX_VALUE;
+  return violations
+    .filter(
+      (one) =>
+        one.harm === gravest.harm &&
+        isAccepted(one) === isAccepted(gravest) &&
+        (one.disruption?.lowerMs ?? 0) >= leastMs,
+    )
+    .toSorted((one, other) => place(one) - place(other) || excessMs(other) - excessMs(one))[0];
+}
+
+/** undefined if no time was measured. @param healedMs when the repair began */
+export function costOfViolation(
+  { harm, disruption, measured }: Violation,
+  healedMs = Infinity,
+): Cost | undefined {
+  const { limitMs } = measured ?? {};
+  if (!disruption)
+    return measured && { kind: 'outage', lowerMs: measured.lowerMs, upperMs: measured.upperMs, limitMs };
+  const { startMs, lowerMs, upperMs, failedShare } = disruption;
+  const reading = measured && { of: measured.of, lowerMs: measured.lowerMs };
+  if (harm === 'recovery') return { kind: 'no recovery', lowerMs, failedShare, limitMs, judged: reading };
+  // The length alone will do if it is about what was judged, and on the same side of the limit.
+  const isAlike =
+    reading?.of !== 'sum' &&
+    Math.abs(lowerMs - (reading?.lowerMs ?? 0)) <= LONGER_MS &&
+    (reading?.of === 'length' || lowerMs > (limitMs ?? 0));
+  const figure = { lowerMs, upperMs, limitMs, judged: isAlike ? undefined : reading };
+  const endMs = startMs + (upperMs ?? lowerMs);
+  const isUntilRepair = lastsUntilRepair({ startMs, endMs }, healedMs);
+  if (failedShare !== undefined)
+    return { ...figure, kind: 'partial', failedShare, ...(isUntilRepair && { lastsUntilRepair: true }) };
+  if (!isUntilRepair || endMs < healedMs)
+    return { ...figure, kind: startMs < healedMs ? 'outage' : 'after repair' };
+  const afterMs = Math.max(0, startMs + lowerMs - healedMs);
+  return {
+    kind: 'until repair',
+    lowerMs: afterMs,
+    upperMs: endMs - healedMs,
+    limitMs,
+    judged: reading?.of === 'healing' ? undefined : reading,
+  };
+}
+
+function outcomeOf({ outcome, isExpected, losses, deciding = [] }: Trial): Failure['outcome'] {
+  if (outcome !== 'unclear' && deciding.length > 0 && deciding.every(isAccepted)) return 'weakness';
   if (outcome === 'lost' && isExpected) return isSingleFailure(losses) ? 'weakness' : 'expected';
   if (outcome === 'lost' || outcome === 'failed') return 'fails';
   return outcome === 'survived' ? 'survives' : outcome;
 }
 
 function costOf(wait: Wait): Cost {
-  const { outcome, client, lowerMs, upperMs, allowed, stretch, repair, isEndless } = wait;
+  const { outcome, client, lowerMs, upperMs, repair, isEndless } = wait;
   const of = partOf(client);
   if (isEndless) return { kind: 'no recovery', lowerMs, of };
   if (outcome === 'lost') return { ...afterRepair(repair), kind: 'until repair', of };
-  if (stretch) {
-    const { lengthMs, failures, samples } = stretch;
-    return { kind: 'partial', lowerMs: lengthMs, upperMs: lengthMs, failedShare: failures / samples, of };
-  }
-  const isOver = repair && repair.lowerMs > (repair.allowed?.ms ?? Infinity);
-  if (repair && upperMs !== undefined && (isOver || repair.lowerMs >= upperMs + LONGER_MS))
+  if (repair && upperMs !== undefined && repair.lowerMs >= upperMs + LONGER_MS)
     return { ...afterRepair(repair), of: repair.client === '' ? of : partOf(repair.client) };
-  return { kind: 'outage', lowerMs, upperMs, limitMs: allowed?.ms, of: upperMs === 0 ? undefined : of };
+  const figure = { ...timesOf(wait), of: upperMs === 0 ? undefined : of };
+  if (!wait.stretch) return { kind: 'outage', ...figure };
+  return {
+    kind: 'partial',
+    ...figure,
+    ...(outcome === 'impaired' && { lastsUntilRepair: true }),
+  };
 }
 
 function afterRepair(repair: Wait['repair']): Cost {
-  const { lowerMs = 0, upperMs, allowed } = repair ?? {};
-  return { kind: 'after repair', lowerMs, upperMs, limitMs: allowed?.ms };
+  return { kind: 'after repair', lowerMs: 0, ...(repair && timesOf(repair)) };
+}
+
+function timesOf({ lowerMs, upperMs, allowed, judged, stretch }: Figure): Omit<Cost, 'kind'> {
+  return {
+    lowerMs,
+    upperMs,
+    limitMs: allowed?.ms,
+    judged,
+    failedShare: stretch && stretch.failures / stretch.samples,
+  };
 }
 
 /** "API reads" → "reads" */
@@ -73,13 +196,29 @@ export function worstCost(costs: readonly (Cost | undefined)[]): Cost | undefine
 }
 
 /** "2.9–3.1 s", "until repair + 8.0 s", "44 % for 11.6 s (writes)" */
-export function costText({ kind, lowerMs, upperMs, failedShare = 0, of }: Cost): string {
+export function costText(cost: Cost): string {
+  const { kind, lowerMs, upperMs, failedShare, judged, of } = cost;
+  const share = failedShare === undefined ? '' : `${Math.round(100 * failedShare)} % for `;
   const texts = {
     outage: upperMs === 0 ? 'none' : readableBounds(lowerMs, upperMs),
-    'after repair': `${readableTime(upperMs ?? lowerMs)} after repair`,
-    partial: `${Math.round(100 * failedShare)} % for ${readableTime(lowerMs)}`,
+    'after repair': `${share}${readableTime(upperMs ?? lowerMs)} after repair`,
+    partial: `${share}${readableTime(lowerMs)}${cost.lastsUntilRepair ? ', until repair' : ''}`,
     'until repair': `until repair${lowerMs === 0 ? '' : ` + ${readableTime(upperMs ?? lowerMs)}`}`,
     'no recovery': 'no recovery',
   };
-  return of === undefined ? texts[kind] : `${texts[kind]} (${of})`;
+  const compared = judged ? `; ${readableTime(judged.lowerMs)} ${READINGS[judged.of]}` : '';
+  return `${texts[kind]}${of === undefined ? '' : ` (${of})`}${compared}`;
+}
+
+const READINGS = {
+  length: 'at a stretch',
+  sum: 'summed',
+  fault: 'since the fault',
+  healing: 'since the repair',
+};
+
+/** "DNS: 51.8–52.6 s, limit 1 min 26 s" */
+export function costWithLimit(name: string, cost: Cost): string {
+  const limit = cost.limitMs === undefined ? '' : `, limit ${readableTime(cost.limitMs)}`;
+  return `${name}: ${costText({ ...cost, of: undefined })}${limit}`;
 }

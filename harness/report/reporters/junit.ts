@@ -1,11 +1,14 @@
 // junit.xml: one suite per scenario, one test case per check. A failed check is a <failure>, an undecided one an <error>.
-// What was not judged is a skipped test case.
+// What was not judged, or is an accepted weakness, is a skipped test case. The gravest violation comes first.
 import { type CheckResult, counts, type ScenarioResult } from '../../judge/result.ts';
 import { isUndecided } from '../../judge/verdict.ts';
+import type { Violation } from '../../judge/violations/schema.ts';
+import { byGravity } from '../../judge/violations/violations.ts';
 import { measure, withReadableTimes } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { nameOf, notJudgedText, notStarted } from './digest.ts';
 import { scenarioLines } from './sections/failure-table.ts';
+import { violationLines, violationsOf } from './worst-news.ts';
 
 type Values = Readonly<Record<string, string | number | undefined>>;
 
@@ -22,7 +25,9 @@ interface Suite {
 export function junitXml({ result, scenarios, plan }: RunReport): string {
   const { run, cleanupFailures = [] } = result;
   const suites = [
-    ...scenarios.map(suiteOf),
+    ...scenarios
+      .toSorted((one, other) => byGravity(violationsOf([one.result])[0], violationsOf([other.result])[0]))
+      .map(suiteOf),
     // CI would not notice that scenarios are missing.
     ...errorSuite(
       'not started',
@@ -91,8 +96,12 @@ function suiteOf(report: ScenarioReport): Suite {
   const { result: scenario } = report;
   const { hypothesis, verdict, cleanliness, budget, startedAt, startedAtMs, finishedAtMs } = scenario;
   const name = nameOf(scenario);
+  const gravestOf = (check: CheckResult): Violation | undefined =>
+    scenario.violations?.find((one) => one.check === check.name);
   const cases = [
-    ...scenario.checks.map((check) => caseOf(name, check, scenario)),
+    ...scenario.checks
+      .toSorted((one, other) => byGravity(gravestOf(one), gravestOf(other)))
+      .map((check) => caseOf(name, check, scenario)),
     ...(scenario.notJudged ?? []).map((one): Case => {
       const skipped = element('skipped', { message: notJudgedText(one) }, []);
       const attributes = { classname: name, name: `not judged: ${one.what}`, time: '0.000' };
@@ -115,16 +124,18 @@ function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult)
   const explanation = withReadableTimes(check.explanation);
   // An attempt that was retried is no error.
   const undecided = counts(scenario) ? 'error' : 'skipped';
-  const failed = scenario.superseded ? 'skipped' : 'failure';
+  const violations = violationsOf([scenario]).filter((one) => one.check === name);
+  const causes = (scenario.causes ?? []).filter((cause) =>
+    violations.some((one) => one.causes?.includes(cause.name)),
+  );
+  const failed = (scenario.superseded ?? check.accepted) ? 'skipped' : 'failure';
   const outcome = verdict === 'fail' ? failed : isUndecided(verdict) ? undecided : 'passed';
   const text = [
     explanation,
     `measured: ${withReadableTimes(measure(measured))}`,
     `required: ${withReadableTimes(limit)}`,
-    ...(verdict === 'fail' ? (scenario.causes ?? []) : []).flatMap(({ title, remedy }) => [
-      `cause: ${title}`,
-      `what helps: ${remedy}`,
-    ]),
+    ...violationLines(violations).map((line) => `violation: ${line}`),
+    ...causes.flatMap(({ title, remedy }) => [`cause: ${title}`, `what helps: ${remedy}`]),
   ].join('\n');
   const seconds = measured?.unit === 'ms' ? (measured.upperMs ?? measured.lowerMs ?? 0) / 1000 : 0;
   const xml = element('testcase', { classname, name, time: seconds.toFixed(3) }, [

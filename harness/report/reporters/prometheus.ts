@@ -1,5 +1,6 @@
 // metrics.prom: metrics for the textfile collector of the node exporter (Prometheus text format 0.0.4).
 import type { ScenarioResult } from '../../judge/result.ts';
+import { disruptionsIn } from '../../judge/results/outage-results.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
 import type { RunReport } from '../report.ts';
 import { nameOf, takeoverOf } from './digest.ts';
@@ -68,7 +69,8 @@ function seconds(ms: number | undefined): number | undefined {
   return ms === undefined ? undefined : ms / 1000;
 }
 
-function longestOutages({ outages }: ScenarioResult): MetricSample[] {
+function longestOutages(result: ScenarioResult): MetricSample[] {
+  const outages = disruptionsIn(result);
   const byLength = outages.toSorted((one, other) => other.lowerMs - one.lowerMs);
   return [...new Set(outages.map(({ probe }) => probe))].flatMap((probe): MetricSample[] => {
     const longest = byLength.find((outage) => outage.probe === probe);

@@ -1,16 +1,17 @@
 // The events of a scenario, as text.
+import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { ScenarioResult, VipMove } from '../../judge/result.ts';
-import { type Episode, episodesOf } from '../../judge/results/outage-results.ts';
+import { disruptionsIn } from '../../judge/results/outage-results.ts';
 import { eventsOfType, recordEndMs } from '../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { StoryLine } from '../report.ts';
 import { changeText, commandText } from './cluster-change-text.ts';
-import { apiProbes, clientProbes, stretchText } from './digest.ts';
+import { apiProbes, clientProbes, shareText } from './digest.ts';
 import { isMaintenance } from './loss.ts';
 
 /** The main events of the scenario, in order of time. */
 export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLine[] {
-  const episodes = episodesOf(result);
+  const disruptions = disruptionsIn(result);
   const lines: StoryLine[] = [
     ...faultLines(result),
     ...eventsOfType(record.events, 'command').map((event) => ({
@@ -18,7 +19,7 @@ export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLi
       text: commandText(event),
     })),
     ...(result.changes ? clientProbes(result) : apiProbes(result)).flatMap(({ name }) =>
-      episodes.filter(({ probe }) => probe === name).flatMap(outageLines),
+      disruptions.filter(({ probe }) => probe === name).flatMap(outageLines),
     ),
     ...result.vip.moves.map(vipLine),
     ...nodeLines(record),
@@ -50,13 +51,10 @@ export function faultLines({ faults }: ScenarioResult): StoryLine[] {
   });
 }
 
-function outageLines(episode: Episode): StoryLine[] {
-  const { probe, startMs, endMs, stretch } = episode;
-  const detail = stretch
-    ? stretchText(stretch, episode)
-    : episode.reason?.includes('HTTP')
-      ? episode.reason
-      : episode.cause;
+function outageLines(disruption: DisruptionResult): StoryLine[] {
+  const { probe, startMs, endMs } = disruption;
+  const detail =
+    shareText(disruption) ?? (disruption.reason?.includes('HTTP') ? disruption.reason : disruption.cause);
   const fails = { atMs: startMs, text: `${probe} fails${detail === undefined ? '' : `: ${detail}`}` };
   return endMs === undefined ? [fails] : [fails, { atMs: endMs, text: `${probe} recovers` }];
 }

@@ -1,9 +1,11 @@
 // The summary printed at the end of a run. The verdict comes last, where a reader of a terminal looks first.
+import { unexplainedIn } from '../../judge/violations/violations.ts';
 import { oneLine, printable } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import {
   type Block,
   type CostRow,
+  type Costs,
   costsAsTable,
   isEmpty,
   type MarkedText,
@@ -71,8 +73,12 @@ export function renderTerminal(
 
 /** Whether it neither passed nor failed for a known reason, and was not retried. */
 function isOpen(scenario: ScenarioReport | undefined): boolean {
-  const { verdict, causes, superseded } = scenario?.result ?? {};
-  return verdict !== 'pass' && causes === undefined && superseded !== true;
+  const { verdict, violations, superseded } = scenario?.result ?? {};
+  return (
+    verdict !== 'pass' &&
+    (verdict !== 'fail' || unexplainedIn({ violations }).length > 0) &&
+    superseded !== true
+  );
 }
 
 /** Without colours. Ends with a newline. */
@@ -112,7 +118,7 @@ function linesOf(block: Block, paint: Paint): string[] {
       ];
     }
     case 'costs':
-      return tableLines(costsAsTable({ ...block, rows: block.rows.flatMap(faultByFault) }), paint);
+      return costLines(block, paint);
     case 'bars':
     case 'log':
     case 'figure':
@@ -120,11 +126,30 @@ function linesOf(block: Block, paint: Paint): string[] {
   }
 }
 
+/** The notes of a row follow it, on lines of their own. */
+function costLines(costs: Costs, paint: Paint): string[] {
+  const rows = costs.rows.flatMap(faultByFault);
+  const [title = '', ...lines] = tableLines(
+    costsAsTable({ ...costs, rows: rows.map((row) => ({ ...row, notes: [] })) }),
+    paint,
+  );
+  return [
+    title,
+    ...lines.flatMap((line, index) => [
+      line,
+      ...(rows[index]?.notes ?? []).map((note) => `  ${plain(note)}`),
+    ]),
+  ];
+}
+
 /** A line for each fault of a combination, because one long label would widen the whole table. */
-function faultByFault(row: CostRow): CostRow[] {
-  const [first = '', ...others] = row.label.split(' + ');
-  const more = others.map((label) => ({ label: `+ ${label}`, cells: row.cells.map(() => ({ text: '' })) }));
-  return [{ ...row, label: first }, ...more];
+function faultByFault({ notes = [], ...row }: CostRow): CostRow[] {
+  return row.label.split(' + ').map((label, index, { length }) => ({
+    ...(index === 0
+      ? { ...row, label }
+      : { label: `+ ${label}`, cells: row.cells.map(() => ({ text: '' })) }),
+    notes: index === length - 1 ? notes : [],
+  }));
 }
 
 /** "PASS power-off-vip-holder, clean" */

@@ -1,7 +1,9 @@
 // Rows of the tolerance matrix: the longest outage of each capability, and the expected one.
 import type { PromiseResult } from '../../judge/promises/schema.ts';
 import type { Expectation, ScenarioResult } from '../../judge/result.ts';
+import { disruptionsIn } from '../../judge/results/outage-results.ts';
 import { eventsOfType, injectedFaults, seriesOf } from '../../judge/scenario-view.ts';
+import { partialShare } from '../../judge/timelines/disruptions.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
 import { hasVipHolder } from '../../model/facts.ts';
@@ -9,7 +11,6 @@ import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS, isServiceOfNode } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { readableBounds, readableTime } from '../../util/text.ts';
-import { badStretchesOf } from './digest.ts';
 import type { MarkedText } from './sections/blocks.ts';
 
 /** The columns, in order. */
@@ -71,7 +72,7 @@ function seriesCell(context: Context, isIncluded: (definition: ProbeDefinition) 
   const { record, result, injectedMs } = context;
   const names = seriesOf(record).flatMap(({ definition }) => (isIncluded(definition) ? definition.name : []));
   if (names.length === 0) return UNMEASURED;
-  const outages = result.outages.filter(
+  const outages = disruptionsIn(result).filter(
     ({ probe, endMs = Infinity }) => names.includes(probe) && endMs > injectedMs,
   );
   const rank = ({ verdict = 'pass' }: PromiseResult): number => VERDICTS.indexOf(verdict);
@@ -87,13 +88,13 @@ function seriesCell(context: Context, isIncluded: (definition: ProbeDefinition) 
     ? promiseCell(worst, worst.phase === 'return' ? ' after healing' : '')
     : outageText(longestOf(outages));
   if (endless) return { ...cell, ...cost(`never recovered (≥ ${readableTime(endless.lowerMs)})`) };
-  const [bad] = badStretchesOf(result, names);
-  if (!bad || worst?.outage?.isSum || bad.lostMs <= (longestOf(outages)?.upperMs ?? Infinity)) return cell;
-  const { failures, samples, lengthMs: forMs } = bad.stretch;
-  return {
-    ...cell,
-    ...cost(`${cell.text}; ${Math.round((100 * failures) / samples)} % failed for ${readableTime(forMs)}`),
-  };
+  const longest = longestOf(outages);
+  const share = longest && partialShare(longest);
+  if (!longest || share === undefined) return cell;
+  const partial = `${Math.round(100 * share)} % for ${readableTime(longest.lowerMs)}`;
+  // Unless it ended within the limit beside it, that limit has judged another figure.
+  const isWithin = worst?.verdict === 'pass' && longest.lowerMs <= (worst.outage?.limitMs ?? 0);
+  return { ...cell, ...cost(isWithin || !worst ? partial : `${partial}; ${cell.text}`) };
 }
 
 /** @param when follows the outage */

@@ -2,74 +2,50 @@
 // verdicts on the promises, so that it cannot contradict the verdict of the scenario.
 import { damageBy } from '../../judge/expectations/damage.ts';
 import { recordedQuorum } from '../../judge/expectations/recorded-cluster.ts';
-import { schedulingReturnsMs } from '../../judge/expectations/timers.ts';
-import { type Allowed, allowedBy, type JudgedPromise, judgedPromises } from '../../judge/promises/judged.ts';
-import { dueMs } from '../../judge/promises/promise.ts';
-import type { OutageResult, ScenarioResult, StretchResult } from '../../judge/result.ts';
-import { stretchResult } from '../../judge/results/outage-results.ts';
-import {
-  eventsOfType,
-  type InjectedFault,
-  injectedFaults,
-  recordEndMs,
-  seriesOf,
-} from '../../judge/scenario-view.ts';
-import { longestOf, type Outage, stretchesOf } from '../../judge/timelines/series.ts';
+import { judgedPromises } from '../../judge/promises/judged.ts';
+import type { ScenarioResult } from '../../judge/result.ts';
+import { type InjectedFault, injectedFaults, recordEndMs, seriesOf } from '../../judge/scenario-view.ts';
 import { overlap, type Span } from '../../judge/timelines/span.ts';
 import { holdersAt } from '../../judge/timelines/vip-view.ts';
+import type { Violation } from '../../judge/violations/schema.ts';
+import { timeOfViolation } from '../../judge/violations/violations.ts';
 import { hostsWithRole } from '../../model/description.ts';
+import { type Capability, THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { isServiceOfNode } from '../../record/live-state.ts';
-import { groupedBy } from '../../util/grouped.ts';
 import { withReadableTimes } from '../../util/text.ts';
+import { clientName } from './clients.ts';
 import { MUCH_LONGER_MS, OF_API, reasonIn } from './digest.ts';
 import { type Loss, lossOf, combined } from './loss.ts';
-
-/**
- * lost: only the repair ended the outage. failed: it ended earlier, but the scenario failed. impaired: a part of the requests failed until
- * the repair. unclear: the fault was healed too early, or the scenario is inconclusive. survived: none of these.
- */
-export type Outcome = 'lost' | 'failed' | 'impaired' | 'unclear' | 'survived';
-
-export interface Wait {
-  readonly outcome: Outcome;
-  /** What was unavailable: "API", "API reads and writes", "new pods". */
-  readonly client: string;
-  /** The longest outage, or the time until the fault was healed. 0 without an outage. */
-  readonly lowerMs: number;
-  readonly upperMs: number | undefined;
-  /** The longest outage that the design or the user allows; undefined without a limit. */
-  readonly allowed?: Allowed | undefined;
-  /** Why it was lost, failed or is unclear, if known. */
-  readonly because?: string | undefined;
-  /** What else only the repair brought back. */
-  readonly also?: readonly string[];
-  /** In which a part of the requests failed. */
-  readonly stretch?: StretchResult | undefined;
-  /** The longest time without it after the repair had begun, if clients noticed one. */
-  readonly repair?: Pick<Wait, 'client' | 'lowerMs' | 'upperMs' | 'allowed'> | undefined;
-  /** Not even the repair ended the outage. */
-  readonly isEndless?: true;
-  /** The design promises no better, and the scenario passed. */
-  readonly isExpected?: boolean;
-}
+import { type Seen, SHORT_MS, type Wait, waitIn } from './wait.ts';
 
 export interface Trial extends Wait {
   readonly losses: readonly Loss[];
   /** The outcomes of these two do not depend on the verdict. Absent if not measured. */
   readonly api?: Wait | undefined;
   readonly applications?: readonly Wait[];
+  /** The clients that have no column in the table, such as those of DNS. */
+  readonly others?: readonly OtherWait[];
+  /** What decided the verdict under these faults: violations, or else limits that may have been broken. */
+  readonly deciding?: readonly Violation[];
+  /** Start of the first repair; absent if nothing needed one. */
+  readonly healedMs?: number;
 }
+
+type OtherWait = Wait & Pick<ProbeDefinition, 'capability'>;
 
 type Client = readonly [name: string, isIncluded: (series: ProbeDefinition) => boolean];
 
 const NEW_PODS: Client = ['new pods', ({ task }) => task === 'new-pod'];
 const SERVICE: Client = ['service', isServiceOfNode];
 
-/** Clients that retry do not notice a shorter outage. */
-const SHORT_MS = 1000;
-/** A shorter bad stretch is the ragged end of an outage. */
-const STRETCH_MS = 3000;
+const OTHER_CLIENTS: ReadonlySet<Capability | undefined> = new Set([
+  ...THROUGH_VIP,
+  'dns',
+  'scheduling',
+  'node-api',
+  'pod-api',
+]);
 
 export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[] {
   const groups = activeTogether(record);
@@ -80,7 +56,8 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
     // These two count only if they are lost.
     const [pods = [], service = []] = [NEW_PODS, SERVICE].map((one) => [waitOf(one, seen) ?? []].flat());
     const wait = together(api, [...pods, ...service]);
-    const judged = wait && withVerdict(wait, result, time);
+    const deciding = (result.violations ?? result.undecided ?? []).filter((one) => isDuring(one, time));
+    const judged = wait && withVerdict(wait, result, time, deciding);
     if (!judged) return [];
     const because =
       judged.because ?? (judged.outcome === 'lost' ? reasonOf(faults, judged, seen) : undefined);
@@ -91,7 +68,16 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
         return lossOf(prepared, record.run.topology, holders);
       }),
     );
-    return { ...judged, because, losses, api: together(api, pods), applications: applicationsIn(seen) };
+    return {
+      ...judged,
+      because,
+      losses,
+      api: together(api, pods),
+      applications: applicationsIn(seen),
+      others: othersIn(seen, losses),
+      deciding,
+      healedMs: seen.healedMs,
+    };
   });
 }
 
@@ -111,15 +97,6 @@ function activeTogether(record: ScenarioRecord): Group[] {
     else groups.push({ fromMs: fault.beganMs, faults: [...active, fault] });
   }
   return groups;
-}
-
-interface Seen {
-  readonly record: ScenarioRecord;
-  readonly result: ScenarioResult;
-  /** From the first injection until the next faults, or the end of the record. */
-  readonly time: Span;
-  /** Start of the first repair; Infinity: nothing needs one. */
-  readonly healedMs: number;
 }
 
 function healedFromMs({ healingMs = Infinity, effect }: InjectedFault): number {
@@ -156,121 +133,45 @@ function applicationsIn(seen: Seen): Wait[] {
   return [...(left.length > 0 ? left : nodes), ...own].map(({ wait }) => wait);
 }
 
+/** A client on a host that the faults hit says nothing about the cluster. */
+function othersIn(seen: Seen, losses: readonly Loss[]): OtherWait[] {
+  const hit = losses.flatMap(({ hosts }) => hosts);
+  return seriesOf(seen.record)
+    .map(({ definition }) => definition)
+    .filter(
+      ({ capability, from = '', host = '' }) =>
+        OTHER_CLIENTS.has(capability) && !hit.includes(from) && !hit.includes(host),
+    )
+    .flatMap((definition) =>
+      waitsOf([clientName(definition), (one) => one === definition], seen).map(({ wait }) => ({
+        ...wait,
+        capability: definition.capability,
+      })),
+    );
+}
+
+/** A request can fail that was sent shortly before a fault. */
+function isDuring(violation: Violation, time: Span): boolean {
+  const { fromMs, toMs } = timeOfViolation(violation);
+  return overlap(time, { fromMs: Math.min(fromMs + SHORT_MS, toMs), toMs });
+}
+
 /** One for each series. `isGone`: the faults take away what it measures. */
 function waitsOf([client, isIncluded]: Client, seen: Seen): { wait: Wait; isGone: boolean }[] {
   const { fromMs, toMs } = seen.time;
-  const own = judgedPromises(seen.record).filter(
-    ({ part: { definition, phase } }) =>
-      isIncluded(definition) && phase.fromMs >= fromMs && phase.fromMs < toMs,
-  );
-  return [...groupedBy(own, ({ part }) => part.definition.name).values()]
-    .filter((promises) => promises.some(({ part }) => part.phase.kind === 'fault' && part.samples.length > 0))
-    .map((promises) => ({
-      wait: { client, allowed: allowedBy(promises, seen.record), ...waitIn(promises, seen) },
-      isGone: promises.some(({ promised }) => promised.kind === 'loss'),
-    }));
-}
-
-/** The limit that judged the longest outage after a repair. */
-function allowedAfterRepair(promises: readonly JudgedPromise[]): Allowed | undefined {
-  const figures = promises.flatMap(({ part, figure }) =>
-    part.phase.kind === 'return' && figure && !figure.isSum ? figure : [],
-  );
-  const ms = longestOf(figures)?.limitMs;
-  return ms === undefined ? undefined : { ms, by: 'design' };
-}
-
-/** @param promises of one series */
-function waitIn(promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'client'> {
-  const { record, result, time, healedMs } = seen;
-  const name = promises[0]?.part.definition.name;
-  const outages = result.outages.filter(
-    ({ probe, startMs, endMs = Infinity }) => probe === name && startMs < time.toMs && endMs > time.fromMs,
-  );
-  const mended = outages.find(({ startMs, endMs = Infinity }) =>
-    eventsOfType(record.events, 'vip.misled').some(({ atMs }) => startMs < atMs && endMs > atMs - SHORT_MS),
-  );
-  const endless = outages.find(({ endMs, lowerMs }) => endMs === undefined && lowerMs >= SHORT_MS);
-  const last = promises.findLast(({ part: { phase } }) => phase.fromMs < healedMs);
-  const open = last?.part.phase.untilMs === healedMs ? last.part.open : undefined;
-  const whole = open && outages.findLast(({ startMs }) => startMs <= open.startMs);
-  const downMs = whole ? Math.min(healedMs - whole.startMs, whole.upperMs ?? Infinity) : 0;
-  const allowed = allowedAfterRepair(promises);
-  if (mended) {
-    const because = 'the cluster did not recover by itself';
-    return { outcome: 'lost', lowerMs: mended.lowerMs, upperMs: undefined, because, isEndless: true };
-  }
-  // If a part of the requests failed all along, the last few failures in a row are not what happened.
-  const isBroken = last?.verdict !== 'pass' && !raggedTime(name, downMs, seen);
-  if (last && downMs >= SHORT_MS && (isBroken || last.promised.kind === 'loss')) {
-    const isLost = neededRepair(last, downMs, record);
-    const lowerMs = (whole?.lowerMs ?? 0) - downMs;
-    const upperMs = whole?.upperMs === undefined ? undefined : whole.upperMs - downMs;
-    const repair = lowerMs < SHORT_MS ? undefined : { client: '', lowerMs, upperMs, allowed };
-    const end = repair && upperMs === undefined ? ({ isEndless: true } as const) : {};
-    return { outcome: isLost ? 'lost' : 'unclear', lowerMs: downMs, upperMs: undefined, repair, ...end };
-  }
-  if (endless && result.verdict === 'fail')
-    return { outcome: 'lost', lowerMs: endless.lowerMs, upperMs: undefined, isEndless: true };
-  const beginsEarly = ({ startMs }: Pick<Outage, 'startMs'>): boolean => startMs < healedMs;
-  const longest = longestOf(outages.filter(beginsEarly).map((one) => since(time.fromMs, one)));
-  const repair = longestOf(outages.filter((one) => !beginsEarly(one) && one.lowerMs >= SHORT_MS));
-  const stretch = raggedTime(name, longest?.lowerMs ?? 0, seen);
-  const isImpaired = stretch !== undefined && (stretch.endMs ?? Infinity) > healedMs - SHORT_MS;
-  // A takeover may have been due only after the repair.
-  const deadline = last?.promised.kind === 'limits' ? last.promised.deadline : undefined;
-  const isTooShort = !longest && deadline?.after === 'fault' && dueMs(deadline) > healedMs;
-  const unjudged = promises.find(
-    ({ part, promised }) => promised.kind === 'not judged' && part.phase.kind === 'fault',
-  );
-  const isOpen = unjudged !== undefined && longest !== undefined && !isImpaired;
-  return {
-    ...(isOpen && { because: unjudged.promised.because }),
-    outcome: isImpaired ? 'impaired' : isTooShort || isOpen ? 'unclear' : 'survived',
-    lowerMs: longest?.lowerMs ?? 0,
-    upperMs: longest ? longest.upperMs : 0,
-    stretch,
-    repair: repair && { client: '', lowerMs: repair.lowerMs, upperMs: repair.upperMs, allowed },
-  };
-}
-
-/** Without the part that earlier faults caused. A request can fail that was sent shortly before. */
-function since(fromMs: number, outage: OutageResult): OutageResult {
-  const { startMs, lowerMs, upperMs } = outage;
-  const earlierMs = fromMs - startMs;
-  if (earlierMs <= SHORT_MS || upperMs === undefined) return outage;
-  return { ...outage, lowerMs: Math.max(0, lowerMs - earlierMs), upperMs: Math.max(0, upperMs - earlierMs) };
-}
-
-/** Whether an outage that the repair ended had lasted too long to end by itself. */
-function neededRepair(
-  { promised, verdict, part }: JudgedPromise,
-  downMs: number,
-  { run }: ScenarioRecord,
-): boolean {
-  if (promised.kind === 'limits')
-    return verdict === 'fail' && downMs >= (promised.deadline?.withinMs ?? 0) - SHORT_MS;
-  if (promised.kind === 'loss' || part.definition.task !== 'new-pod') return true;
-  return damageBy(...part.phase.inForce).refusesPods || downMs >= schedulingReturnsMs(run.topology);
-}
-
-/** From the first to the last bad stretch that is much longer than any outage, as behind a balancer that still uses a lost server. */
-function raggedTime(name: string | undefined, longestMs: number, seen: Seen): StretchResult | undefined {
-  const { record, result, time, healedMs } = seen;
-  const [first, ...later] = (result.stretches ?? []).filter(
-    ({ probe, startMs, endMs = Infinity, lengthMs }) =>
-      probe === name &&
-      startMs < Math.min(healedMs - STRETCH_MS, time.toMs) &&
-      endMs > time.fromMs &&
-      lengthMs > STRETCH_MS + longestMs,
-  );
-  const last = later.at(-1);
-  const series = seriesOf(record).find(({ definition }) => definition.name === name);
-  if (!first || !last || !series) return first;
-  const samples = series.samples.filter(
-    ({ atMs }) => atMs >= first.startMs && atMs <= (last.endMs ?? Infinity),
-  );
-  return stretchesOf(samples, Infinity).map((whole) => stretchResult(series, whole))[0];
+  return seriesOf(seen.record)
+    .filter(({ definition }) => isIncluded(definition))
+    .flatMap((series) => {
+      const promises = judgedPromises(seen.record).filter(
+        ({ part: { definition, phase } }) =>
+          definition === series.definition && phase.fromMs >= fromMs && phase.fromMs < toMs,
+      );
+      if (!promises.some(({ part }) => part.phase.kind === 'fault' && part.samples.length > 0)) return [];
+      return {
+        wait: { client, ...waitIn(series, promises, seen) },
+        isGone: promises.some(({ promised }) => promised.kind === 'loss'),
+      };
+    });
 }
 
 /** New connections stand for the API. Reads and writes count if they alone failed, or for much longer. */
@@ -287,26 +188,39 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
   const [api] = ofApi;
   const chosen =
     ofApi.find(({ outcome }) => outcome === 'impaired') ??
-    ofApi.find(({ lowerMs }) => !api?.stretch && lowerMs > (api?.upperMs ?? Infinity) + MUCH_LONGER_MS) ??
-    (api && (api.lowerMs > 0 || api.stretch) ? api : undefined) ??
+    ofApi.find(({ lowerMs }) => lowerMs > (api?.upperMs ?? Infinity) + MUCH_LONGER_MS) ??
+    (api && api.lowerMs > 0 ? api : undefined) ??
     ofApi.find(({ outcome, lowerMs }) => outcome === 'unclear' && lowerMs > 0) ??
     ofApi.find(({ lowerMs }) => lowerMs > 0) ??
     api;
-  const [repair] = ofApi.flatMap(({ client, repair: cost }) => (cost ? { ...cost, client } : []));
+  const repairs = ofApi.flatMap(({ client, repair: cost }) => (cost ? { ...cost, client } : []));
+  const repair = repairs.find(({ lowerMs }) =>
+    repairs.every((one) => one.lowerMs <= lowerMs + MUCH_LONGER_MS),
+  );
   return chosen && { ...chosen, repair };
 }
 
 /** Nothing is survived in a scenario that did not pass. @returns undefined if that is because of another trial */
-function withVerdict(wait: Wait, { verdict, checks }: ScenarioResult, time: Span): Wait | undefined {
+function withVerdict(
+  wait: Wait,
+  { verdict, checks }: ScenarioResult,
+  time: Span,
+  [gravest]: readonly Violation[],
+): Wait | undefined {
+  if (gravest && (verdict === 'fail' || verdict === 'pass'))
+    return {
+      ...wait,
+      outcome: wait.outcome === 'lost' ? 'lost' : 'failed',
+      because: reasonIn(gravest.explanation),
+    };
+  if (verdict === 'fail') return undefined;
   if (verdict === 'pass') return { ...wait, isExpected: true };
   const check = checks.find(
     ({ verdict: own, moment }) =>
       own === verdict && (!moment || overlap(time, { fromMs: moment.fromMs, toMs: moment.toMs ?? Infinity })),
   );
-  if (!check) return undefined;
-  const because = reasonIn(check.explanation);
-  if (verdict !== 'fail') return { ...wait, outcome: 'unclear', because };
-  return { ...wait, outcome: wait.outcome === 'lost' ? 'lost' : 'failed', because };
+  const reason = check ?? gravest;
+  return reason && { ...wait, outcome: 'unclear', because: reasonIn(reason.explanation) };
 }
 
 /** Why the design does not survive these faults. */

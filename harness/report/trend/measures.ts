@@ -1,5 +1,6 @@
 // The measures of a run that are compared with other runs: milliseconds per scenario, smaller is better.
 import { counts, type ProbeResult, type RunResultFile, type ScenarioResult } from '../../judge/result.ts';
+import { disruptionsIn } from '../../judge/results/outage-results.ts';
 import { currentName } from '../../model/former-names.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import { takeoverOf } from '../reporters/digest.ts';
@@ -18,7 +19,8 @@ export const MEASURE_HELP: Readonly<Record<Measure, string>> = {
   'API outage': 'longest outage of new connections through the VIP after the fault (lower bound)',
   'API write outage': 'longest outage of writes through the VIP after the fault (lower bound)',
   'service outage': 'longest outage of the service on any single node after the fault (lower bound)',
-  'time down': 'sum of all outages of new connections through the VIP after the fault (lower bounds)',
+  'time down':
+    'sum of all outages of new connections through the VIP after the fault, each times the share of requests that failed',
 };
 
 /** The probes whose outages each measure counts. */
@@ -109,24 +111,40 @@ export function nightOf({ run, verdict, cleanliness, scenarios, design = [], tim
       retried: (scenario.attempt ?? 1) > 1,
       measures: measuresOf(scenario),
       failures: scenario.failures,
-      failedChecks: scenario.checks.filter((check) => check.verdict === 'fail').map(({ name }) => name),
+      failedChecks: scenario.checks
+        .filter((check) => check.verdict === 'fail' && !check.accepted)
+        .map(({ name }) => name),
       predicted: predictionOf(scenario),
     })),
   };
 }
 
+/** With two holders or an impaired host, chance decides which failures form one disruption, so only their sum is comparable. */
+function failsByChance({ promises = [], expectations = [], probes }: ScenarioResult, name: string): boolean {
+  const { capability } = probes.find((probe) => probe.name === name) ?? {};
+  const during = promises.filter(({ probe, phase }) => probe === name && phase === 'fault');
+  return (
+    expectations.some((one) => one.capability === capability && one.expected === 'may-fail') &&
+    during.some(({ kind, withinMs }) => kind === 'limits' && withinMs === undefined)
+  );
+}
+
 function measuresOf(scenario: ScenarioResult): Measures {
   const takeover = takeoverOf(scenario);
   const faultMs = scenario.faults.find(({ injectedAtMs }) => injectedAtMs !== undefined)?.injectedAtMs ?? 0;
-  const sinceFault = scenario.outages.filter(({ endMs = Infinity }) => endMs > faultMs);
+  const sinceFault = disruptionsIn(scenario).filter(({ endMs = Infinity }) => endMs > faultMs);
   const outages = Object.entries(PROBES).flatMap(([measure, isCounted]) => {
     const names = scenario.probes
       .filter((probe) => probe.samples > 0 && isCounted(probe))
       .map(({ name }) => name);
     if (names.length === 0) return [];
-    const lengths = sinceFault.filter(({ probe }) => names.includes(probe)).map(({ lowerMs }) => lowerMs);
-    const inAll = lengths.reduce((sum, lowerMs) => sum + lowerMs, 0);
-    return [[measure, measure === 'time down' ? inAll : Math.max(0, ...lengths)] as const];
+    const ofProbes = names.map((name) => {
+      const own = sinceFault.filter(({ probe }) => probe === name);
+      return measure === 'time down' || failsByChance(scenario, name)
+        ? own.reduce((sum, { lowerMs, failures, samples }) => sum + (lowerMs * failures) / samples, 0)
+        : Math.max(0, ...own.map(({ lowerMs }) => lowerMs));
+    });
+    return [[measure, Math.max(...ofProbes)] as const];
   });
   return {
     ...(takeover && { takeover: takeover.ms }),

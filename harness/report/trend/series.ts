@@ -80,11 +80,14 @@ function measuredIn(night: Night): (Time & { subject: Subject })[] {
     const scenario = repeats[0]?.name ?? '';
     const kinds = repeats.flatMap(({ failures = [] }) => failures.map(({ api }) => api?.kind));
     const includesRepair = kinds.includes('until repair');
+    const isImpaired = repeats.some(({ failures = [] }) =>
+      failures.some(({ outcome, api }) => outcome === 'impaired' || api?.judged?.of === 'sum'),
+    );
     const hasFailed = repeats.some(({ verdict }) => verdict === 'fail');
     return MEASURES.flatMap((measure) => {
       const values = repeats.flatMap(({ measures }) => measures[measure] ?? []);
       // A holder that is only slow loses the VIP by chance, at any time or never.
-      const isChance = measure === 'takeover' && (includesRepair || kinds.includes('partial'));
+      const isChance = measure === 'takeover' && (includesRepair || isImpaired);
       if (values.length === 0 || isChance) return [];
       return {
         subject: { group, name: measure, scenario, measure },

@@ -1,4 +1,4 @@
-// The findings that holdfast.yaml accepts. lint reads this key alone, so that it needs none of the variables that the others refer to.
+// What holdfast.yaml accepts. lint and judge read this key alone, so that they need none of the variables that the others refer to.
 import { existsSync } from 'node:fs';
 import { z } from 'zod';
 import { LocatedYaml } from '../../config/located-yaml.ts';
@@ -6,16 +6,28 @@ import { readUserFile } from '../../config/user-file.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 import { RULES } from '../../judge/rules/index.ts';
 import type { Acceptance } from '../../model/finding.ts';
+import type { AcceptedWeakness } from '../../model/weakness.ts';
 import { UsageError } from '../../util/errors.ts';
 import { nearestName } from '../../util/suggest.ts';
-import { acceptSchema, settingsFile } from './settings-file.ts';
+import { type AcceptEntries, acceptSchema, weaknessesAmong } from './accept.ts';
+import { settingsFile } from './settings-file.ts';
+
+export function loadAcceptances(path?: string): readonly Acceptance[] {
+  return (loadEntries(path) ?? []).filter((entry) => 'id' in entry);
+}
+
+/** undefined if there is no settings file, or it lacks the key. */
+export function loadWeaknesses(path?: string): readonly AcceptedWeakness[] | undefined {
+  const entries = loadEntries(path);
+  return entries && weaknessesAmong(entries);
+}
 
 /**
  * @param path default: the settings file of the current folder, if there is one
  * @throws UsageError with every problem at its file:line:column
  */
-export function loadAcceptances(path = settingsFile()): readonly Acceptance[] {
-  if (path === undefined) return [];
+function loadEntries(path = settingsFile()): AcceptEntries | undefined {
+  if (path === undefined) return undefined;
   if (!existsSync(path)) throw new UsageError(`no settings file ${path}`);
   const file = new LocatedYaml(readUserFile(path, 'settings file'), path, {
     what: 'settings file',
@@ -25,10 +37,11 @@ export function loadAcceptances(path = settingsFile()): readonly Acceptance[] {
   const misspelt = keys.find((key) => key !== 'accept' && nearestName(key, ['accept']) !== undefined);
   if (misspelt !== undefined)
     throw file.unusable([{ path: [misspelt], text: 'unknown key; did you mean accept?' }]);
-  if (!keys.includes('accept')) return [];
+  if (!keys.includes('accept')) return undefined;
   const { accept } = file.parse(z.object({ accept: acceptSchema }));
-  const problems = accept.flatMap(({ id }, index) => {
-    if (RULES.has(id)) return [];
+  const problems = accept.flatMap((entry, index) => {
+    if (!('id' in entry) || RULES.has(entry.id)) return [];
+    const { id } = entry;
     const meant = nearestName(id, [...RULES.keys()]);
     return {
       path: ['accept', index, 'id'],

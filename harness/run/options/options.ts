@@ -24,6 +24,7 @@ import {
   SWITCH,
   TEXT,
   TEXTS,
+  WEAKNESSES,
 } from './values.ts';
 
 export const REPORTS = 'reports';
@@ -158,6 +159,8 @@ export const RUN_OPTIONS = {
   ...LAB_OPTIONS,
   keep: option('--keep', SWITCH, 'keep the cluster running afterwards'),
   ...CLIENT_OPTIONS,
+  /** Known weaknesses that do not fail the run. The command takes them from holdfast.yaml. */
+  accept: WEAKNESSES,
   load: option(
     '--load <level>',
     { ...TEXT, parse: (text) => loadFrom(text).name },

@@ -15,10 +15,12 @@ import { parseLimit } from '../../judge/limits.ts';
 import { ownProbe } from '../../measure/probes/own-probes.ts';
 import type { Problem } from '../../model/topology/rules.ts';
 import { clusterName, topologySchema } from '../../model/topology/schema.ts';
+import type { AcceptedWeakness } from '../../model/weakness.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { durationOf } from '../../util/duration.ts';
 import { fromEnvironment, unsetVariables } from '../../util/environment.ts';
 import { asError, UsageError } from '../../util/errors.ts';
+import { acceptSchema, weaknessesAmong } from './accept.ts';
 
 export const SETTINGS_FILE = 'holdfast.yaml';
 const SETTINGS_FILES = [SETTINGS_FILE, 'holdfast.yml'];
@@ -29,6 +31,8 @@ export interface Settings {
   readonly probes: readonly ProbeDefinition[];
   readonly limits: readonly string[];
   readonly notify: readonly Notification[];
+  /** Known weaknesses; absent without any. */
+  readonly accept?: readonly AcceptedWeakness[];
   /** Where they come from; absent if there is no file. */
   readonly file?: string;
 }
@@ -87,20 +91,6 @@ const notification = z.strictObject(
   { error: 'a mapping, such as { url: "${SLACK_WEBHOOK}", format: slack }' },
 );
 
-export const acceptSchema = z.array(
-  z.strictObject(
-    {
-      id: text.describe('the id of a rule, from holdfast list rules'),
-      where: text.describe(
-        'the affected place, which lint prints in brackets after the id; * stands for any text',
-      ),
-      reason: text.describe('why this is acceptable; lint prints it'),
-    },
-    { error: 'a mapping with id, where and reason' },
-  ),
-  { error: 'a list' },
-);
-
 const schema = z.strictObject(
   {
     clusters: z
@@ -131,7 +121,9 @@ const schema = z.strictObject(
     notify: z.array(notification, { error: 'a list' }).exactOptional(),
     accept: acceptSchema
       .exactOptional()
-      .describe('findings that do not change the exit code of holdfast lint'),
+      .describe(
+        'findings that do not change the exit code of holdfast lint, and known weaknesses that do not fail a run',
+      ),
   },
   { error: 'a mapping with keys such as probes and limits' },
 );
@@ -223,6 +215,7 @@ export function parseSettings(yaml: string, fileName: string): Settings {
     probes,
     limits: [...limits, ...held.map((name) => `${name} outage 0s`)],
     notify: (data.notify ?? []).map((one) => ({ format: 'json', when: 'always', ...one })),
+    ...(data.accept && { accept: weaknessesAmong(data.accept) }),
   };
 }
 

@@ -1,6 +1,7 @@
 // The kinds of values that options take: as data in the library, and as text on the command line.
 import { z } from 'zod';
 import type { FaultParams } from '../../faults/fault.ts';
+import type { AcceptedWeakness } from '../../model/weakness.ts';
 import type { Shard } from '../../record/events.ts';
 import { durationOf } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -108,3 +109,21 @@ export const LAB_COUNT: Value<number | 'auto'> = {
 function refuse(expected: string): never {
   throw new UsageError(`expected ${expected}.`);
 }
+
+const WEAKNESS = 'a list of { scenario, cause, upToMs, reason }';
+const WEAKNESS_TEXT = z.string(WEAKNESS).min(1);
+
+export const WEAKNESSES: Value<readonly AcceptedWeakness[]> = {
+  schema: z.array(
+    z.strictObject(
+      {
+        scenario: WEAKNESS_TEXT,
+        cause: WEAKNESS_TEXT,
+        upToMs: z.number(WEAKNESS).positive(),
+        reason: WEAKNESS_TEXT,
+      },
+      WEAKNESS,
+    ),
+    WEAKNESS,
+  ),
+};

@@ -1,4 +1,5 @@
 // Predicts which hosts have the VIP and the leaderships after some faults. The most likely answer comes first.
+import { sumOf } from '../../judge/expectations/budget.ts';
 import { impact, planeUnder } from '../../judge/expectations/impact.ts';
 import { etcdElectionMs, leaderTakeoverMs } from '../../judge/expectations/timers.ts';
 import { moveOf } from '../../judge/expectations/vip-move.ts';
@@ -28,7 +29,7 @@ export function possibleHolders({ snapshot, effects, elapsedMs }: Aftermath): re
     ? plane.vip.map(({ holders }) => holders.filter((host) => damage.runs(host)))
     : ableHolders(snapshot, effects);
   if (holder === undefined || settled.every((hosts) => hosts.join() === holder)) return settled;
-  const isMoving = isModelled ? elapsedMs < moveOf(plane).ms : elapsedMs === 0;
+  const isMoving = isModelled ? elapsedMs < sumOf(moveOf(plane).terms) : elapsedMs === 0;
   const hasReleased = !damage.runs(holder) || damage.lostProcess(holder, 'keepalived')?.how === 'stopped';
   const all = [...settled, ...(mayComeBack(holder, effects) ? [[holder]] : [])];
   if (!isMoving) return all;

@@ -11,6 +11,7 @@ import {
   logged,
   type Proof,
   timeOfProof,
+  VIP_USERS,
   vipReleases,
 } from '../cause.ts';
 import { maskRemedy } from '../vip/mask.ts';
@@ -24,6 +25,7 @@ export const etcdConnectsFromTheVip: Cause = {
   explanation:
     'The mask of the VIP makes it the source address of connections that its holder opens to the other masters. They break when the VIP moves, and a member of etcd then no longer hears its leader.',
   consequences: ['slow-health-check', 'hanging-health-check', 'brief-takeover'],
+  explains: VIP_USERS,
   prove(record, result) {
     return vipReleases(record)
       .flatMap((release) => leaderlessAfter(record, release) ?? [])

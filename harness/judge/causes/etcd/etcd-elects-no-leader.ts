@@ -5,7 +5,7 @@ import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { etcdElectionMs } from '../../expectations/timers.ts';
 import { judgedPromises } from '../../promises/judged.ts';
 import { eventsOfType } from '../../scenario-view.ts';
-import { type Cause, injection } from '../cause.ts';
+import { ANY_AVAILABILITY, type Cause, injection } from '../cause.ts';
 
 export const etcdElectsNoLeader: Cause = {
   name: 'etcd-elects-no-leader',
@@ -13,6 +13,7 @@ export const etcdElectsNoLeader: Cause = {
   explanation:
     'Followers talk only to their leader, so a broken link between followers goes unnoticed until the leader fails. Without a leader, no apiserver can read or write.',
   consequences: 'all',
+  explains: ANY_AVAILABILITY,
   prove(record) {
     const promises = judgedPromises(record).filter(
       ({ part, promised }) =>

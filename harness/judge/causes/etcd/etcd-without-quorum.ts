@@ -7,13 +7,14 @@ import { recordedQuorum } from '../../expectations/recorded-cluster.ts';
 import { etcdElectionMs } from '../../expectations/timers.ts';
 import { type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
 import type { Outage } from '../../timelines/series.ts';
-import { type Cause, faultsDuring, hasFailed, injection } from '../cause.ts';
+import { API_USERS, type Cause, faultsDuring, hasFailed, injection } from '../cause.ts';
 
 export const etcdWithoutQuorum: Cause = {
   name: 'etcd-without-quorum',
   title: 'etcd lost its quorum',
   explanation:
     'etcd accepts writes only while more than half of its members are running. Until enough of them are back, the API refuses all changes, and reads that must be up to date fail too.',
+  explains: API_USERS,
   prove(record, result) {
     // Without limits of the user, the loss of the quorum is what the design predicts, and no failure.
     if (!hasFailed(result, 'limits-kept')) return undefined;

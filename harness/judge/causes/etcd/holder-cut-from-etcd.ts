@@ -10,7 +10,15 @@ import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { recordedCluster } from '../../expectations/recorded-cluster.ts';
 import type { ScenarioResult } from '../../result.ts';
 import type { InjectedFault } from '../../scenario-view.ts';
-import { type BrokenPhase, brokenPhases, type Cause, failedShare, injection, type Proof } from '../cause.ts';
+import {
+  type BrokenPhase,
+  brokenPhases,
+  type Cause,
+  failedShare,
+  injection,
+  type Proof,
+  VIP_USERS,
+} from '../cause.ts';
 import { fasterCheck } from '../vip/slow-health-check.ts';
 
 export const holderCutFromEtcd: Cause = {
@@ -19,6 +27,7 @@ export const holderCutFromEtcd: Cause = {
   explanation:
     'The apiserver keeps running, but it cannot reach an etcd member, or its member cannot reach the leader. Reads and writes hang until the apiserver reports the loss, its health check fails, and the VIP moves.',
   consequences: ['hanging-health-check', 'slow-health-check', 'impaired-holder-keeps-vip'],
+  explains: VIP_USERS,
   prove(record, result) {
     const { topology } = record.run;
     if (!hasVrrp(topology) || !isServedByHolder(topology)) return undefined;

@@ -11,7 +11,7 @@ import { recordedCluster, recordedQuorum } from '../../expectations/recorded-clu
 import type { OutageResult, ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, faultsDuring, forbiddenOutages, injection } from '../cause.ts';
+import { type Cause, faultsDuring, forbiddenOutages, injection, VIP_USERS } from '../cause.ts';
 import { priceOfAllMembers } from '../vip/kube-vip-settings.ts';
 
 export const lostOwnEtcdMember: Cause = {
@@ -20,6 +20,7 @@ export const lostOwnEtcdMember: Cause = {
   explanation:
     'Each apiserver uses only the etcd member on its own host. Without it, the apiserver can neither read nor write, although etcd still has its quorum. Clients wait until the VIP is on another host.',
   consequences: ['hanging-health-check', 'slow-health-check', 'vip-waits-for-lease'],
+  explains: VIP_USERS,
   prove(record, result) {
     // Behind a proxy, clients do not depend on the apiserver of the host with the VIP.
     if (record.run.topology.cluster.balancer) return undefined;
@@ -57,7 +58,7 @@ function lossBy(record: ScenarioRecord, result: ScenarioResult, fault: InjectedF
       damage.runsProcess(holder, 'kube-apiserver') &&
       !damage.runsProcess(holder, 'etcd'),
   );
-  const outage = forbiddenOutages(record, result).find(
+  const outage = forbiddenOutages(result).find(
     ({ startMs }) => startMs >= fromMs && startMs <= (fault.healed?.atMs ?? Infinity),
   );
   const isQuorumKept = recordedQuorum(record, faultsDuring(record, fault.injected)).state === 'kept';

@@ -5,13 +5,14 @@ import { etcdMembersOf } from '../../../model/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { healingOf } from '../../promises/coming-back.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
-import { type Cause, failureTimes, hits, type Proof, vipReleases } from '../cause.ts';
+import { type Cause, failureTimes, hits, type Proof, VIP_USERS, vipReleases } from '../cause.ts';
 
 export const memberReturnsWithoutLeader: Cause = {
   name: 'member-returns-without-leader',
   title: 'Apiservers use an etcd member that is back, but has no leader yet',
   explanation:
     'An apiserver sends its requests to all etcd members in --etcd-servers in turn. After a partition, the apiserver can reach the returning member before the member has found its leader. Requests to that member hang, including lease renewals.',
+  explains: VIP_USERS,
   prove(record, result) {
     const failuresMs = failureTimes(result).map(({ fromMs }) => fromMs);
     return injectedFaults(record)

@@ -8,7 +8,7 @@ import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults } from '../../scenario-view.ts';
-import { type Cause, hasFailedDuring, injection, logged } from '../cause.ts';
+import { API_USERS, type Cause, hasFailedDuring, injection, logged } from '../cause.ts';
 import { priceOfAllMembers } from '../vip/kube-vip-settings.ts';
 
 export const ownApiserverWithoutEtcd: Cause = {
@@ -16,6 +16,7 @@ export const ownApiserverWithoutEtcd: Cause = {
   title: 'etcd starts late, because kubelet waits for the apiserver that needs it',
   explanation:
     'Before kubelet starts a static pod again, it deletes the copy of that pod in the API. The apiserver on its host uses only the etcd member that is to be started, so kubelet waits until its requests time out.',
+  explains: [...API_USERS, 'steady state'],
   prove(record, result) {
     const [delay] = injectedFaults(record).flatMap((fault) => delayAfter(record, result, fault));
     if (!delay) return undefined;
@@ -30,6 +31,7 @@ export const ownApiserverWithoutEtcd: Cause = {
       ],
       remedy: `List all etcd members in --etcd-servers of every apiserver (now only its own): kubelet then reaches the API without the member on its host, and starts etcd at once instead of ${formatDuration(lateMs)} late.${priceOfAllMembers(record.run.topology)}`,
       effectMs: lateMs,
+      sinceMs: healedMs,
     };
   },
 };

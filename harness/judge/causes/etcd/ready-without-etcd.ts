@@ -8,13 +8,14 @@ import { ETCD_CHECK_MS } from '../../expectations/timers.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, type Series, seriesOf } from '../../scenario-view.ts';
 import { lengthMs, type Span } from '../../timelines/span.ts';
-import { type Cause, hasFailed, injection } from '../cause.ts';
+import { type Cause, hasFailed, injection, VIP_USERS } from '../cause.ts';
 
 export const readyWithoutEtcd: Cause = {
   name: 'ready-without-etcd',
   title: 'Apiservers report that they are ready, but do not reach etcd',
   explanation:
     'Load balancers and health checks that request /readyz send clients to apiservers that can neither read nor write.',
+  explains: [...VIP_USERS, 'unexpected success'],
   prove(record, result) {
     const [fault] = injectedFaults(record);
     if (!fault || !hasFailed(result, 'outcome-as-expected')) return undefined;

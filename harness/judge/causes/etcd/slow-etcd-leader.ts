@@ -7,7 +7,7 @@ import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { lengthMs } from '../../timelines/span.ts';
-import { brokenPhases, type Cause, failedShare, injection } from '../cause.ts';
+import { brokenPhases, type Cause, failedShare, injection, VIP_USERS } from '../cause.ts';
 
 /** Of the health checks of each other member. */
 const LEAST_FAILED = 0.1;
@@ -18,6 +18,7 @@ export const slowEtcdLeader: Cause = {
   explanation:
     'Every read and write waits for the leader of etcd. The members replace it only if its heartbeats stop, so one slow host holds up all apiservers.',
   consequences: 'all',
+  explains: [...VIP_USERS, 'two holders', 'survivor'],
   prove(record, result) {
     const members = hostsWithRole(record.run.topology, 'etcd').map(({ name }) => name);
     const [proof] = brokenPhases(record, result).flatMap(({ phase, fault, time }) => {

@@ -8,6 +8,7 @@ import { HAPROXY_CERTIFICATE } from '../../rules/balancer/health-checks.ts';
 import { type InjectedFault, injectedFaults, recordEndMs, seriesOf } from '../../scenario-view.ts';
 import { overlap } from '../../timelines/span.ts';
 import {
+  API_USERS,
   type Cause,
   clientSamples,
   forbiddenOutages,
@@ -28,11 +29,12 @@ export const balancerKeepsLostServer: Cause = {
   title: 'The load balancer keeps using an apiserver that fails',
   explanation:
     'A check that only connects succeeds for an apiserver that hangs or has no etcd. Its share of the requests then fails until it is repaired.',
+  explains: [...API_USERS, 'survivor'],
   prove(record, result) {
     const { topology } = record.run;
     const { balancer, vip } = topology.cluster;
     if (!balancer && (hasVipHolder(topology) || vip.bgp)) return undefined;
-    const forbidden = forbiddenOutages(record, result).map(spanOf);
+    const forbidden = forbiddenOutages(result).map(spanOf);
     const [proof] = injectedFaults(record).flatMap((fault) => {
       const time = { fromMs: fault.injected.toMs, toMs: fault.healingMs ?? recordEndMs(record) };
       const matters = hasFailedDuring(result, time) || forbidden.some((span) => overlap(span, time));

@@ -19,6 +19,7 @@ import {
   injection,
   type Proof,
   spanOf,
+  VIP_USERS,
 } from '../cause.ts';
 
 export const blindHealthCheck: Cause = {
@@ -26,8 +27,9 @@ export const blindHealthCheck: Cause = {
   title: 'The health check accepts errors as answers',
   explanation:
     'The check of keepalived succeeds whenever the apiserver answers, even with an error. A host whose apiserver cannot serve requests therefore keeps the VIP, or takes it.',
+  explains: VIP_USERS,
   prove(record, result) {
-    const forbidden = forbiddenOutages(record, result);
+    const forbidden = forbiddenOutages(result);
     const [proof] = clientOutages(result)
       .filter((outage) => hasFailedDuring(result, spanOf(outage)) || forbidden.includes(outage))
       .flatMap((outage) => proofFrom(record, outage))

@@ -7,6 +7,7 @@ import { formatDuration } from '../../../util/text.ts';
 import { eventsOfType } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import {
+  API_USERS,
   type Cause,
   clientSamples,
   hasFailedDuring,
@@ -25,6 +26,7 @@ export const briefTakeover: Cause = {
   title: 'A standby takes the VIP for a moment, and clients keep sending to it',
   explanation:
     'The holder was late with its adverts or its health check, so a standby took the VIP and gave it up at once. Its gratuitous ARP came last, and the holder repeats its own only some seconds later.',
+  explains: [...API_USERS, 'two holders'],
   prove(record, result) {
     if (!hasVrrp(record.run.topology)) return undefined;
     return vipReleases(record)

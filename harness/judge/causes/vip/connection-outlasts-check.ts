@@ -3,13 +3,14 @@
 import { THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample } from '../../../record/events.ts';
 import { injectedFaults, seriesOf } from '../../scenario-view.ts';
-import { type Cause, clientSamples, hasFailedDuring, hits, injection, spanOf } from '../cause.ts';
+import { API_USERS, type Cause, clientSamples, hasFailedDuring, hits, injection, spanOf } from '../cause.ts';
 
 export const connectionOutlastsCheck: Cause = {
   name: 'connection-outlasts-check',
   title: 'An open connection stays with an apiserver that fails',
   explanation:
     'The proxy behind the VIP sends new connections to other apiservers, but leaves open ones as they are. kubelets and controllers keep one connection, so they get errors for as long as that apiserver runs without serving.',
+  explains: API_USERS,
   prove(record, result) {
     if (!record.run.topology.cluster.balancer) return undefined;
     const kept = seriesOf(record).filter(

@@ -4,7 +4,7 @@
 // is its interval unless set. keepalived starts no other check meanwhile (keepalived.conf(5), vrrp_script; vrrp_script_thread).
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, clientSamples } from '../cause.ts';
+import { type Cause, clientSamples, VIP_USERS } from '../cause.ts';
 import { fasterCheck, slowHealthCheck } from './slow-health-check.ts';
 
 export const hangingHealthCheck: Cause = {
@@ -13,6 +13,7 @@ export const hangingHealthCheck: Cause = {
   explanation:
     'An apiserver that hangs accepts connections but does not answer. Each health check then lasts until its timeout, and clients are sent to that host until enough checks have failed.',
   consequences: ['slow-health-check'],
+  explains: VIP_USERS,
   prove(record, result) {
     const slow = slowHealthCheck.prove(record, result);
     const [stopped, lowered, ...rest] = slow?.steps ?? [];

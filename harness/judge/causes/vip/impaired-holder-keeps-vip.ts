@@ -4,13 +4,14 @@ import { damageBy } from '../../expectations/damage.ts';
 import { mastersOf } from '../../scenario-view.ts';
 import { lengthMs } from '../../timelines/span.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { brokenPhases, type Cause, injection, workingMaster } from '../cause.ts';
+import { brokenPhases, type Cause, injection, VIP_USERS, workingMaster } from '../cause.ts';
 
 export const impairedHolderKeepsVip: Cause = {
   name: 'impaired-holder-keeps-vip',
   title: 'The VIP stays on a host that is slow or loses packets',
   explanation:
     'The health check runs on the host itself, and one good answer resets its count of failures. It does not see what clients see on the way to that host, so the host keeps the VIP or takes it back.',
+  explains: [...VIP_USERS, 'survivor'],
   prove(record, result) {
     const [proof] = brokenPhases(record, result).flatMap(({ phase, fault, time, failuresMs }) => {
       const damage = damageBy(...phase.inForce);

@@ -7,7 +7,16 @@ import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { damageBy } from '../../expectations/damage.ts';
 import { ETCD_CLIENT_GIVES_UP_MS } from '../../expectations/timers.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
-import { type Cause, hasFailedDuring, hits, injection, logged, type Step, vipReleases } from '../cause.ts';
+import {
+  type Cause,
+  hasFailedDuring,
+  hits,
+  injection,
+  logged,
+  type Step,
+  VIP_USERS,
+  vipReleases,
+} from '../cause.ts';
 import { RELEASE_MS } from './kube-vip-settings.ts';
 
 export const kubeVipAsksLostMember: Cause = {
@@ -15,6 +24,7 @@ export const kubeVipAsksLostMember: Cause = {
   title: 'A healthy host gives up the VIP, because its apiserver still uses a lost etcd member',
   explanation:
     'An apiserver sends its requests to all etcd members in --etcd-servers in turn, and notices a silent one only after 40 s. When the renewal of kube-vip’s lease goes there, the holder removes the VIP and restarts.',
+  explains: VIP_USERS,
   prove(record, result) {
     const addresses = eventsOfType(record.events, 'vip.address');
     const losses = vipReleases(record).flatMap((released) => {

@@ -10,7 +10,7 @@ import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { lengthMs, type Span } from '../../timelines/span.ts';
 import { certainVipTimelineOf } from '../../timelines/vip-view.ts';
-import { type Cause, clientOutages, injection } from '../cause.ts';
+import { type Cause, clientOutages, injection, VIP_USERS } from '../cause.ts';
 import { ownApiserverSettings, releasedWithinMs } from './kube-vip-settings.ts';
 
 export const kubeVipKeepsLease: Cause = {
@@ -18,6 +18,7 @@ export const kubeVipKeepsLease: Cause = {
   title: 'The VIP stays with a failed apiserver, because kube-vip renews its lease through another one',
   explanation:
     'As a DaemonSet, kube-vip reaches the API through the Service "kubernetes", which leads to any apiserver. It does not notice that the one on its own host has failed.',
+  explains: VIP_USERS,
   prove(record, result) {
     const { topology } = record.run;
     const lease = topology.cluster.vip.lease;

@@ -9,7 +9,15 @@ import { etcdElectionMs, etcdRequestMs } from '../../expectations/timers.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, clientOutages, hasFailedDuring, hits, injection, vipReleases } from '../cause.ts';
+import {
+  type Cause,
+  clientOutages,
+  hasFailedDuring,
+  hits,
+  injection,
+  VIP_USERS,
+  vipReleases,
+} from '../cause.ts';
 import {
   betterLease,
   ELECTION_MS,
@@ -24,6 +32,7 @@ export const kubeVipMissesRenewal: Cause = {
   explanation:
     'kube-vip must renew its lease through etcd. A renewal that was sent to the lost leader fails only when etcd times it out, after 5 s plus two election timeouts. That is too late, so the holder removes the VIP and restarts.',
   consequences: ['kube-vip-asks-lost-member'],
+  explains: VIP_USERS,
   prove(record, result) {
     const times = lossesIn(record)
       .map((loss) => ({ ...loss, backMs: servedAgainMs(record, result, loss.released) }))

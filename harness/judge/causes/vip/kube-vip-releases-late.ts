@@ -19,6 +19,7 @@ export const kubeVipReleasesLate: Cause = {
   title: 'Two hosts have the VIP, because kube-vip removes it late',
   explanation:
     'A VIP holder that cannot renew its lease spends another vip_renewdeadline trying to release the lease, and removes the VIP only afterwards. Meanwhile the lease expires, and another host takes the VIP.',
+  explains: ['two holders', 'api'],
   prove(record, result) {
     const better = betterLease(record.run.topology);
     if (!better || !hasFailed(result, 'vip-held-once')) return undefined;

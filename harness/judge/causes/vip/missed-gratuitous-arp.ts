@@ -6,7 +6,7 @@ import { hasVrrp } from '../../../model/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { eventsOfType, injectedFaults, latestInstances } from '../../scenario-view.ts';
-import { type Cause, hasFailed, injection, type Proof, sinceSteady } from '../cause.ts';
+import { API_USERS, type Cause, hasFailed, injection, type Proof, sinceSteady } from '../cause.ts';
 
 /** Seconds; as in the labs of holdfast. */
 const REFRESH_S = 10;
@@ -16,6 +16,7 @@ export const missedGratuitousArp: Cause = {
   title: 'Clients keep sending to a host that no longer has the VIP',
   explanation:
     'After two hosts have had the VIP, ARP entries of clients can still lead to the one that released it. keepalived sends gratuitous ARP only when a host takes the VIP, unless it is configured to repeat that.',
+  explains: [...API_USERS, 'repair'],
   prove(record, result) {
     const misled = sinceSteady(record, eventsOfType(record.events, 'vip.misled'));
     if (misled.length === 0 || !isNeverRepeated(record)) return undefined;

@@ -6,13 +6,14 @@ import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
 import { lengthMs } from '../../timelines/span.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { brokenPhases, type Cause, failedShare, injection, workingMaster } from '../cause.ts';
+import { API_USERS, brokenPhases, type Cause, failedShare, injection, workingMaster } from '../cause.ts';
 
 export const secondHolderCannotServe: Cause = {
   name: 'second-holder-cannot-serve',
   title: 'A second host has the VIP, and cannot serve clients',
   explanation:
     'A host that is frozen, or receives nothing from the others, holds the VIP at the same time as the working host. Both answer for the address, and clients follow whichever announced it last.',
+  explains: [...API_USERS, 'two holders', 'survivor'],
   prove(record, result) {
     const [proof] = brokenPhases(record, result).flatMap(({ phase, fault, time, failuresMs }) => {
       const split = failuresMs.filter((atMs) => holdersAt(record, atMs).length > 1);

@@ -17,7 +17,7 @@ import { formatDuration } from '../../../util/text.ts';
 import { impact } from '../../expectations/impact.ts';
 import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
 import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
-import { type Cause, damageDuring, hasFailedDuring, spanOf } from '../cause.ts';
+import { type Cause, damageDuring, hasFailedDuring, spanOf, VIP_USERS } from '../cause.ts';
 
 /** Two series notice the same event within this. */
 const TOGETHER_MS = 3_000;
@@ -29,6 +29,7 @@ export const slowHealthCheck: Cause = {
   title: 'The VIP stays too long on a host whose apiserver has stopped',
   explanation:
     'keepalived moves the VIP only after its health check has failed several times and the next host has missed three adverts. Until then, clients are sent to a host that cannot serve them.',
+  explains: VIP_USERS,
   prove(record, result) {
     const [delay] = hasVrrp(record.run.topology)
       ? result.vip.moves.flatMap((move) => delayOf(record, result, move))

@@ -4,7 +4,7 @@ import { knownFrom } from '../../rules/known.ts';
 import { lintInstances } from '../../rules/keepalived/instances.ts';
 import { judgedPromises } from '../../promises/judged.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
-import { type Cause, injection } from '../cause.ts';
+import { type Cause, injection, VIP_USERS } from '../cause.ts';
 
 /** Findings of lint with this consequence, the most direct first. */
 const SETTINGS = [
@@ -22,6 +22,7 @@ export const vipDoesNotMove: Cause = {
   title: 'The VIP stays on a host whose apiserver does not work',
   explanation:
     'keepalived moves the VIP only if a health check fails on its holder, and another host may then take it. Otherwise clients are sent to that host until it is repaired, although other apiservers work.',
+  explains: VIP_USERS,
   prove(record) {
     const broken = judgedPromises(record).find(
       ({ part, verdict }) =>

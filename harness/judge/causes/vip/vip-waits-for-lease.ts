@@ -5,7 +5,7 @@
 import { TAKEOVER_ALLOWANCE_MS } from '../../../model/vrrp.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { leaseTakeoverMs } from '../../expectations/lease-election.ts';
-import { type Cause, forbiddenOutages, hits, injection } from '../cause.ts';
+import { type Cause, forbiddenOutages, hits, injection, VIP_USERS } from '../cause.ts';
 import { faultThatEndedLease } from './kube-vip-settings.ts';
 
 /** keepalived with its defaults: three adverts of 1 s, and a skew time of less than 1 s. */
@@ -19,12 +19,13 @@ export const vipWaitsForLease: Cause = {
   title: 'The VIP moves only when the lease of its lost holder has expired',
   explanation:
     'With kube-vip, the holder of a lease has the VIP. When the holder fails, other hosts wait until the lease expires, and no host serves clients meanwhile.',
+  explains: VIP_USERS,
   prove(record, result) {
     const lease = record.run.topology.cluster.vip.lease;
     if (!lease || lease.isGuess) return undefined;
     const [wait] = result.vip.moves.flatMap(({ from, to, atMs }) => {
       const fault = faultThatEndedLease(record, atMs);
-      const outage = forbiddenOutages(record, result).find(
+      const outage = forbiddenOutages(result).find(
         ({ startMs, endMs = Infinity }) => startMs < atMs && atMs <= endMs + SEEN_WITHIN_MS,
       );
       if (from === undefined || to === undefined || !outage || !fault || !hits(fault, from)) return [];

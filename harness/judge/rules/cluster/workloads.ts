@@ -76,6 +76,6 @@ export function lintDisruptionBudgets(budgets: readonly DisruptionBudget[]): rea
 
 /** The longest of all single losses that the cluster survives. The API alone does not show its timers. */
 function failoverMsOf({ access, design, vrrp }: Snapshot): number | undefined {
-  const losses = (access === 'hosts' && design && designResult(design, ifRead(vrrp) ?? [])) || [];
+  const losses = (access === 'hosts' && design && designResult({ design }, ifRead(vrrp) ?? [])) || [];
   return Math.max(0, ...losses.map(({ withinMs = 0 }) => withinMs)) || undefined;
 }

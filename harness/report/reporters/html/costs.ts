@@ -42,7 +42,7 @@ function scaleOf(cells: readonly CostCell[]): number {
 }
 
 function rowHtml(row: CostRow, columns: readonly CostColumn[], scalesMs: readonly number[]): Html {
-  const { answer, label, href, note, cells } = row;
+  const { answer, label, href, notes = [], cells } = row;
   const values = columns.map(({ title, client, isFigure, textOf }) => {
     const cell = cells[client];
     const text = cell && textOf(cell);
@@ -60,11 +60,11 @@ function rowHtml(row: CostRow, columns: readonly CostColumn[], scalesMs: readonl
       ${values}
     </tr>
     ${
-      note === undefined
+      notes.length === 0
         ? undefined
         : html`<tr class="note">
             <td></td>
-            <td colspan="${columns.length + 1}">${note}</td>
+            <td colspan="${columns.length + 1}">${notes.map((note) => html`<div>${note}</div>`)}</td>
           </tr>`
     }`;
 }

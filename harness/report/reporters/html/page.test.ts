@@ -46,9 +46,9 @@ describe('report.html', () => {
   test('shows why a run failed', () => {
     const bad = BAD_RUNS.find(({ wrong }) => wrong === 'the API never came back');
     const text = textOf(pageOf(bad?.events() ?? []));
-    expect(text).toContain('FAIL power-off-vip-holder');
+    expect(text).toContain('FAIL the API did not recover; power-off-vip-holder');
     expect(text).toMatch(
-      /Fails VIP holder: power off no recovery .* Checks not passed .* Passed checks \(\d+\)/,
+      /Fails VIP holder: power off no recovery; .* Checks not passed .* Passed checks \(\d+\)/,
     );
   });
 

@@ -1,24 +1,44 @@
 // The one thing that the reader of a report should do first.
-import { counts } from '../../../judge/result.ts';
+import type { ScenarioResult } from '../../../judge/result.ts';
 import { lintTopology } from '../../../judge/rules/cluster/topology.ts';
+import { isAccepted } from '../../../judge/violations/violations.ts';
 import { bySeverity } from '../../../model/finding.ts';
 import { capitalized } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { nameOf, reproduceCommand } from '../digest.ts';
+import { nameOf, reasonIn, reproduceCommand } from '../digest.ts';
 import type { FailureRow } from '../failure-rows.ts';
+import { repeatCommand } from '../repeat-command.ts';
+import { violationsOf } from '../worst-news.ts';
 import type { Action } from './blocks.ts';
 
+/** undefined unless data was lost or wrong. */
+export function graveAction(results: readonly ScenarioResult[]): Action | undefined {
+  const [gravest] = violationsOf(results);
+  if (gravest?.harm !== 'data') return undefined;
+  return {
+    why: `Data was lost or wrong in ${nameOf(gravest.scenario)}. ${reasonIn(gravest.explanation)}`,
+    what: "No outage explains that. Keep etcd's data and logs, and compare its members with etcdctl endpoint hashkv --cluster.",
+  };
+}
+
 /** undefined if there is nothing to do. @param rows the worst first */
-export function actionOf({ result, topology }: RunReport, rows: readonly FailureRow[]): Action | undefined {
-  const { verdict, cleanliness, causes: [cause] = [] } = result;
+export function actionOf(
+  { result, topology, plan }: RunReport,
+  rows: readonly FailureRow[],
+): Action | undefined {
+  const { verdict, cleanliness, causes = [] } = result;
+  const aboutData = graveAction(result.scenarios);
+  if (aboutData) return aboutData;
   if (cleanliness === 'dirty')
     return {
       why: 'The cluster was not fully restored',
       what: 'See what is left with holdfast status, and undo it with holdfast heal.',
     };
   if (result.cleanupFailures) return { why: 'The cleanup failed', what: 'Finish it with the command below.' };
+  const gravest = violationsOf(result.scenarios).find((one) => !isAccepted(one));
+  const cause = causes.find(({ name }) => gravest?.causes?.includes(name));
   if (cause) return { why: cause.title, what: cause.remedy };
-  const failed = result.scenarios.find((one) => counts(one) && one.verdict === 'fail');
+  const failed = gravest?.scenario;
   if (failed?.checks.every(({ name, verdict: own }) => own !== 'fail' || name === 'limits-kept'))
     return {
       why: `${nameOf(failed)} kept the promises of the design, but not your limit`,
@@ -26,7 +46,9 @@ export function actionOf({ result, topology }: RunReport, rows: readonly Failure
     };
   if (failed)
     return {
-      why: `${nameOf(failed)} failed without a known cause`,
+      why: failed.causes
+        ? `No known cause explains the worst violation in ${nameOf(failed)}`
+        : `${nameOf(failed)} failed without a known cause`,
       what: 'Read its timeline in the report.',
     };
   if (result.run.interrupted !== undefined)
@@ -37,10 +59,11 @@ export function actionOf({ result, topology }: RunReport, rows: readonly Failure
   if (verdict !== 'pass')
     return {
       why: 'The run has no clear result',
-      what: `Remove the reason that the table names, and run it again: ${reproduceCommand(result)}`,
+      what: `Remove the reason that the table names, and run it again: ${repeatCommand(result, plan)}`,
     };
   const [finding] = bySeverity(lintTopology(topology)).filter(({ severity }) => severity !== 'note');
-  if (!finding || !rows.some(({ outcome }) => outcome === 'weakness')) return undefined;
+  if (!finding || !rows.some(({ outcome, violations }) => outcome === 'weakness' && violations.length === 0))
+    return undefined;
   const { what, remedy } = finding;
   return { why: what, what: `${capitalized(remedy)}.` };
 }

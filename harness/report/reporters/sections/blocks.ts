@@ -57,8 +57,8 @@ export interface CostRow {
   /** Leads to its timeline. */
   readonly href?: string | undefined;
   readonly answer?: MarkedText | undefined;
-  /** The reason, or the circumstances. */
-  readonly note?: string | undefined;
+  /** The reason, or the circumstances; one line each. */
+  readonly notes?: readonly string[];
   /** undefined: not measured. */
   readonly cells: readonly (CostCell | undefined)[];
 }
@@ -207,13 +207,13 @@ export function costsAsTable(costs: Costs): Table {
   const columns = costColumns(costs);
   return table(
     ['result', costs.head[0], ...columns.map(({ title }) => title), 'note'],
-    costs.rows.map(({ answer = '', label, note = '', cells }) => [
+    costs.rows.map(({ answer = '', label, notes = [], cells }) => [
       answer,
       label,
       ...columns.map(
         ({ client, textOf, isFigure }) => (cells[client] && textOf(cells[client])) ?? (isFigure ? '–' : ''),
       ),
-      note,
+      notes.join('. '),
     ]),
     true,
   );

@@ -1,10 +1,14 @@
-// Why scenarios failed, and what helps: the failures grouped by cause, the one with the largest effect first.
+// Why scenarios failed, and what helps: the failures grouped by cause, the one with the gravest violation first.
 import type { RunCause } from '../../../judge/causes/schema.ts';
 import type { RunResultFile } from '../../../judge/result.ts';
+import { acceptableLengthMs } from '../../../judge/violations/acceptance.ts';
+import { byGravity, isAccepted, unexplainedIn } from '../../../judge/violations/violations.ts';
+import { groupedBy } from '../../../util/grouped.ts';
 import { readableTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import { nameOf, relativeTime, sinceOrigin } from '../digest.ts';
-import { paragraph, section, type Section, table } from './blocks.ts';
+import { violationsOf } from '../worst-news.ts';
+import { code, paragraph, section, type Section, table } from './blocks.ts';
 import { logExcerpts } from './logs.ts';
 import { linkTo } from './scenario.ts';
 
@@ -17,12 +21,21 @@ export function causesSection(
   { causes = [], unexplained = [] }: RunResultFile,
   scenarios: readonly ScenarioReport[],
 ): Section {
-  const accounts = scenarios.filter(({ account }) => account !== undefined);
-  return section(
-    'Why it failed, and what helps',
-    ...causes.map((cause) => causeSection(cause, scenarios)),
+  const violations = violationsOf(scenarios.map(({ result }) => result));
+  const placeOf = ({ name }: RunCause): number => violations.findIndex((one) => one.causes?.includes(name));
+  const known = causes
+    .toSorted((one, other) => placeOf(one) - placeOf(other))
+    .map((cause) => causeSection(cause, scenarios));
+  const accounts = scenarios
+    .filter(({ account }) => account !== undefined)
+    .toSorted((one, other) => byGravity(unexplainedIn(one.result)[0], unexplainedIn(other.result)[0]));
+  const unknown = [
     paragraph(...(unexplained.length === 0 ? [] : [`Unexplained: ${unexplained.join(', ')}.`])),
     ...accounts.slice(0, ACCOUNTS_MAX).flatMap(accountSection),
+  ];
+  return section(
+    violations.every(isAccepted) ? 'Accepted weaknesses, and what helps' : 'Why it failed, and what helps',
+    ...(violations[0]?.causes ? [...known, ...unknown] : [...unknown, ...known]),
     ...logExcerpts(accounts),
   );
 }
@@ -61,7 +74,21 @@ function causeSection(
       ]),
     ),
     ...steps,
+    { ...section('To accept it, add to holdfast.yaml', code(entriesFor(name, scenarios))), isFolded: true },
   );
+}
+
+/** Empty if nothing is left that can be accepted. */
+function entriesFor(cause: string, scenarios: readonly ScenarioReport[]): string {
+  const open = violationsOf(scenarios.map(({ result }) => result)).filter(
+    (one) => one.causes?.includes(cause) && !isAccepted(one),
+  );
+  const entries = [...groupedBy(open, ({ scenario }) => scenario.name)].flatMap(([name, same]) => {
+    const longestMs = Math.max(...same.map((one) => acceptableLengthMs(one, one.scenario) ?? Infinity));
+    if (longestMs === Infinity) return [];
+    return `  - { scenario: ${JSON.stringify(name)}, cause: ${cause}, upTo: ${Math.floor(longestMs / 1000) + 1}s, reason: "" }`;
+  });
+  return entries.length === 0 ? '' : ['accept:', ...entries].join('\n');
 }
 
 function accountSection({ result, account }: ScenarioReport): Section[] {

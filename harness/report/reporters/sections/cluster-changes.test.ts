@@ -101,22 +101,24 @@ test('a recorded upgrade: the longest outages have their cause, and each step it
   const lines = text.split('\n').map((line) => line.trimStart());
   const outages = lines.filter((line) => / UTC: .* Reason: /.test(line));
   expect(outages).toHaveLength(10);
-  expect(outages[0], 'it broke the limit').toContain('17:10:38');
+  expect(outages[0], 'it broke the limit').toContain('17:10:32');
   const upgraded = 'kube-apiserver on 10-10-102-91.master went from v1.33.4 to v1.34.3';
   expect(outages).toEqual(
     expect.arrayContaining([
-      expect.stringContaining(`17:10:38 UTC: the API was down for 4.4–4.6 s while ${upgraded}.`),
+      expect.stringContaining(
+        `17:10:32 UTC: the API was down again and again while ${upgraded}: 65 of 106 requests`,
+      ),
       expect.stringMatching(/^17:12:15 UTC: .* while 10-10-102-91\.master became NotReady\./),
       expect.stringMatching(
         /^17:16:19 UTC: the API did not answer again and again .*: 42 of 51 requests failed within 5\.0 s/,
       ),
     ]),
   );
-  expect(lines).toContain('And 3 shorter ones.');
+  expect(lines).toContain('And 1 shorter one.');
   const steps = lines.filter((line) => line.startsWith('10-10-102-91.master: '));
   expect(steps.map((line) => line.split(/ {2,}/).slice(1))).toEqual([
-    ['7.9 s', 'the API was down 4 times, for 1.0–1.8 s in all'],
-    ['1 min 43 s', 'the API was down 5 times, for 7.6–8.6 s in all'],
+    ['7.9 s', 'the API was down (some requests) for 3.5–3.7 s'],
+    ['1 min 43 s', 'the API was down (some requests) 3 times, for 12.2–12.8 s in all'],
     ['1 min 12 s', 'the API was down for 700–900 ms'],
     ['1.9 s', 'no outage'],
   ]);
@@ -166,7 +168,9 @@ test('outages in pods on several nodes at about the same time are one line', () 
   const lines = text.split('\n').filter((line) => line.includes('pods on'));
   expect(lines).toEqual([
     expect.stringMatching(/: pods on w1 could not reach the API for up to \d+ ms/),
-    expect.stringMatching(/: pods on 2 nodes could not reach the API, on w2 for 2\.9–3\.1 s/),
+    expect.stringMatching(
+      /: pods on 2 nodes could not reach the API, on w2 .*: 40 of 80 requests failed within 7\.9 s/,
+    ),
   ]);
 });
 

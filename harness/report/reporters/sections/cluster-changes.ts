@@ -3,12 +3,16 @@ import { outageLimitMs } from '../../../judge/limits.ts';
 import type { Condition } from '../../../judge/outage-schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { circumstancesOf, noteAt } from '../../../judge/results/cluster-changes.ts';
+import { partialShare } from '../../../judge/timelines/disruptions.ts';
 import { longestOf } from '../../../judge/timelines/series.ts';
 import { APISERVER } from '../../../record/cluster-changes.ts';
 import { count, readableBounds, readableTime, utcTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { changeText } from '../cluster-change-text.ts';
-import { apiImpact, apiProbes, isJudged, isRagged, stretchText, writesSummary } from '../digest.ts';
+import { apiImpact, apiProbes, isJudged, shareText, writesSummary } from '../digest.ts';
+import { costText } from '../failures.ts';
+import { graveNews } from '../worst-news.ts';
+import { graveAction } from './action.ts';
 import { type Action, type Block, type CostRow, facts, type Opening, paragraph, section } from './blocks.ts';
 import { FEW, howItEnded, shortList } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
@@ -36,6 +40,7 @@ export function openingOfChanges(report: RunReport, shared: readonly string[]): 
   return {
     verdict: !isJudged(result) || (exitCode !== 0 && verdict === 'pass') ? 'watched' : verdict,
     headline: [
+      ...graveNews([result]),
       `${run.topology}: ${mainFinding(result)}`,
       ...(exitCode === 0 ? [] : [`the command failed with exit code ${exitCode}`]),
     ].join('; '),
@@ -44,7 +49,7 @@ export function openingOfChanges(report: RunReport, shared: readonly string[]): 
       ...common,
       shortList(remarks.map((one) => [one])),
     ],
-    action: actionOf(result),
+    action: graveAction([result]) ?? actionOf(result),
     summary: [
       costs(result),
       { ...section('Outages in detail', outages), isFolded: isTabled },
@@ -57,7 +62,7 @@ export function openingOfChanges(report: RunReport, shared: readonly string[]): 
 
 /** Only if an outage broke a limit. */
 function actionOf(result: ScenarioResult): Action | undefined {
-  const outage = interruptions(result).find((one) => isDeciding(one, result));
+  const outage = byWeight(interruptions(result), result).find((one) => isDeciding(one, result));
   if (!outage || result.verdict !== 'fail') return undefined;
   const [change] = around(outage, result)?.changes ?? [];
   return {
@@ -68,11 +73,12 @@ function actionOf(result: ScenarioResult): Action | undefined {
 
 function mainFinding(result: ScenarioResult): string {
   const all = interruptions(result);
-  const { lowerMs, upperMs = lowerMs } = longestOf(all) ?? {};
+  const longest = longestOf(all);
+  const share = longest && partialShare(longest);
   const stopped = (result.workloads ?? []).filter(({ fewestReady }) => fewestReady === 0).length;
-  const length = upperMs === undefined ? undefined : readableTime(upperMs);
-  const outages =
-    all.length === 1 ? `1 outage of ${length ?? ''}` : `${all.length} outages, up to ${length ?? ''}`;
+  const partly = share === undefined ? '' : ` (${Math.round(100 * share)} % of the requests)`;
+  const length = longest ? `${readableTime(longest.upperMs ?? longest.lowerMs)}${partly}` : '';
+  const outages = all.length === 1 ? `1 outage of ${length}` : `${all.length} outages, up to ${length}`;
   const found = [
     ...(all.length > 0 ? [outages] : []),
     ...(stopped > 0 ? [`${count(stopped, 'workload')} stopped`] : []),
@@ -86,12 +92,11 @@ function mainFinding(result: ScenarioResult): string {
 function outageBlocks(result: ScenarioResult, most = SHOWN_MAX): Block[] {
   const all = interruptions(result);
   const longest = byWeight(all, result).slice(0, most);
-  const lines = all
-    .filter((one) => longest.includes(one))
-    .sort((one, other) => Number(isDeciding(other, result)) - Number(isDeciding(one, result)))
-    .map((one) => [inWords(one, result)]);
+  const deciding = longest.filter((one) => isDeciding(one, result));
+  const others = all.filter((one) => longest.includes(one) && !deciding.includes(one));
+  const lines = [...deciding, ...others].map((one) => [inWords(one, result)]);
   if (all.length === 0) lines.push(['Clients saw no outage.']);
-  if (all.length > most) lines.push([`And ${all.length - most} shorter ones.`]);
+  if (all.length > most) lines.push([`And ${count(all.length - most, 'shorter one')}.`]);
   const conditions = (result.conditions ?? [])
     .toSorted((one, other) => other.lengthMs - one.lengthMs)
     .slice(0, most);
@@ -119,9 +124,9 @@ function inWords(outage: Interruption, result: ScenarioResult): string {
   const note = noteAt(outage, all);
   const last = note === undefined ? '' : ` Last note: ${note}.`;
   const meanwhile = when === undefined ? '' : ` ${when} ${changes.map(changeText).join(' and ')}`;
-  const stretch = isRagged(outage) ? outage.stretch : undefined;
-  const length = stretch ? 'again and again' : `for ${readableBounds(lowerMs, upperMs)}`;
-  const details = stretch ? `: ${stretchText(stretch, outage)}` : '';
+  const share = shareText(outage);
+  const length = share === undefined ? `for ${readableBounds(lowerMs, upperMs)}` : 'again and again';
+  const details = share === undefined ? '' : `: ${share}`;
   return `${timeOf(outage, result)}: ${what} ${length}${meanwhile}${details}.${reason ? ` Reason: ${reason.replace(/\.$/, '')}.` : ''}${last}`;
 }
 
@@ -136,11 +141,18 @@ function costs(result: ScenarioResult): Block {
       const series = result.probes.find(({ name }) => name === one.probe);
       const limitMs = series && outageLimitMs(limits, series);
       const { lowerMs, upperMs } = one;
+      const failedShare = partialShare(one);
+      const text = costText({
+        kind: failedShare === undefined ? 'outage' : 'partial',
+        lowerMs,
+        upperMs,
+        failedShare,
+      });
       return {
         label: `${timeOf(one, result)}: ${one.kind}`,
         answer: lowerMs > (limitMs ?? Infinity) ? { text: 'Too long', badge: 'fail' } : undefined,
-        note: changes.map((change) => `${when} ${changeText(change)}`)[0],
-        cells: [{ text: readableBounds(lowerMs, upperMs), ms: upperMs ?? lowerMs, limitMs }],
+        notes: changes.slice(0, 1).map((change) => `${when} ${changeText(change)}`),
+        cells: [{ text, ms: upperMs ?? lowerMs, limitMs }],
       };
     });
   return { kind: 'costs', head: ['outage', 'length'], rows };

@@ -5,9 +5,11 @@ import { readableTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { sinceLastTime } from '../../trend/last-time.ts';
 import { type Measure, nightOf } from '../../trend/measures.ts';
+import { columnOf, subjectName } from '../clients.ts';
 import { nameOf } from '../digest.ts';
 import { type FailureRow, isMerelyUntold, lastTime, rowsOf, untriedRows } from '../failure-rows.ts';
-import { costText } from '../failures.ts';
+import { costText, costWithLimit } from '../failures.ts';
+import { violationLines } from '../worst-news.ts';
 import { type CostCell, type Costs, type MarkedText, slug } from './blocks.ts';
 
 const ANSWERS: Readonly<Record<Failure['outcome'], MarkedText>> = {
@@ -45,7 +47,7 @@ export function failureTable(
         label: labelText(row),
         href: scenario && `#${slug(nameOf(scenario))}`,
         answer: answerOf(row),
-        note: noteOf(row),
+        notes: notesOf(row),
         cells: scenario
           ? [
               api && cellOf(api, last.api, worseThanMs('API outage', 'API write outage')),
@@ -57,7 +59,8 @@ export function failureTable(
   };
 }
 
-function answerOf({ outcome, scenario }: FailureRow): MarkedText {
+function answerOf({ outcome, scenario, violations }: FailureRow): MarkedText {
+  if (outcome === 'weakness' && violations.length > 0) return { text: 'Accepted', badge: 'inconclusive' };
   const verdict = scenario?.verdict;
   if (verdict === 'invalid') return { text: 'Invalid', badge: verdict };
   return verdict === 'inconclusive' ? { text: 'Inconclusive', badge: verdict } : ANSWERS[outcome];
@@ -67,23 +70,38 @@ function labelText({ label, labels: { length }, outcome }: FailureRow): string {
   return length > 1 && outcome === 'survives' ? `${length} combinations of faults` : label;
 }
 
-function noteOf(row: FailureRow): string | undefined {
-  const { outcome, because, share, labels } = row;
+function notesOf(row: FailureRow): string[] {
+  const broken = row.violations.map((one) => subjectName(one, one.scenario));
+  const others = (row.others ?? []).flatMap(({ of = '', ...cost }) =>
+    broken.includes(of) ? [] : costWithLimit(of, cost),
+  );
+  return [...reasonsOf(row), ...(others.length === 0 ? [] : [others.join('. ')])];
+}
+
+function reasonsOf(row: FailureRow): string[] {
+  const { outcome, because, share, labels, violations, scenario, api } = row;
   const others = labels.slice(1);
-  if (outcome === 'survives' || outcome === 'expected') return undefined;
-  if (isMerelyUntold(row)) return because === undefined ? 'repaired too early to tell' : 'no limit applies';
+  if (outcome === 'survives' || outcome === 'expected') return [];
+  if (isMerelyUntold(row)) return [because === undefined ? 'repaired too early to tell' : 'no limit applies'];
+  const lines = violationLines(violations, api && scenario);
+  const [first, ...more] =
+    lines.length === 0 || outcome === 'unclear' ? [because ?? [], lines].flat() : lines;
   const times = share && `${share.times} of ${share.of} times`;
   const also = others.length === 0 ? undefined : `same cause: ${others.join('; ')}`;
-  return [because, times, also].filter((note) => note !== undefined).join('; ') || undefined;
+  return [[first, times, also].filter((note) => note !== undefined).join('; '), ...more].filter(
+    (line) => line !== '',
+  );
 }
 
 /** @param worseThanMs the reference of a regression, which is shown instead of a last run that may be as bad */
 function cellOf(cost: Cost, previous: Cost | undefined, worseThanMs: number | undefined): CostCell {
-  const { kind, lowerMs, upperMs = lowerMs, limitMs } = cost;
+  const { kind, lowerMs, upperMs = lowerMs, limitMs, judged } = cost;
   const isWorse = worseThanMs !== undefined && (cost.upperMs ?? Infinity) > 0;
   return {
     text: costText(cost),
-    ...(kind === 'until repair' || kind === 'no recovery' ? { isOpen: true } : { ms: upperMs }),
+    ...(kind === 'until repair' || kind === 'no recovery' || cost.lastsUntilRepair
+      ? { isOpen: true }
+      : { ms: judged?.lowerMs ?? upperMs }),
     limitMs: upperMs === 0 ? undefined : limitMs,
     previous: isWorse ? `${readableTime(worseThanMs)}, now worse` : previous && previousText(previous, cost),
     isWorse,
@@ -94,16 +112,24 @@ function cellOf(cost: Cost, previous: Cost | undefined, worseThanMs: number | un
 function previousText(previous: Cost, { kind }: Cost): string {
   const { upperMs } = previous;
   if (previous.kind !== kind || kind === 'partial' || !upperMs)
-    return costText({ ...previous, of: undefined });
+    return costText({ ...previous, of: undefined, judged: undefined, lastsUntilRepair: undefined });
   return `${kind === 'until repair' ? '+ ' : ''}${readableTime(upperMs)}`;
 }
 
 /** One line for each row: "Survives – VIP holder: power off (API outage: 2.9–3.1 s)". */
 export function rowLines(rows: readonly FailureRow[]): string[] {
   return rows.map((row) => {
-    const details = [row.api && `API outage: ${costText(row.api)}`, noteOf(row)].filter(
-      (one) => one !== undefined,
-    );
+    const { api, application, violations } = row;
+    const figure = (column: 'api' | 'application', name: string, cost: Cost): string =>
+      violations.some((one) => columnOf(one) === column)
+        ? costWithLimit(cost.of === undefined ? name : `${name} (${cost.of})`, cost)
+        : `${name}: ${costText(cost)}`;
+    const isHarmed = application && violations.some((one) => columnOf(one) === 'application');
+    const details = [
+      ...(api ? [figure('api', 'API outage', api)] : []),
+      ...(isHarmed ? [figure('application', 'application outage', application)] : []),
+      ...notesOf(row),
+    ];
     return `${answerOf(row).text} – ${labelText(row)}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
   });
 }

@@ -9,6 +9,7 @@ import { nameOf, reproduceCommand, takeoverOf } from '../digest.ts';
 import type { FailureRow } from '../failure-rows.ts';
 import { runDiagram, topologyDiagram } from '../mermaid.ts';
 import { CAPABILITIES } from '../tolerance.ts';
+import { graveNews, longestViolation } from '../worst-news.ts';
 import { actionOf } from './action.ts';
 import {
   appendix,
@@ -53,7 +54,7 @@ export function openingOfFaults(report: RunReport, shared: readonly string[]): O
   const results = counting.map((scenario) => scenario.result);
   return {
     verdict,
-    headline: [tally(report), ...mainFindings(rows, results)].join('; '),
+    headline: [...graveNews(results), tally(report), ...mainFindings(rows, results)].join('; '),
     about: [RESTORED[cleanliness], ...comparison(report, costs)],
     action: actionOf(report, rows),
     brief: briefOf(report, costs),
@@ -106,17 +107,25 @@ function tally({ scenarios, plan }: RunReport): string {
   return number('fail') > 0 ? `${number('fail')} of ${total} failed` : `${number('pass')} of ${total} passed`;
 }
 
-/** The length of a failover, and what a reader must not miss beside the verdict. */
+/** The longest outage beyond a limit, or else the length of a failover, and what a reader must not miss beside the verdict. */
 function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioResult[]): string[] {
-  const [failoverMs] = FAILOVERS.flatMap((label) => {
+  const failovers = FAILOVERS.flatMap((label) => {
     const { api, outcome } = rows.find((row) => row.label === label) ?? {};
-    return outcome === 'survives' && api?.kind === 'outage' && api.upperMs ? api.upperMs : [];
+    if (outcome !== 'survives' || !api?.upperMs || (api.kind !== 'outage' && api.kind !== 'partial'))
+      return [];
+    const share =
+      api.failedShare === undefined ? '' : ` (${Math.round(100 * api.failedShare)} % of the requests failed)`;
+    return `failover in ${readableTime(api.kind === 'partial' ? api.lowerMs : api.upperMs)}${share}`;
   });
-  const weaknesses = rows.filter(({ outcome, scenario }) => outcome === 'weakness' && scenario).length;
+  const weak = rows.filter(({ outcome, scenario }) => outcome === 'weakness' && scenario);
+  const accepted = weak.filter(({ violations }) => violations.length > 0).length;
+  const weaknesses = (number: number, kind: string): string[] =>
+    number === 0 ? [] : [`${number} ${kind} ${number === 1 ? 'weakness' : 'weaknesses'}`];
   const open = notJudgedSubjects(results).filter((subject) => /^API( reads| writes)?$/.test(subject));
   return [
-    ...(failoverMs === undefined ? [] : [`failover in ${readableTime(failoverMs)}`]),
-    ...(weaknesses === 0 ? [] : [`${weaknesses} known ${weaknesses === 1 ? 'weakness' : 'weaknesses'}`]),
+    ...[...longestViolation(results), ...failovers].slice(0, 1),
+    ...weaknesses(accepted, 'accepted'),
+    ...weaknesses(weak.length - accepted, 'known'),
     ...(open.length === 0 ? [] : [`not judged: ${open.join(', ')}`]),
   ];
 }

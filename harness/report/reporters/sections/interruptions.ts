@@ -1,6 +1,7 @@
 // What clients missed, in words: the outages of several series with the same cause count once.
+import type { DisruptionResult } from '../../../judge/outage-schema.ts';
 import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
-import { type Episode, episodesOf } from '../../../judge/results/outage-results.ts';
+import { disruptionsIn } from '../../../judge/results/outage-results.ts';
 import { longestOf } from '../../../judge/timelines/series.ts';
 import { API_CLIENTS } from '../../../record/live-state.ts';
 
@@ -29,7 +30,7 @@ const INSIDE = [
   ['service-from-', 'could not reach a Service'],
 ] as const;
 
-export interface Interruption extends Episode {
+export interface Interruption extends DisruptionResult {
   /** "the API was down", "pods on cp-1 could not reach the API" */
   readonly what: string;
   /** The same without nodes. */
@@ -41,7 +42,7 @@ export interface Interruption extends Episode {
 /** In order of time. If new connections to the API failed, other clients of it failed for the same reason. */
 export function interruptions(result: ScenarioResult): Interruption[] {
   const { probes } = result;
-  const outages = episodesOf(result);
+  const outages = disruptionsIn(result);
   const found: Interruption[] = [];
   for (const [isIncluded, what] of CLIENTS) {
     const names = probes.filter(isIncluded).map(({ name }) => name);
@@ -64,8 +65,8 @@ export function interruptions(result: ScenarioResult): Interruption[] {
 }
 
 /** What pods on all nodes missed at about the same time, with the longest outage. */
-function inPods(outages: readonly Episode[], series: string, what: string): Interruption[] {
-  const groups: Episode[][] = [];
+function inPods(outages: readonly DisruptionResult[], series: string, what: string): Interruption[] {
+  const groups: DisruptionResult[][] = [];
   let untilMs = -Infinity;
   for (const outage of outages.toSorted((one, other) => one.startMs - other.startMs)) {
     if (!outage.probe.startsWith(series)) continue;
@@ -85,20 +86,18 @@ function inPods(outages: readonly Episode[], series: string, what: string): Inte
 }
 
 /** It broke a limit, or may have. */
-export function isDeciding(
-  { startMs, endMs = Infinity, lowerMs }: Episode,
-  { checks }: ScenarioResult,
-): boolean {
-  const { moment, measured } = checks.find(({ name }) => name === 'limits-kept') ?? {};
-  return (
-    moment !== undefined &&
-    (moment.fromMs === startMs ||
-      (measured?.lowerMs === lowerMs && startMs < moment.fromMs && moment.fromMs < endMs))
+export function isDeciding(disruption: DisruptionResult, { violations, undecided }: ScenarioResult): boolean {
+  return (violations ?? undecided ?? []).some(
+    ({ check, probe, moment, measured }) =>
+      check === 'limits-kept' &&
+      measured &&
+      probe === disruption.probe &&
+      moment?.fromMs === disruption.startMs,
   );
 }
 
 /** An API that is only silent, or that rejects requests, is not known to be down. */
-function wording(what: string, { reason = '', cause = '' }: Episode): string {
+function wording(what: string, { reason = '', cause = '' }: DisruptionResult): string {
   if (reason.startsWith('no answer') && !cause.includes('refused'))
     return what.replace('was down', 'did not answer');
   return /^(throttled|credentials|forbidden)/.test(reason)

@@ -1,11 +1,14 @@
 // What each fault and each healing cost API clients, beside the limit that judged it.
+import { exactSeconds, sumOf, termsText } from '../../../judge/expectations/budget.ts';
 import type { PromiseResult } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { API_CLIENTS } from '../../../record/live-state.ts';
+import { groupedBy } from '../../../util/grouped.ts';
 import { readableTime } from '../../../util/text.ts';
-import { relativeTime, sinceOrigin } from '../digest.ts';
+import { reasonIn, relativeTime, sinceOrigin } from '../digest.ts';
 import { isMaintenance } from '../loss.ts';
 import { promiseCell } from '../tolerance.ts';
+import { acceptanceText, causeTitles, distinct, figureText, violationsOf } from '../worst-news.ts';
 import { type Block, table } from './blocks.ts';
 
 const KEPT = { pass: 'kept', fail: 'broken', inconclusive: 'undecided', invalid: 'broken before the fault' };
@@ -29,6 +32,49 @@ export function promiseTable(result: ScenarioResult): Block {
       promiseCell(promise),
       promise.totalMs === undefined ? '–' : readableTime(promise.totalMs),
       promise.verdict ? KEPT[promise.verdict] : 'not judged',
+    ]),
+  );
+}
+
+/** The terms of each limit that clients have used. */
+export function termTable(result: ScenarioResult): Block {
+  const rows = (result.promises ?? []).flatMap((promise) => {
+    const { terms, outage, probe } = promise;
+    if (!terms || !outage) return [];
+    return LIMITS.flatMap(([key, name]) => {
+      const parts = terms[key];
+      return parts
+        ? {
+            probe,
+            cells: [phaseText(promise, result), name, `${exactSeconds(sumOf(parts))} = ${termsText(parts)}`],
+          }
+        : [];
+    });
+  });
+  return table(
+    ['probes', 'phase', 'limit', 'terms'],
+    [...groupedBy(rows, ({ cells }) => cells.join()).values()].map((same) => [
+      [...new Set(same.map(({ probe }) => probe))].join(', '),
+      ...(same[0]?.cells ?? []),
+    ]),
+  );
+}
+
+const LIMITS = [
+  ['withinMs', 'recovery'],
+  ['longestMs', 'each other outage'],
+  ['totalMs', 'their sum'],
+] as const;
+
+/** One row for each subject and cause, the gravest first. */
+export function violationTable(result: ScenarioResult): Block {
+  return table(
+    ['violation', 'check', 'cause', 'terms of the limit'],
+    distinct(violationsOf([result])).map((one) => [
+      figureText(one) ?? one.summary ?? reasonIn(one.explanation),
+      one.check,
+      [causeTitles(one), acceptanceText(one) ?? []].flat().join('; ') || 'unexplained',
+      termsText(one.measured?.terms ?? []),
     ]),
   );
 }

@@ -33,7 +33,7 @@ test('a failover that was neither due nor seen has no steps', () => {
 test('many short gaps weigh more than the longest of them', () => {
   const markdown = reportMd(reportOfAll('packet-loss-on-vip-holder', 'cpu-overload-on-vip-holder'));
   expect(markdown).toMatch(/^\| \*\*Impaired\*\* \| VIP holder: packet loss .* \| \d+ % for /m);
-  expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .*; \d+ % failed for /m);
+  expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .* \d+ % for /m);
 });
 
 test('a check shows an exact value as such', () => {

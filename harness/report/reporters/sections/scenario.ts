@@ -1,5 +1,6 @@
 // The section of one scenario.
 import type { Decomposition, ProbeResult, ProbeWindow, ScenarioResult } from '../../../judge/result.ts';
+import { unexplainedIn } from '../../../judge/violations/violations.ts';
 import {
   count,
   measure,
@@ -37,7 +38,7 @@ import {
 import { conditionText } from './cluster-changes.ts';
 import { allLogs } from './logs.ts';
 import { latencies, moreFacts } from './more-facts.ts';
-import { promiseTable } from './promises.ts';
+import { promiseTable, termTable, violationTable } from './promises.ts';
 import { betterOrder, faultSteps } from './steps.ts';
 
 const PROBE_NAMES = paragraph({
@@ -60,7 +61,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
   const impact = apiImpact(result);
   const notJudged = ['Not judged', ...(result.notJudged ?? []).map(notJudgedText)];
   // The summary already explains failures with a known cause.
-  const isExplained = result.verdict !== 'fail' || (!isAlone && result.causes !== undefined);
+  const isExplained = result.verdict !== 'fail' || (!isAlone && unexplainedIn(result).length === 0);
   const isFolded = isExplained && !result.changes;
   const checks = isJudged(result) ? result.checks : [];
   const passed = checks.filter(({ verdict }) => verdict === 'pass');
@@ -76,6 +77,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
         mispredicted(result),
         ['Beside outages', ...(result.changes ? [] : (result.conditions ?? []).map(conditionText))],
       ),
+      { ...section('Violations', violationTable(result)), isExtra: true },
       section('Checks not passed', checkTable(checks.filter((check) => !passed.includes(check)))),
       { ...section(`Passed checks (${passed.length})`, checkTable(passed)), isFolded: true },
       section('Steps', faultSteps(result), betterOrder(result)),
@@ -91,6 +93,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
       appendix('Evidence that the faults took effect', evidenceTable(result)),
       appendix('What the design promises', expectationTable(result)),
       appendix('Limits and outages, phase by phase', promiseTable(result)),
+      appendix('Limits, term by term', termTable(result)),
       appendix(
         'Availability and latency',
         ...(result.probes.length > 0 ? [PROBE_NAMES] : []),
@@ -129,9 +132,9 @@ function mainFacts({ result, isVipMonitored }: ScenarioReport): string[][] {
 function checkTable(checks: ScenarioResult['checks']): Block {
   return table(
     ['check', 'verdict', 'measured', 'required', 'explanation'],
-    checks.map(({ name, verdict, measured, limit, explanation }) => [
+    checks.map(({ name, verdict, measured, limit, explanation, accepted }) => [
       name,
-      { text: verdict, badge: verdict },
+      accepted ? { text: 'accepted', badge: 'inconclusive' } : { text: verdict, badge: verdict },
       withReadableTimes(measure(measured)),
       limit,
       explanation,

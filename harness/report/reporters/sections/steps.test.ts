@@ -19,7 +19,7 @@ test('a scenario with many faults lists what each cost, in order', () => {
     'drain on cp-a   9.5 s     no outage',
     'reboot on cp-a  8.8 s     no outage',
     'drain on cp-b   16.3 s    no outage',
-    'reboot on cp-b  15.7 s    the API was down 3 times, for 3.6–4.2 s in all',
+    'reboot on cp-b  15.7 s    the API was down (some requests) 2 times, for 4.7–5.1 s in all',
     'drain on cp-c   14.4 s    no outage',
     'reboot on cp-c  13.9 s    no outage',
   ]);

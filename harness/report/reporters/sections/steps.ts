@@ -1,6 +1,7 @@
 // The steps of a change, with what each cost clients. An outage belongs to the step in which it began.
-import type { OutageResult, ScenarioResult } from '../../../judge/result.ts';
-import { outagesIn } from '../../../judge/results/outage-results.ts';
+import type { DisruptionResult } from '../../../judge/outage-schema.ts';
+import type { ScenarioResult } from '../../../judge/result.ts';
+import { partialShare } from '../../../judge/timelines/disruptions.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { count, readableBounds, readableTime } from '../../../util/text.ts';
 import { type Block, paragraph, table } from './blocks.ts';
@@ -60,20 +61,18 @@ function stepTable(result: ScenarioResult, steps: readonly Step[]): Block {
       const noticedMs = startMs + BEFORE_MS;
       return noticedMs >= fromMs && noticedMs < untilMs;
     });
-    const costs = [...groupedBy(own, ({ kind }) => kind)].map(([kind, some]) => {
-      const parts = some.flatMap((one) => (one.stretch ? outagesIn(one.stretch, result.outages) : one));
-      return costInWords(kind, parts);
-    });
+    const costs = [...groupedBy(own, ({ kind }) => kind)].map(([kind, some]) => costInWords(kind, some));
     const duration = toMs === undefined ? '–' : readableTime(toMs - fromMs);
     return [text, duration, costs.join('; ') || 'no outage'];
   });
   return table(['step', 'duration', 'outages that began in it'], rows);
 }
 
-function costInWords(kind: string, outages: readonly OutageResult[]): string {
+function costInWords(kind: string, outages: readonly DisruptionResult[]): string {
   const lowerMs = outages.reduce((sum, one) => sum + one.lowerMs, 0);
   const isOpen = outages.some(({ upperMs }) => upperMs === undefined);
   const upperMs = isOpen ? undefined : outages.reduce((sum, one) => sum + (one.upperMs ?? 0), 0);
   const often = outages.length === 1 ? '' : ` ${outages.length} times,`;
-  return `${kind}${often} for ${readableBounds(lowerMs, upperMs)}${often && ' in all'}`;
+  const partly = outages.some((one) => partialShare(one) !== undefined) ? ' (some requests)' : '';
+  return `${kind}${partly}${often} for ${readableBounds(lowerMs, upperMs)}${often && ' in all'}`;
 }

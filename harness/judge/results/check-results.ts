@@ -1,0 +1,72 @@
+// Runs the checks of a scenario, and collects their violations.
+import { missingRequirement } from '../../model/facts.ts';
+import type { ScenarioRecord } from '../../record/events.ts';
+import { asError } from '../../util/errors.ts';
+import { type Breach, invalid, type Judgement } from '../check.ts';
+import { checkNames, CHECKS } from '../checks/index.ts';
+import type { CheckResult } from '../result.ts';
+import type { Violation } from '../violations/schema.ts';
+import { byGravity, violationOf } from '../violations/violations.ts';
+
+export interface JudgedChecks {
+  readonly checks: readonly CheckResult[];
+  /** A sentence for each check that the cluster does not support. */
+  readonly skipped: readonly string[];
+  readonly violations: readonly Violation[];
+  /** Limits that may have been broken. */
+  readonly undecided: readonly Violation[];
+  /** Everything that is inconclusive or invalid. */
+  readonly doubts: readonly Breach[];
+}
+
+interface JudgedCheck {
+  readonly result: CheckResult;
+  readonly breaches: readonly Breach[];
+}
+
+export function judgeChecks(record: ScenarioRecord): JudgedChecks {
+  const { started, run } = record;
+  const judged: JudgedCheck[] = [];
+  const skipped: string[] = [];
+  for (const name of started.changedByOthers ? started.checks : checkNames(started.checks)) {
+    const missing = missingRequirement(run.topology, CHECKS.get(name)?.needs);
+    if (missing === undefined) judged.push(...judgeCheck(name, record));
+    else skipped.push(`Not judged: ${name}, because ${missing}.`);
+  }
+  const listed = (isIncluded: (breach: Breach) => boolean): Violation[] =>
+    judged
+      .flatMap(({ result, breaches }) =>
+        breaches.filter(isIncluded).map((one) => violationOf(record, result.name, one)),
+      )
+      .toSorted(byGravity);
+  return {
+    checks: judged.map(({ result }) => result),
+    skipped,
+    violations: listed(({ verdict }) => verdict === 'fail'),
+    undecided: listed(({ verdict, measured }) => verdict === 'inconclusive' && measured !== undefined),
+    doubts: judged.flatMap(({ breaches }) => breaches).filter(({ verdict }) => verdict !== 'fail'),
+  };
+}
+
+/** Empty if the record cannot answer its question. */
+export function judgeCheck(name: string, record: ScenarioRecord): readonly JudgedCheck[] {
+  const judgement = judgementOf(name, record);
+  if (!judgement) return [];
+  const { subject = 'other', limit: usualLimit = 'unknown' } = CHECKS.get(name) ?? {};
+  const { verdict, measured, limit = usualLimit, explanation, summary } = judgement;
+  const moment = verdict === 'pass' ? undefined : judgement.moment;
+  const { breaches = [{ verdict, subject, summary, explanation, moment }] } = judgement;
+  const result = { name, verdict, measured, limit, explanation, moment };
+  return [{ result, breaches: breaches.filter((one) => one.verdict !== 'pass') }];
+}
+
+/** A check that throws or is unknown to this version is invalid. */
+function judgementOf(name: string, record: ScenarioRecord): Judgement | undefined {
+  const check = CHECKS.get(name);
+  if (!check) return invalid('This version of holdfast does not have this check.');
+  try {
+    return check.judge(record);
+  } catch (thrown) {
+    return { ...invalid(`The check itself failed: ${asError(thrown).message}`), limit: 'unknown' };
+  }
+}

@@ -1,0 +1,70 @@
+// Applies the known weaknesses that the user has accepted. They stay in the result, and no longer fail the scenario.
+import type { AcceptedWeakness } from '../../model/weakness.ts';
+import { matchesWildcard } from '../../util/text.ts';
+import type { Breach } from '../check.ts';
+import type { ScenarioResult } from '../result.ts';
+import { overlap } from '../timelines/span.ts';
+import { worstVerdict } from '../verdict.ts';
+import type { Violation } from './schema.ts';
+import { byGravity, isAccepted, timeOfViolation } from './violations.ts';
+
+/** @param doubts what the checks could not decide. A failed check does not show these in its verdict. */
+export function withAcceptance(
+  result: ScenarioResult,
+  accept: readonly AcceptedWeakness[],
+  doubts: readonly Breach[],
+): ScenarioResult {
+  const entries = accept
+    .filter(({ scenario }) => matchesWildcard(result.name, scenario))
+    .toSorted((one, other) => other.upToMs - one.upToMs);
+  if (entries.length === 0 || !result.violations) return result;
+  const violations = result.violations
+    .map((one) => ({ ...one, acceptance: acceptanceOf(one, result, entries) }))
+    .toSorted(byGravity);
+  const checks = result.checks.map((check) => {
+    const own = violations.filter((one) => one.check === check.name);
+    return own.length > 0 && own.every(isAccepted) ? { ...check, accepted: true as const } : check;
+  });
+  const remaining = [
+    ...checks.filter(({ accepted }) => !accepted),
+    ...doubts.filter((doubt) => !violations.some((one) => isSameOutage(doubt, one))),
+  ];
+  return { ...result, violations, checks, verdict: worstVerdict(remaining.map(({ verdict }) => verdict)) };
+}
+
+/** An accepted outage can be just at the limit of a second probe, or of a second check. */
+function isSameOutage(doubt: Breach, violation: Violation): boolean {
+  return (
+    doubt.verdict === 'inconclusive' &&
+    doubt.subject === violation.subject &&
+    (doubt.measured?.upperMs ?? Infinity) <= (violation.acceptance?.upToMs ?? 0) &&
+    overlap(timeOfViolation(doubt), timeOfViolation(violation))
+  );
+}
+
+/** Each of its causes needs an entry. @param entries the most generous first */
+function acceptanceOf(
+  violation: Violation,
+  result: ScenarioResult,
+  entries: readonly AcceptedWeakness[],
+): Violation['acceptance'] {
+  const { causes = [] } = violation;
+  const matching = causes.flatMap((name) => entries.find(({ cause }) => cause === name) ?? []);
+  const [strictest] = matching.toSorted((one, other) => one.upToMs - other.upToMs);
+  const lengthMs = acceptableLengthMs(violation, result);
+  if (!strictest || matching.length < causes.length || lengthMs === undefined) return undefined;
+  const { upToMs, reason } = strictest;
+  return { isAccepted: lengthMs <= upToMs, lengthMs, upToMs, reason };
+}
+
+/** How long it lasted at most. undefined if it cannot be accepted: it harmed data, has no known cause, or did not end. */
+export function acceptableLengthMs(violation: Violation, result: ScenarioResult): number | undefined {
+  const { harm, subject, disruption, measured, moment, causes } = violation;
+  if (harm === 'data' || subject === 'steady state' || !causes) return undefined;
+  if (disruption) return disruption.upperMs;
+  if (measured) return measured.upperMs ?? measured.lowerMs;
+  const effectsMs = (result.causes ?? []).flatMap(({ name, effectMs }) =>
+    causes.includes(name) ? effectMs : [],
+  );
+  return Math.max(moment?.toMs === undefined ? 0 : moment.toMs - moment.fromMs, ...effectsMs);
+}

@@ -1,0 +1,80 @@
+// Turns what the checks found into violations, and orders them by how grave they are.
+import type { Capability, ScenarioRecord } from '../../record/events.ts';
+import type { Breach } from '../check.ts';
+import type { ScenarioResult } from '../result.ts';
+import { seriesOf } from '../scenario-view.ts';
+import { type Disruption, disruptionBetween, partialShare } from '../timelines/disruptions.ts';
+import type { Span } from '../timelines/span.ts';
+import { HARMS, SUBJECTS, type Violation, type ViolationSubject } from './schema.ts';
+
+export const SUBJECT_OF_PROBE: Readonly<Record<Capability, ViolationSubject>> = {
+  api: 'api',
+  'api-read': 'api',
+  'api-write': 'api',
+  'api-watch': 'api',
+  'api-latency': 'api',
+  apiserver: 'api',
+  etcd: 'api',
+  'node-api': 'node-api',
+  'pod-api': 'node-api',
+  service: 'service',
+  dns: 'dns',
+  scheduling: 'scheduling',
+  own: 'own',
+  control: 'other',
+};
+
+export function violationOf(record: ScenarioRecord, check: string, breach: Breach): Violation {
+  const { subject, probe, summary, explanation, moment, measured } = breach;
+  const harm = SUBJECTS[subject];
+  const found = { check, harm, subject, probe, summary, explanation, moment, measured };
+  const lost = harm === 'outage' ? disruptionAround(record, found) : undefined;
+  if (!lost) return found;
+  const disruption = {
+    startMs: lost.startMs,
+    lowerMs: lost.lowerMs,
+    upperMs: lost.upperMs,
+    failedShare: partialShare(lost),
+  };
+  // An interrupted scenario did not wait for the recovery.
+  const isComplete = record.finished !== undefined && record.finished.error === undefined;
+  if (lost.endMs !== undefined || !isComplete) return { ...found, disruption };
+  const what = subject === 'api' ? 'the API' : (probe ?? subject);
+  return { ...found, disruption, harm: 'recovery', summary: `${what} did not recover` };
+}
+
+/** A limit for the sum can be broken by several disruptions together. */
+function disruptionAround(record: ScenarioRecord, violation: Violation): Disruption | undefined {
+  const series = seriesOf(record).find(({ definition }) => definition.name === violation.probe);
+  const { fromMs, toMs } = timeOfViolation(violation);
+  const [first, ...later] =
+    series?.disruptions.filter(({ startMs, lastFailedMs }) => startMs <= toMs && lastFailedMs >= fromMs) ??
+    [];
+  const last = later.at(-1);
+  return series && first && last
+    ? disruptionBetween(series.samples, first.startMs, last.lastFailedMs)
+    : first;
+}
+
+/** Without a known time, it may have happened at any time. */
+export function timeOfViolation({ moment }: Pick<Violation, 'moment'>): Span {
+  return { fromMs: moment?.fromMs ?? -Infinity, toMs: moment?.toMs ?? Infinity };
+}
+
+/** The violations without a known cause, the gravest first. */
+export function unexplainedIn({ violations = [] }: Pick<ScenarioResult, 'violations'>): readonly Violation[] {
+  return violations.filter(({ causes }) => !causes);
+}
+
+export function isAccepted({ acceptance }: Violation): boolean {
+  return acceptance?.isAccepted === true;
+}
+
+/** For sorting: lost or wrong data, what did not recover, outages by their length, the rest, and then what the user has accepted. */
+export function byGravity(one: Violation | undefined, other: Violation | undefined): number {
+  const rank = (violation: Violation | undefined): number =>
+    violation ? HARMS.indexOf(violation.harm) + (isAccepted(violation) ? HARMS.length : 0) : 2 * HARMS.length;
+  const lengthMs = (violation: Violation | undefined): number =>
+    (violation?.disruption ?? violation?.measured)?.lowerMs ?? 0;
+  return rank(one) - rank(other) || lengthMs(other) - lengthMs(one);
+}

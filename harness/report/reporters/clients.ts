@@ -1,0 +1,45 @@
+// The names under which the first screen shows clients, and the subjects of violations.
+import type { ProbeResult, ScenarioResult } from '../../judge/result.ts';
+import type { Violation, ViolationSubject } from '../../judge/violations/schema.ts';
+import type { Capability } from '../../record/capabilities.ts';
+
+const CLIENTS: Readonly<Partial<Record<Capability, string>>> = {
+  api: 'API',
+  'api-read': 'API reads',
+  'api-write': 'API writes',
+  'api-watch': 'API watches',
+  'api-latency': 'API latency',
+  'node-api': 'API for kubelets',
+  'pod-api': 'API for pods',
+  scheduling: 'new pods',
+  service: 'service',
+  dns: 'DNS',
+};
+
+const SUBJECT_NAMES: Readonly<Partial<Record<ViolationSubject, string>>> = {
+  takeover: 'takeover of the VIP',
+  'two holders': 'two holders of the VIP',
+  nodes: 'nodes not Ready',
+  survivor: 'the host that took over',
+};
+
+export function clientName({
+  name,
+  capability,
+  connection,
+}: Pick<ProbeResult, 'name' | 'capability' | 'connection'>): string {
+  if (capability === 'api' && connection === 'reused') return 'API on open connections';
+  return (capability && CLIENTS[capability]) ?? name;
+}
+
+export function subjectName({ probe, subject }: Violation, { probes }: ScenarioResult): string {
+  const series = probes.find(({ name }) => name === probe);
+  return series ? clientName(series) : (SUBJECT_NAMES[subject] ?? subject);
+}
+
+/** The column of the table that shows its figure; undefined if a note below the row does. */
+export function columnOf({ subject, disruption }: Violation): 'api' | 'application' | undefined {
+  if (!disruption) return undefined;
+  if (subject === 'api') return 'api';
+  return subject === 'service' || subject === 'own' ? 'application' : undefined;
+}

@@ -1,0 +1,28 @@
+// The command that runs only the scenarios without a clear result again.
+import { counts, type RunResultFile } from '../../judge/result.ts';
+import { isUndecided } from '../../judge/verdict.ts';
+import { reproduceCommand } from './digest.ts';
+
+/** A word of a shell command, with its quotes. */
+const WORD = /(?:'[^']*'|\\.|[^\s'\\])+/g;
+/** These flags choose scenarios too. */
+const SELECTION = /^--(suite|shard|workers)(=|$)/;
+
+/** The whole command if it is unknown which of its words name these scenarios. */
+export function repeatCommand(result: RunResultFile, plan: readonly string[]): string {
+  const whole = reproduceCommand(result);
+  const names = new Set(
+    result.scenarios.flatMap((one) => (counts(one) && isUndecided(one.verdict) ? one.name : [])),
+  );
+  const [program, command, ...words] = whole.match(WORD) ?? [];
+  if (command !== 'run' || whole.includes('\n') || names.size === 0 || names.size === new Set(plan).size)
+    return whole;
+  const scenarioOf = (word: string): string | undefined => /([^/']+)\.scenario\.\w+'?$/.exec(word)?.[1];
+  const firstFlag = words.findIndex((word) => word.startsWith('-'));
+  const flags = words.slice(firstFlag).filter((word, index, all) => {
+    const isValue = SELECTION.exec(all[index - 1] ?? '')?.[2] === '';
+    return !SELECTION.test(word) && !isValue && !plan.includes(scenarioOf(word) ?? word);
+  });
+  const chosen = [...names].map((name) => words.find((word) => scenarioOf(word) === name) ?? name);
+  return [program, command, ...chosen, ...flags].join(' ');
+}

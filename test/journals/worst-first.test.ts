@@ -1,0 +1,168 @@
+// Each violation is explained and accepted by itself, and every medium begins with the gravest.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { exitCodeOf } from '../../harness/judge/result.ts';
+import { scenarioResult } from '../../harness/judge/results/judge.ts';
+import { disruptionsIn } from '../../harness/judge/results/outage-results.ts';
+import { longestOf } from '../../harness/judge/timelines/series.ts';
+import type { ScenarioRecord } from '../../harness/record/events.ts';
+import { badNews } from '../../harness/report/reporters/chat.ts';
+import { reportHtml } from '../../harness/report/reporters/html/page.ts';
+import { junitXml } from '../../harness/report/reporters/junit.ts';
+import { reportMd } from '../../harness/report/reporters/markdown.ts';
+import { repeatCommand } from '../../harness/report/reporters/repeat-command.ts';
+import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
+import { reportOfJournal } from '../../harness/report/reports.ts';
+import { nightOf } from '../../harness/report/trend/measures.ts';
+import { loadAcceptances, loadWeaknesses } from '../../harness/run/options/accepted-findings.ts';
+import { parseSettings } from '../../harness/run/options/settings-file.ts';
+import { weakness } from '../support/verdicts.ts';
+import { edited } from './edits.ts';
+import { caseRecord, caseText, reportOfRecord, storedRecord } from './stored.ts';
+import { type Failures, withLimit, worsened } from './worsen.ts';
+
+const NAME = 'vip-released-at-the-last-moment';
+const CAUSE = 'kube-vip-misses-renewal';
+const KNOWN = caseRecord(NAME);
+const LOSSY = worsened(KNOWN, { kind: 'lost writes' }).record;
+
+const screenOf = (record: ScenarioRecord): string =>
+  renderTerminal(reportOfRecord(record), { isBrief: true }).trim();
+
+function accepting(record: ScenarioRecord, upToS: number, scenario = '*', cause = CAUSE): ScenarioRecord {
+  return { ...record, run: { ...record.run, accept: weakness(cause, [scenario], upToS, 'ticket 42') } };
+}
+
+function down(
+  record: ScenarioRecord,
+  harm: Pick<Failures, 'capabilities' | 'from' | 'forMs'>,
+): ScenarioRecord {
+  const quiet = { ...record, events: record.events.filter(({ type }) => type !== 'machine') };
+  return worsened(quiet, { kind: 'failures', burst: 1, period: 1, failure: 'reset', ...harm }).record;
+}
+
+test('lost writes come before a known cause in every medium, and that cause does not explain them', () => {
+  const report = reportOfRecord(LOSSY);
+  expect(screenOf(LOSSY)).toMatch(
+    /^FAIL \d+ acknowledged writes lost;[^]*Data was lost[^]*Unexplained: \d+ records[^]*A healthy host/,
+  );
+  expect(reportMd(report)).toMatch(/^# FAIL: \d+ acknowledged writes lost/);
+  expect(reportHtml(report, { script: '', style: '' })).toMatch(
+    /FAIL<\/strong> \d+ acknowledged writes lost/,
+  );
+  expect(badNews(report)[0]).toContain('acknowledged but missing');
+  const [, first] = junitXml(report).split('<testcase ');
+  expect(first).toMatch(/name="acknowledged-writes-kept"[^]*<failure/);
+  expect(first).not.toContain('cause:');
+  expect(report.result).toMatchObject({ causes: [{ name: CAUSE }], unexplained: [KNOWN.started.scenario] });
+});
+
+test.each([
+  [
+    'an outage of something else',
+    { capabilities: ['service'], from: 0, forMs: 8_000 },
+    /Unexplained: (logapi|service)/,
+  ],
+  ['an outage long after it', { capabilities: ['api'], from: 0.8, forMs: 2_500 }, /Unexplained: api-vip-new/],
+  [
+    'an outage that does not end',
+    { capabilities: ['api'], from: 0, forMs: Infinity },
+    /^FAIL the API did not recover/,
+  ],
+] as const)('a cause neither explains nor lets the user accept %s', (_, harm, shown) => {
+  const record = accepting(caseRecord('holder-without-bandwidth'), 600, '*', 'impaired-holder-keeps-vip');
+  expect(screenOf(record)).toMatch(/^PASS /);
+  expect(screenOf(down(record, harm))).toMatch(/^FAIL /);
+  expect(screenOf(down(record, harm))).toMatch(shown);
+});
+
+test('an accepted weakness passes, and stays visible', () => {
+  const record = accepting(KNOWN, 30);
+  const report = reportOfRecord(record);
+  expect(exitCodeOf(report.result)).toBe(0);
+  expect(screenOf(record)).toMatch(
+    /^PASS .*1 accepted weakness[^]*\nAccepted .*\n.*accepted up to 30\.0 s: ticket 42/,
+  );
+  expect(badNews(report)[0]).toMatch(/^Accepted .*ticket 42/);
+  expect(junitXml(report)).toMatch(/failures="0"[^]*<skipped[^]*ticket 42/);
+  expect(nightOf(report.result).scenarios[0]?.failedChecks).toEqual([]);
+});
+
+test.each([
+  ['it lasts longer', accepting(KNOWN, 1), 'only 1.0 s are accepted'],
+  ['the entry names another scenario', accepting(KNOWN, 30, 'soak'), 'A healthy host'],
+  ['the entry names another cause', accepting(KNOWN, 30, '*', 'brief-takeover'), 'A healthy host'],
+  ['data was lost too', accepting(LOSSY, 600), 'acknowledged writes lost'],
+])('a weakness fails if %s', (_, record, text) => {
+  expect(screenOf(record)).toMatch(/^FAIL /);
+  expect(screenOf(record)).toContain(text);
+});
+
+test('an accepted weakness does not hide a limit that nothing measured', () => {
+  const record = withLimit(withLimit(KNOWN, 'api outage 1s'), 'shop outage 1s');
+  expect(scenarioResult(accepting(record, 30)).verdict).toBe('invalid');
+});
+
+test('the entry that the report suggests makes the run pass, beside the findings of lint', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-accept-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [entries = ''] = /^accept:\n( {2}-.*\n)+/m.exec(reportMd(reportOfRecord(KNOWN))) ?? [];
+  const file = join(folder, 'holdfast.yaml');
+  writeFileSync(
+    file,
+    `${entries.replace('reason: ""', 'reason: known')}  - { id: no-check, where: cp-1, reason: known }\n`,
+  );
+  const journal = join(folder, 'journal.jsonl');
+  writeFileSync(journal, caseText(NAME));
+  expect(reportOfJournal(journal).result.verdict).toBe('fail');
+  expect(reportOfJournal(journal, loadWeaknesses(file)).result.verdict).toBe('pass');
+  expect(loadAcceptances(file)).toEqual([{ id: 'no-check', where: 'cp-1', reason: 'known' }]);
+});
+
+test.each([
+  ['cause: acknowledged-writes-kept, upTo: 5s, reason: x', /:2:\d+: .*lost or wrong data cannot be accepted/],
+  ['cause: brief-takover, upTo: 5s, reason: x', /did you mean brief-takeover/],
+  ['cause: brief-takeover, upTo: 5, reason: x', /upTo: found 5, expected a duration/],
+  ['cause: brief-takeover, reason: x', /upTo: found nothing/],
+  ['cause: brief-takeover, upto: 5s, reason: x', /did you mean upTo/],
+  ['cause: brief-takeover, upTo: 5s, reason: ""', /reason: found "", expected a text/],
+])('an entry with %s is refused', (keys, error) => {
+  expect(() => parseSettings(`accept:\n  - { scenario: soak, ${keys} }`, 'holdfast.yaml')).toThrow(error);
+});
+
+test('a third of the requests for 52 s is one outage for limits and for the trend, also in an older result', () => {
+  const record = caseRecord('haproxy-checks-every-10s');
+  expect(screenOf(withLimit(record, 'api outage 5s'))).toMatch(
+    /^FAIL hang-apiserver; API: 34 % for 52\.1 s, limit 5\.0 s/,
+  );
+  expect(nightOf(reportOfRecord(record).result).scenarios[0]?.measures['API outage']).toBeCloseTo(52_100, -2);
+  const older = disruptionsIn({ ...scenarioResult(record), disruptions: undefined });
+  expect(longestOf(older.filter(({ probe }) => probe === 'api-vip-new'))?.lowerMs).toBeCloseTo(52_100, -3);
+});
+
+test('an outage that the design may not survive is named as not judged', () => {
+  const record = edited(storedRecord('slow-disk-of-etcd-leader'), 'the API is down during the fault');
+  expect(screenOf(record)).toMatch(/^PASS .*1 known weakness; not judged: API\n/);
+});
+
+test('a limit shows its terms', () => {
+  expect(reportMd(reportOfRecord(storedRecord('power-off-vip-holder')))).toMatch(
+    /4\.079 s = missed adverts .* 3 s \+ skew time .* 0\.629 s \+ takeover allowance 0\.25 s \+ two probe intervals 0\.2 s/,
+  );
+});
+
+test.each([
+  ['./a.scenario.yaml ./b.scenario.yaml --keep', './b.scenario.yaml --keep'],
+  ["--limit 'api outage 5s' a 'my tests/b.scenario.ts'", "'my tests/b.scenario.ts' --limit 'api outage 5s'"],
+  ['--suite nightly --shard=1/2 --topology stacked', 'b --topology stacked'],
+])('after "holdfast run %s", only the unclear scenario is repeated', (given, repeated) => {
+  const { result } = reportOfRecord(KNOWN);
+  const scenarios = result.scenarios.flatMap((one) => [
+    { ...one, name: 'a', verdict: 'pass' as const },
+    { ...one, name: 'b', verdict: 'inconclusive' as const },
+  ]);
+  const run = { ...result.run, seed: 7, command: `holdfast run ${given}` };
+  expect(repeatCommand({ ...result, run, scenarios }, ['a', 'b'])).toBe(`holdfast run ${repeated} --seed 7`);
+});
