@@ -4,8 +4,9 @@ import { Document, isPair, isScalar, visit } from 'yaml';
 import { z } from 'zod';
 import { LocatedYaml } from '../config/located-yaml.ts';
 import { readUserFile } from '../config/user-file.ts';
+import { DATA_CHECKS } from '../judge/checks/index.ts';
 import { UsageError } from '../util/errors.ts';
-import { type Baseline, DATA_CHECKS } from './trend/regressions.ts';
+import type { Baseline } from './trend/regressions.ts';
 
 export const BASELINE_FILE = 'holdfast-baseline.yaml';
 const ON_ONE_LINE_MAX = 5;

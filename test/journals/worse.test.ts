@@ -77,9 +77,7 @@ function expectDataFirst(
   result: ScenarioResult,
   screen: string,
 ): void {
-  const check = kind === 'lost writes' ? 'acknowledged-writes-kept' : 'answers-right';
-  if (kind === 'failures' || changed.length === 0 || !result.checks.some(({ name }) => name === check))
-    return;
+  if (kind === 'failures' || changed.length === 0) return;
   // Some journals were stored without their writes.
   if (kind === 'lost writes' && !result.writes?.acknowledged) return;
   expect(screen).toMatch(

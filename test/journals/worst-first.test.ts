@@ -78,6 +78,15 @@ test.each([
   expect(screenOf(down(record, harm))).toMatch(shown);
 });
 
+test('a watch without limits judges nothing, but fails if writes are lost', () => {
+  const watched = caseRecord('watch-graceful-restart');
+  const record = { ...watched, started: { ...watched.started, checks: ['scenario-completed'], limits: [] } };
+  expect(screenOf(record)).toMatch(/^WATCHED /);
+  expect(screenOf(worsened(record, { kind: 'lost writes' }).record)).toMatch(
+    /^FAIL \d+ acknowledged writes lost/,
+  );
+});
+
 test('an accepted weakness passes, and stays visible', () => {
   const record = accepting(KNOWN, 30);
   const report = reportOfRecord(record);

@@ -21,8 +21,8 @@ interface WatchFlags extends ProgressFlags {
 const HELP = `
 Needs nothing but a kubeconfig that works with kubectl, and changes nothing on the cluster, except with --writes and --from-nodes.
 
-Exit code: that of your command, if it fails. Otherwise 0; 1 if a limit is broken; 2 if a limit could not be judged, or after an
-unexpected error; 3 if the command line or a file is wrong; 4 if this machine or the cluster lacks a requirement.
+Exit code: that of your command, if it fails. Otherwise 0; 1 if a limit is broken or data was lost; 2 if a limit could not be
+judged, or after an unexpected error; 3 if the command line or a file is wrong; 4 if this machine or the cluster lacks a requirement.
 
 Examples:
   holdfast watch                                     measure the cluster of the current context until Ctrl-C
@@ -65,7 +65,9 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
   const { exitCode = 0, result } = outcome;
   if (exitCode !== 0) progress.note(`${during[0] ?? ''} failed with exit code ${exitCode}`);
   const isDecided =
-    Boolean(request.limits?.length) || (result.run.interrupted ?? result.cleanupFailures) !== undefined;
+    Boolean(request.limits?.length) ||
+    result.verdict === 'fail' ||
+    (result.run.interrupted ?? result.cleanupFailures) !== undefined;
   process.exitCode = exitCode || (isDecided ? exitCodeOf(result) : 0);
 }
 

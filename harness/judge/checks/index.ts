@@ -63,6 +63,11 @@ export const CHECKS: ReadonlyMap<string, Check> = new Map([
   ...Object.entries<Check>(former),
 ]);
 
+/** The checks that find lost or wrong data. */
+export const DATA_CHECKS: readonly string[] = [...CHECKS.values()].flatMap(({ name, subject }) =>
+  subject === 'data' ? name : [],
+);
+
 /** The checks for every scenario, followed by those that this one names, with their present names. */
 export function checkNames(named: readonly string[]): readonly string[] {
   const present = named.map((name) => CHECKS.get(name)?.name ?? name);

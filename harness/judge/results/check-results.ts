@@ -3,7 +3,7 @@ import { missingRequirement } from '../../model/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { type Breach, invalid, type Judgement } from '../check.ts';
-import { checkNames, CHECKS } from '../checks/index.ts';
+import { checkNames, CHECKS, DATA_CHECKS } from '../checks/index.ts';
 import type { CheckResult } from '../result.ts';
 import type { Violation } from '../violations/schema.ts';
 import { byGravity, violationOf } from '../violations/violations.ts';
@@ -33,6 +33,11 @@ export function judgeChecks(record: ScenarioRecord): JudgedChecks {
     if (missing === undefined) judged.push(...judgeCheck(name, record));
     else skipped.push(`Not judged: ${name}, because ${missing}.`);
   }
+  // A watch without limits asks for no verdict, but lost or wrong data is never acceptable.
+  const unasked = started.changedByOthers ? DATA_CHECKS.filter((name) => !started.checks.includes(name)) : [];
+  judged.push(
+    ...unasked.flatMap((name) => judgeCheck(name, record)).filter(({ result }) => result.verdict === 'fail'),
+  );
   const listed = (isIncluded: (breach: Breach) => boolean): Violation[] =>
     judged
       .flatMap(({ result, breaches }) =>

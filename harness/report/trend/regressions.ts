@@ -1,12 +1,7 @@
 // The one rule for "worse": the last value of each series is compared with a reference, and a worse run never becomes the reference.
-import { CHECKS } from '../../judge/checks/index.ts';
+import { DATA_CHECKS } from '../../judge/checks/index.ts';
 import type { Night } from './measures.ts';
 import { type Outcome, outcomeSeries, type Subject, type Time, timeSeries } from './series.ts';
-
-/** A failure of these checks is a regression whatever came before, and cannot be accepted. */
-export const DATA_CHECKS: readonly string[] = [...CHECKS.values()].flatMap(({ name, subject }) =>
-  subject === 'data' ? name : [],
-);
 
 /** Smaller differences between promises come from the priority of the host that takes over. */
 const PROMISE_TOLERANCE_MS = 200;
@@ -73,6 +68,7 @@ function compareOutcomes(
   // A scenario that has passed once must keep passing.
   const reference = outcomes.find(({ failedChecks }) => failedChecks.length === 0) ?? first;
   const known = accepted ?? reference.failedChecks;
+  // Lost data is a regression whatever came before.
   const newlyFailed = last.failedChecks.filter(
     (check) => DATA_CHECKS.includes(check) || !known.includes(check),
   );

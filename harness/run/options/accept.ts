@@ -1,7 +1,7 @@
 // The key accept of holdfast.yaml: findings of lint, and known weaknesses of scenarios.
 import { z } from 'zod';
 import { CAUSE_NAMES } from '../../judge/causes/index.ts';
-import { CHECKS } from '../../judge/checks/index.ts';
+import { DATA_CHECKS } from '../../judge/checks/index.ts';
 import { RULES } from '../../judge/rules/index.ts';
 import type { AcceptedWeakness } from '../../model/weakness.ts';
 import { durationOf } from '../../util/duration.ts';
@@ -34,8 +34,7 @@ const weakness = z.strictObject({
 });
 
 function expectedCause(given: string): string {
-  if (CHECKS.get(given)?.subject === 'data')
-    return 'the id of a cause; lost or wrong data cannot be accepted';
+  if (DATA_CHECKS.includes(given)) return 'the id of a cause; lost or wrong data cannot be accepted';
   const meant = nearestName(given, CAUSE_NAMES);
   return `the id of a cause${meant ? `; did you mean ${meant}?` : ', which the report shows under "To accept it"'}`;
 }
