@@ -39,6 +39,13 @@ test('a clearly better night becomes the reference, unless it failed', () => {
   expect(gate([night(3), night(0, { verdict: 'fail' }), night(3)])).toBe('.X.');
 });
 
+test('luck behind a balancer does not turn later nights red', () => {
+  expect(gate(nights(7.2, 3.6, 7.8))).toBe('...');
+  const writes = (seconds: number): Night =>
+    night(11, { measures: { 'API outage': 11_000, 'API write outage': 1000 * seconds } });
+  expect(gate([0, 9.2, 2.8, 20].map(writes))).toBe('...X');
+});
+
 test('a new failure stays worse, and so does a further failed check', () => {
   expect(gate([night(3), failing('a'), failing('a'), night(3)])).toBe('.XX.');
   expect(gate([failing('a'), failing('a'), failing('a', 'b'), night(3), failing('a')])).toBe('..X.X');

@@ -98,14 +98,19 @@ function compareTimes(
   let good: [Time, ...Time[]] = [first];
   const decisive = [first.night];
   for (const time of later) {
-    if (!time.hasFailed && good[0].ms > limitOf(subject, [time], good[0])) good = [time];
+    // The widest tolerance applies here, or else the luckiest night would become the reference for all others.
+    const luckMs = limitOf(subject, [time], { ...time, includesRepair: true });
+    if (!time.hasFailed && good[0].ms > luckMs) good = [time];
     else if (good.length < SETTLED.runs && time.ms <= limitOf(subject, good, time)) good.push(time);
     else continue;
     decisive.push(time.night);
   }
   const last = later.at(-1) ?? first;
   const referenceMs = acceptedMs ?? good[0].ms;
-  const limitMs = limitOf(subject, acceptedMs === undefined ? good : [{ ms: acceptedMs }], last);
+  const limitMs = Math.max(
+    limitOf(subject, acceptedMs === undefined ? good : [{ ms: acceptedMs }], last),
+    last.byChanceMs === undefined ? 0 : last.byChanceMs + TOLERANCE.plusMs,
+  );
   return {
     ...subject,
     state: stateOf({

@@ -23,6 +23,8 @@ export interface Time {
   readonly includesRepair?: boolean;
   /** A failed scenario may have ended early, so a short time is no proof of an improvement. */
   readonly hasFailed?: boolean;
+  /** Behind a balancer, only chance keeps the writer's connection off the lost server. Writes may fail for as long as new connections did. */
+  readonly byChanceMs?: number;
 }
 
 export interface Outcome {
@@ -95,6 +97,9 @@ function measuredIn(night: Night): (Time & { subject: Subject })[] {
         ms: median(values),
         includesRepair,
         hasFailed,
+        ...(measure === 'API write outage' && {
+          byChanceMs: median(repeats.map(({ measures }) => measures['API outage'] ?? 0)),
+        }),
       };
     });
   });
