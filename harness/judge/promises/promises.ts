@@ -110,7 +110,7 @@ function noticeOfLoss({ definition: { capability, intervalMs } }: Series): numbe
 function allowancesOfFault(subject: Subject): readonly Allowance[] {
   const { atWorst } = subject.prediction;
   if (!atWorst || atWorst.kind === 'unknown' || atWorst.ms === 0) return [];
-  // A host that gets the VIP back can be lost again.
+  // A host that gets the VIP back can be lost again (fixtures/runs/cases/holder-lost-again-and-again.jsonl.gz).
   if (atWorst.kind === 'lost host') {
     const { record, phase } = subject;
     const formerHolders = [...phase.inForce, ...phase.recovering].flatMap(({ beganMs }) =>
