@@ -77,7 +77,7 @@ export default defineConfig({
         ...WITHOUT_HOSTS,
         include: [
           '{harness,fixtures}/**/*.test.ts',
-          'test/{unit,journals,undo,support,runner,compatibility,distributions,drawn,snapshots}/**/*.test.ts',
+          'test/{unit,fixtures,journals,undo,support,runner,compatibility,distributions,drawn,snapshots}/**/*.test.ts',
           'test/advice/*.test.ts',
           'test/night/{parts,shared-lab}.test.ts',
         ],

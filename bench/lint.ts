@@ -1,5 +1,5 @@
 // npm run bench:lint: how long `holdfast lint --cluster` takes on the test cluster, and with 500 nodes whose kubelets never answer.
-import { runLabProgram } from '../fixtures/lab-program.ts';
+import { runLabProgram } from '../test/fixtures/lab-program.ts';
 import type { Testbed } from '../harness/hosts/provider.ts';
 import { HoldfastError } from '../harness/util/errors.ts';
 import { makeForeignCluster } from '../test/clusters/foreign-cluster.ts';

@@ -4,7 +4,7 @@ import { closeSync, mkdtempSync, openSync, rmSync, statSync, writeSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { goodRun } from '../fixtures/runs/good-run.ts';
+import { goodRun } from '../test/fixtures/runs/good-run.ts';
 import type { JournalEvent } from '../harness/record/events.ts';
 import { pageAssets } from '../harness/report/page-assets.ts';
 import { reportOfJournal, writeReports } from '../harness/report/reports.ts';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import pRetry from 'p-retry';
-import { microTime, StandInKubelets } from '../fixtures/stand-in-kubelets.ts';
+import { microTime, StandInKubelets } from '../test/fixtures/stand-in-kubelets.ts';
 import { ZONE_LABEL } from '../harness/model/zones.ts';
 import { PROGRAMS } from '../test/advice/real/programs.ts';
 import { runProgram } from '../test/support/program.ts';

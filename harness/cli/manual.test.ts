@@ -19,7 +19,7 @@ import {
   textOfPage,
 } from '../../test/support/manual.ts';
 
-const RECORDED = join(ROOT, 'fixtures/runs/recorded/power-off-vip-holder.jsonl.gz');
+const RECORDED = join(ROOT, 'test/fixtures/runs/recorded/power-off-vip-holder.jsonl.gz');
 const LIMIT = { timeout: 300_000 };
 /** Pages of earlier versions, which others may have linked to. */
 const ADDRESSES =

@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../fixtures/runs/record-of.ts';
+import { goodRun } from '../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import type { RunReport } from '../report/report.ts';
 import { sendNotifications } from './notify.ts';
 

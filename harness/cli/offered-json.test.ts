@@ -1,4 +1,4 @@
-// Scripts read the JSON output of holdfast, so every key that a release printed stays: fixtures/offered.json lists them.
+// Scripts read the JSON output of holdfast, so every key that a release printed stays: test/fixtures/offered.json lists them.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { rolesByDesign } from '../scenario/by-design.ts';
 import { makeProgram } from './program.ts';
 import { runJson } from './terminal/former-keys.ts';
 
-const FIXTURES = new URL('../../fixtures/', import.meta.url);
+const FIXTURES = new URL('../../test/fixtures/', import.meta.url);
 const { json: OFFERED } = JSON.parse(readFileSync(new URL('offered.json', FIXTURES), 'utf8')) as {
   readonly json: Readonly<Record<string, readonly string[]>>;
 };

@@ -1,4 +1,4 @@
-// Everything that a release offered keeps working: fixtures/offered.json lists the names, and only grows.
+// Everything that a release offered keeps working: test/fixtures/offered.json lists the names, and only grows.
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -11,7 +11,7 @@ import { readCatalogue } from './commands/list.ts';
 import { makeProgram } from './program.ts';
 import { comparisonJson, runJson } from './terminal/former-keys.ts';
 
-const offered = JSON.parse(readFileSync(new URL('../../fixtures/offered.json', import.meta.url), 'utf8')) as {
+const offered = JSON.parse(readFileSync(new URL('../../test/fixtures/offered.json', import.meta.url), 'utf8')) as {
   readonly flags: Readonly<Record<string, readonly string[]>>;
   readonly names: Readonly<Record<string, readonly string[]>>;
   /** The values of each parameter of each fault; none if it takes any text or number. */
@@ -102,6 +102,6 @@ test('a scenario may name its faults when it injects them', async () => {
 test('result.json has everything that its first schema requires', () => {
   const read = (path: string): never =>
     JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')) as never;
-  const schema = z.fromJSONSchema(read('fixtures/result-0.1.schema.json'));
+  const schema = z.fromJSONSchema(read('test/fixtures/result-0.1.schema.json'));
   expect(schema.safeParse(read('docs/example/result.json')).error).toBeUndefined();
 });

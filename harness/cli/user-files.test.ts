@@ -1,4 +1,4 @@
-// What users write (fixtures/user-files): it is read as they mean it, or refused with its line.
+// What users write (test/fixtures/user-files): it is read as they mean it, or refused with its line.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ import { renderPreview } from './views/dry-run.ts';
 import { durationOf } from '../util/duration.ts';
 
 const input = (name: string): string =>
-  fileURLToPath(new URL(`../../fixtures/user-files/input/${name}`, import.meta.url));
+  fileURLToPath(new URL(`../../test/fixtures/user-files/input/${name}`, import.meta.url));
 
 beforeAll(() => {
   const state = mkdtempSync(join(tmpdir(), 'holdfast-state-'));

@@ -1,8 +1,8 @@
 // Faults on attached clusters: the scripts that hosts run, and the reasons for unavailable faults.
 import { spawnSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
-import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
+import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import type { Plan } from '../model/topology/topology.ts';
 import { leaveCluster } from './api/leave-cluster.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { goodRun, MOMENTS } from '../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../fixtures/runs/record-of.ts';
+import { goodRun, MOMENTS } from '../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../test/fixtures/runs/record-of.ts';
 import type { LogLine } from '../record/events.ts';
 import { closestLines, foldRepeated, isTelling } from './log-lines.ts';
 import { scenarioResult } from './results/judge.ts';

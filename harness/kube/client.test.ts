@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer as createTcpServer } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
+import { FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
 import { Cluster } from '../cluster/cluster.ts';

@@ -1,7 +1,7 @@
 // test/clusters/attach.test.ts joins a node of a real cluster.
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { STACKED } from '../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../test/support/hosts/fake-host.ts';
 import { parseKubeadmConfig } from '../cluster/inspection/kubeadm-config.ts';
 import { discoveryFile, joinConfiguration, type JoiningNode } from './join.ts';

@@ -1,7 +1,7 @@
-// fixtures/kubeadm has what kubeadm v1.34.3 wrote on the first node of the test cluster.
+// test/fixtures/kubeadm has what kubeadm v1.34.3 wrote on the first node of the test cluster.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { STACKED } from '../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../test/support/hosts/fake-host.ts';
 import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
 import { KUBELET_CONFIG, lostSettings, readKubeadmInput } from './rewritten-files.ts';
@@ -22,7 +22,7 @@ interface Node {
 }
 
 function fixture(name: string, edits: readonly Edit[]): string {
-  const text = readFileSync(new URL(`../../fixtures/kubeadm/${name}.yaml`, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`../../test/fixtures/kubeadm/${name}.yaml`, import.meta.url), 'utf8');
   return edits.reduce((edited, [from, to]) => edited.replace(from, to), text);
 }
 

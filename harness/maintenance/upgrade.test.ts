@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
+import { FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
 import type { Cluster } from '../cluster/cluster.ts';

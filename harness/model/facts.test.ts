@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { BALANCED, FOUND, STACKED } from '../../fixtures/runs/found-topology.ts';
-import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
+import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { hostsWithRole } from './description.ts';
 import {
   asksOwnMemberOnly,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { VRRP_INSTANCES } from '../../fixtures/runs/good-run.ts';
+import { VRRP_INSTANCES } from '../../test/fixtures/runs/good-run.ts';
 import {
   effectivePriority,
   electMaster,

@@ -1,6 +1,6 @@
 // Folded journals of long watches: small, and with the same results as whole ones.
 import { expect, test } from 'vitest';
-import { sampleAt } from '../../fixtures/runs/sample-at.ts';
+import { sampleAt } from '../../test/fixtures/runs/sample-at.ts';
 import { summarizeSamples } from '../judge/results/probe-results.ts';
 import { perSecond } from '../judge/timelines/per-second.ts';
 import { availabilityBounds, inOrder, outagesOf } from '../judge/timelines/series.ts';

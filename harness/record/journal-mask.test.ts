@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { STACKED } from '../../fixtures/runs/found-topology.ts';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
+import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
+import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
 import { pasteableCommand } from '../hosts/host.ts';
 import type { Description } from '../model/description.ts';
@@ -70,7 +70,7 @@ test('another process of the run masks the same, but leaves names as they are', 
 });
 
 test('the mask changes nothing that real runs observed', () => {
-  const folder = new URL('../../fixtures/runs/recorded/', import.meta.url).pathname;
+  const folder = new URL('../../test/fixtures/runs/recorded/', import.meta.url).pathname;
   const mask = journalMask();
   for (const file of readdirSync(folder).filter((name) =>
     /kube-vip-failures.*gz|blind-check.*gz/.test(name),

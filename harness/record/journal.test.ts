@@ -4,8 +4,8 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test as base } from 'vitest';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
-import { runOf } from '../../fixtures/runs/record-of.ts';
+import { goodRun } from '../../test/fixtures/runs/good-run.ts';
+import { runOf } from '../../test/fixtures/runs/record-of.ts';
 import { planIn } from '../model/topology/topology.ts';
 import { UsageError } from '../util/errors.ts';
 import type { JournalEvent, Note, RunRecord } from './events.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
+import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { reportOfJournal, writeReports } from './reports.ts';
 

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { goodRun, HOLDER, SUCCESSOR } from '../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../fixtures/runs/record-of.ts';
+import { goodRun, HOLDER, SUCCESSOR } from '../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import { hostLogReader } from './host-logs.ts';
 
 const [scenario] = reportOf(goodRun()).scenarios;

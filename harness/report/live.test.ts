@@ -2,7 +2,7 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test as base } from 'vitest';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
+import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import type { RunFolder } from '../record/run-folder.ts';
 import { serveRun } from './live.ts';
 

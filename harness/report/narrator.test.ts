@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { sampleAt } from '../../fixtures/runs/sample-at.ts';
+import { sampleAt } from '../../test/fixtures/runs/sample-at.ts';
 import type { JournalEvent, ProbeDefinition } from '../record/events.ts';
 import { Narrator } from './narrator.ts';
 

@@ -2,8 +2,8 @@ import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test as base } from 'vitest';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../fixtures/runs/record-of.ts';
+import { goodRun } from '../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { JournalReader, readRun } from '../record/journal.ts';
 import { REPORTERS } from './reporters/index.ts';

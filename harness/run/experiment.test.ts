@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { makeJournalFolder } from '../record/run-folder.ts';
 import { HoldfastError, InterruptedError } from '../util/errors.ts';
 import { withDefaults } from './caller.ts';

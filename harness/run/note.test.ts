@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
+import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { readEvents } from '../record/journal.ts';
 import { linkLatest, makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { finishRun, startRun } from './experiment.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { STACKED } from '../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import type { Provider } from '../hosts/provider.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';

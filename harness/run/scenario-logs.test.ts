@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { FOUND } from '../../fixtures/runs/found-topology.ts';
-import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
-import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../fixtures/runs/record-of.ts';
+import { FOUND } from '../../test/fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
+import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../test/fixtures/runs/record-of.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { scenarioResult } from '../judge/results/judge.ts';
 import { ownKernel } from '../measure/clock/clock-reader.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { BALANCED, STACKED } from '../../fixtures/runs/found-topology.ts';
+import { BALANCED, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { loadTopology } from '../config/read-topology.ts';
 import type { Plan } from '../model/topology/topology.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';

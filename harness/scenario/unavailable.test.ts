@@ -1,9 +1,9 @@
 // Scenarios that a cluster does not support: they end at once with the reason and do not affect the verdict of the run.
 import { describe, expect, test } from 'vitest';
-import { BALANCED, foundWithRoles, STACKED } from '../../fixtures/runs/found-topology.ts';
-import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
-import { runOf } from '../../fixtures/runs/record-of.ts';
+import { BALANCED, foundWithRoles, STACKED } from '../../test/fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
+import { goodRun } from '../../test/fixtures/runs/good-run.ts';
+import { runOf } from '../../test/fixtures/runs/record-of.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { judgeRun } from '../judge/results/judge.ts';
 import { ClusterRecorder } from '../measure/recorder/cluster-recorder.ts';

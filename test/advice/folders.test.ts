@@ -1,4 +1,4 @@
-// Folders as people bring them (fixtures/user-files/folders). The right answers are model-labelled.
+// Folders as people bring them (test/fixtures/user-files/folders). The right answers are model-labelled.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { lint } from '../../harness/advise/lint-files.ts';
@@ -6,7 +6,7 @@ import { predict } from '../../harness/advise/predict.ts';
 import { designsOf } from '../../harness/advise/designs.ts';
 import { ROOT } from '../support/manual.ts';
 
-const folder = (name: string): string => join(ROOT, 'fixtures/user-files/folders', name);
+const folder = (name: string): string => join(ROOT, 'test/fixtures/user-files/folders', name);
 
 test.each([
   ['kube-vip-daemonset', 'note etcd-on-masters', 'weakness kube-vip-keeps-lease'],

@@ -1,4 +1,4 @@
-// Files as people keep them (fixtures/user-files/lint), and what lint and predict have to say about them.
+// Files as people keep them (test/fixtures/user-files/lint), and what lint and predict have to say about them.
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -19,7 +19,7 @@ import {
   written,
 } from './files.ts';
 
-const FOLDER = join(ROOT, 'fixtures/user-files/lint');
+const FOLDER = join(ROOT, 'test/fixtures/user-files/lint');
 
 /** The files whose paths match. */
 function cases(pattern: string): string[] {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { recorded, recordedWithLimit } from '../../fixtures/runs/recorded/read.ts';
+import { recorded, recordedWithLimit } from '../fixtures/runs/recorded/read.ts';
 import { CAUSES as RULES_OF_CAUSES } from '../../harness/judge/causes/index.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import { RULES } from '../../harness/judge/rules/index.ts';

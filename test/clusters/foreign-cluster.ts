@@ -1,5 +1,5 @@
 // Creates a cluster that holdfast did not build, on hosts reached over SSH: bare containers on which
-// fixtures/foreign-cluster/build.sh installs Kubernetes.
+// test/fixtures/foreign-cluster/build.sh installs Kubernetes.
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -109,7 +109,7 @@ export interface ForeignCluster {
   readonly inventory: string;
 }
 
-const FIXTURE = fileURLToPath(new URL('../../fixtures/foreign-cluster/', import.meta.url));
+const FIXTURE = fileURLToPath(new URL('../fixtures/foreign-cluster/', import.meta.url));
 const SETUP = '/root/foreign-cluster';
 const BUILD_TIMEOUT_MS = 600_000;
 

@@ -15,7 +15,7 @@ import { hostsWithRole } from '../../harness/model/description.ts';
 const NAME = 'lb';
 const PROGRAMS =
   '/usr/sbin/bird /usr/sbin/haproxy /usr/sbin/nginx /usr/lib/nginx/modules/ngx_stream_module.so';
-const FIXTURE = fileURLToPath(new URL('../../fixtures/foreign-cluster/', import.meta.url));
+const FIXTURE = fileURLToPath(new URL('../fixtures/foreign-cluster/', import.meta.url));
 
 export interface Balancing {
   readonly port: number;

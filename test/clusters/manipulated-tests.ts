@@ -1,4 +1,4 @@
-// Tests that manipulations change the verdict, while a scenario runs on a real cluster. fixtures/runs/bad-runs.ts changes the
+// Tests that manipulations change the verdict, while a scenario runs on a real cluster. test/fixtures/runs/bad-runs.ts changes the
 // record of a correct one.
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../harness/cluster/cluster.ts';

@@ -12,7 +12,7 @@ import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-
 
 /** No registry is available. */
 const SHELL = 'localhost/shell:stand-in';
-const IMAGE_OF_PROGRAMS = new URL('../../fixtures/foreign-cluster/image-of-programs.sh', import.meta.url);
+const IMAGE_OF_PROGRAMS = new URL('../fixtures/foreign-cluster/image-of-programs.sh', import.meta.url);
 export const POD_FLAGS = ['--pod-image', SHELL, '--yes'];
 
 export async function addPodImage({ hosts }: Testbed): Promise<void> {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { buildMirror } from '../../fixtures/release-mirror/build-mirror.ts';
+import { buildMirror } from '../fixtures/release-mirror/build-mirror.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { steadyStateAttempts } from '../../harness/cluster/state/steady.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';

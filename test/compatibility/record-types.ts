@@ -1,5 +1,5 @@
 // Writes a use of every member that a release offers to TypeScript, for released.test.ts:
-// npx tsx test/compatibility/record-types.ts <release>/dist/types/harness/index.d.ts > fixtures/released/<release>/members.ts
+// npx tsx test/compatibility/record-types.ts <release>/dist/types/harness/index.d.ts > test/fixtures/released/<release>/members.ts
 // Types have no names in the package, so each one is reached as users reach it: from an export, through members, arguments and results.
 import { dirname, join, resolve } from 'node:path';
 import ts from 'typescript';

@@ -1,4 +1,4 @@
-// What users wrote for an earlier release still compiles. fixtures/released has the scenarios of each release, and a use of each member.
+// What users wrote for an earlier release still compiles. test/fixtures/released has the scenarios of each release, and a use of each member.
 import { execFile } from 'node:child_process';
 import {
   cpSync,
@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 
 const CHECKOUT = join(import.meta.dirname, '../..');
-const RELEASED = join(CHECKOUT, 'fixtures/released');
+const RELEASED = join(CHECKOUT, 'test/fixtures/released');
 const TSC = join(CHECKOUT, 'node_modules/@typescript/native/bin/tsc');
 const project = mkdtempSync(join(tmpdir(), 'holdfast-released-'));
 afterAll(() => rmSync(project, { recursive: true }));

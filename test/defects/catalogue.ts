@@ -1,4 +1,4 @@
-// Hidden defects for the test cluster (fixtures/foreign-cluster), in which cp-a has the VIP and cp-b is next. All nodes stay Ready.
+// Hidden defects for the test cluster (test/fixtures/foreign-cluster), in which cp-a has the VIP and cp-b is next. All nodes stay Ready.
 import { randomBytes } from 'node:crypto';
 import { AFTER_BOOT } from './after-boot.ts';
 import { type CatalogueEntry, FAILOVER } from './entry.ts';

@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
-import { runLabProgram } from '../../fixtures/lab-program.ts';
+import { runLabProgram } from '../fixtures/lab-program.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';
 import { oneOf } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';

@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
-import { runLabProgram } from '../../fixtures/lab-program.ts';
+import { runLabProgram } from '../fixtures/lab-program.ts';
 import { oneOf } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';
 import { User } from '../distributions/as-a-user.ts';

@@ -9,7 +9,7 @@ import type { User } from '../distributions/as-a-user.ts';
 import type { CatalogueEntry } from './entry.ts';
 
 const HELPERS = readFileSync(new URL('helpers.sh', import.meta.url), 'utf8');
-const EXTENSIONS = new URL('../../fixtures/foreign-cluster/extensions.mjs', import.meta.url);
+const EXTENSIONS = new URL('../fixtures/foreign-cluster/extensions.mjs', import.meta.url);
 
 export interface DefectTrial {
   readonly isNamed: boolean;

@@ -2,7 +2,7 @@
 // control-plane host; then that host is really switched off. Exit code 1 if a "yes" is wrong, or fewer than 9 of 10 answers are right.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { runLabProgram } from '../../fixtures/lab-program.ts';
+import { runLabProgram } from '../fixtures/lab-program.ts';
 import type { LintReport } from '../../harness/advise/lint-report.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';

@@ -2,7 +2,7 @@
 // Builds a cluster of each distribution, or its stand-in, and uses holdfast on it.
 // Exit code 1 if a command fails, a scenario ends otherwise than clusters.ts expects, or a cluster is not left as it was.
 import { parseArgs } from 'node:util';
-import { runLabProgram } from '../../fixtures/lab-program.ts';
+import { runLabProgram } from '../fixtures/lab-program.ts';
 import { EXIT_CODES, HoldfastError } from '../../harness/util/errors.ts';
 import { oneOf } from '../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../clusters/foreign-cluster.ts';

@@ -1,9 +1,9 @@
 // The invariants of the judge hold for the faults of every scenario on every topology, whichever requests fail.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { BALANCED, FOUND, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../fixtures/runs/record-of.ts';
+import { BALANCED, FOUND, STACKED, STACKED_INSTANCES } from '../fixtures/runs/found-topology.ts';
+import { goodRun } from '../fixtures/runs/good-run.ts';
+import { recordOf } from '../fixtures/runs/record-of.ts';
 import { rehearseOnDesign } from '../../harness/advise/played-outages.ts';
 import { designOf } from '../../harness/advise/predict.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { NIGHT } from '../../fixtures/example/example.ts';
-import { reportOfText } from '../../fixtures/runs/record-of.ts';
-import { recordedText } from '../../fixtures/runs/recorded/read.ts';
+import { NIGHT } from '../fixtures/example/example.ts';
+import { reportOfText } from '../fixtures/runs/record-of.ts';
+import { recordedText } from '../fixtures/runs/recorded/read.ts';
 import { sectionsOf } from '../../harness/report/reporters/sections/run.ts';
 import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
 import { commandsOn } from '../support/manual.ts';

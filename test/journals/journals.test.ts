@@ -1,6 +1,6 @@
 // Judges the recorded journal of every scenario: as it is, and with edits that take the API from its clients.
 import { describe, expect, test } from 'vitest';
-import { SECRET } from '../../fixtures/runs/recorded/read.ts';
+import { SECRET } from '../fixtures/runs/recorded/read.ts';
 import { checkNames } from '../../harness/judge/checks/index.ts';
 import { starvedTimes } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';

@@ -1,6 +1,6 @@
 // Cuts one scenario out of a run's journal, and makes it small. Every check must come to the same verdict as before.
 import { isDeepStrictEqual } from 'node:util';
-import { recordOf } from '../../fixtures/runs/record-of.ts';
+import { recordOf } from '../fixtures/runs/record-of.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
 import type { JournalEvent, RunRecord, ScenarioRecord } from '../../harness/record/events.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';

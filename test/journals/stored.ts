@@ -1,13 +1,13 @@
-// The journal of each scenario, from a real run: fixtures/runs/scenarios/<scenario>.jsonl.gz.
+// The journal of each scenario, from a real run: test/fixtures/runs/scenarios/<scenario>.jsonl.gz.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { parseRun } from '../../fixtures/runs/record-of.ts';
+import { parseRun } from '../fixtures/runs/record-of.ts';
 import type { JournalEvent, ScenarioRecord } from '../../harness/record/events.ts';
 import type { RunReport } from '../../harness/report/report.ts';
 import { ReportBuilder } from '../../harness/report/reports.ts';
 
-const FOLDER = join(import.meta.dirname, '../../fixtures/runs/scenarios');
+const FOLDER = join(import.meta.dirname, '../fixtures/runs/scenarios');
 const SUFFIX = '.jsonl.gz';
 
 export function storedScenarios(): readonly string[] {
@@ -25,7 +25,7 @@ export function storedRecord(scenario: string): ScenarioRecord {
   return record;
 }
 
-/** A journal of fixtures/runs/cases. */
+/** A journal of test/fixtures/runs/cases. */
 export function caseText(name: string): string {
   return storedText(`../cases/${name}`);
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { crc32, gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseRun } from '../../fixtures/runs/record-of.ts';
+import { parseRun } from '../fixtures/runs/record-of.ts';
 import { starvedTimes } from '../../harness/judge/measurement/machine.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
@@ -16,7 +16,7 @@ import { renderTerminal } from '../../harness/report/reporters/terminal.ts';
 import { reportOfRecord } from './stored.ts';
 import { type Harm, harms, withLimit, type Worsened, worsened } from './worsen.ts';
 
-const RUNS = join(import.meta.dirname, '../../fixtures/runs');
+const RUNS = join(import.meta.dirname, '../fixtures/runs');
 const JOURNALS = ['cases', 'scenarios', 'recorded'].flatMap((folder) =>
   readdirSync(join(RUNS, folder)).flatMap((file) => (file.endsWith('.jsonl.gz') ? `${folder}/${file}` : [])),
 );

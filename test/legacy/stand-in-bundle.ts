@@ -1,4 +1,4 @@
-// Builds the stand-in bundle (fixtures/legacy) in a container, because this machine may not have rpmbuild.
+// Builds the stand-in bundle (test/fixtures/legacy) in a container, because this machine may not have rpmbuild.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { ensurePackages } from '../../harness/lab/images/release/index.ts';
 import { prepareImages } from '../../harness/run/labs/prepare-images.ts';
 import type { Phase } from '../../harness/util/progress.ts';
 
-const FIXTURES = fileURLToPath(new URL('../../fixtures', import.meta.url));
+const FIXTURES = fileURLToPath(new URL('../fixtures', import.meta.url));
 const KUBERNETES = 'kubernetes-1.9.8-0.tar.bz2';
 const DIGEST = 'ed3f786049ef5a20fdbb4d544a76a591f3246c92c7a8b474f7823029b739f0ee';
 
@@ -22,7 +22,7 @@ export async function standInBundle(phase: Phase): Promise<string> {
   const { signal } = new AbortController();
   const { host: image } = await prepareImages(DEFAULT_PROFILE, phase, signal, { host: 'rpm-host' });
   const version = createHash('sha256').update(
-    `${image} ${await contentOf('fixtures/legacy', 'fixtures/seed')}`,
+    `${image} ${await contentOf('test/fixtures/legacy', 'test/fixtures/seed')}`,
   );
   const parent = join(stateDirectory(), 'stand-in-bundle');
   const folder = join(parent, version.digest('hex').slice(0, 16));

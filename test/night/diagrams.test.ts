@@ -32,9 +32,9 @@ function folderWith(name: string, diagrams: readonly string[]): string {
 }
 
 test.each([
-  ['night', 'fixtures/example/night.jsonl.gz', 'cp-a'],
-  ['lab', 'fixtures/runs/recorded/power-off-vip-holder-all-series.jsonl.gz', '10-10-102-91.master'],
-  ['upgrade', 'fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz', '10-10-102-91.master'],
+  ['night', 'test/fixtures/example/night.jsonl.gz', 'cp-a'],
+  ['lab', 'test/fixtures/runs/recorded/power-off-vip-holder-all-series.jsonl.gz', '10-10-102-91.master'],
+  ['upgrade', 'test/fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz', '10-10-102-91.master'],
 ])('holdfast report --draw draws every diagram of the %s', async (name, journal, host) => {
   const folder = folderWith(name, []);
   writeFileSync(join(folder, 'journal.jsonl'), gunzipSync(readFileSync(join(ROOT, journal))));

@@ -5,7 +5,7 @@ import Docker from 'dockerode';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { copyFromImage } from '../../fixtures/release-mirror/build-mirror.ts';
+import { copyFromImage } from '../fixtures/release-mirror/build-mirror.ts';
 import { imageSpecs } from '../../harness/lab/images/catalogue.ts';
 import { ensureNamed } from '../../harness/lab/images/ensure-images.ts';
 import { planImages, plannedImage } from '../../harness/lab/images/plan.ts';

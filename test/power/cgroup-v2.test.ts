@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { STACKED } from '../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../fixtures/runs/found-topology.ts';
 import { BOOT, commandsOf, makeMachine, onDisk } from './fault.ts';
 import { runUntilPowerCut } from './machine.ts';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../fixtures/runs/good-run-plan.ts';
 import type { FaultParams } from '../../harness/faults/fault.ts';
 import { type FaultName, faultNamed } from '../../harness/faults/index.ts';
 import { shellQuote } from '../../harness/hosts/host.ts';

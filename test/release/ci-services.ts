@@ -18,7 +18,7 @@ import { reportOfJournal } from '../../harness/report/reports.ts';
 import { WITHOUT_COMPILER } from '../support/npm-package.ts';
 
 export const CHECKOUT = join(import.meta.dirname, '../..');
-const RECORDED = join(CHECKOUT, 'fixtures/runs/recorded/power-off-vip-holder-all-series.jsonl.gz');
+const RECORDED = join(CHECKOUT, 'test/fixtures/runs/recorded/power-off-vip-holder-all-series.jsonl.gz');
 export const [OLDER, LATEST] = ['20260101-020000-0001', '20260102-020000-0001'] as const;
 
 export type Inputs = Readonly<Record<string, { readonly default: string }>>;

@@ -18,7 +18,7 @@ const [TSC_6, TSC_7] = ['typescript', '@typescript/native'].map((name) =>
 ) as [string, string];
 const RECORDED = join(
   import.meta.dirname,
-  '../../fixtures/runs/recorded/power-off-vip-holder-all-series.jsonl.gz',
+  '../fixtures/runs/recorded/power-off-vip-holder-all-series.jsonl.gz',
 );
 const folder = await installPackage();
 /** With what `npm install <path of the checkout>` creates. */

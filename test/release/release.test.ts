@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { buildMirror } from '../../fixtures/release-mirror/build-mirror.ts';
+import { buildMirror } from '../fixtures/release-mirror/build-mirror.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { ensureRelease } from '../../harness/lab/images/release/index.ts';
 import { filePath } from '../../harness/lab/images/release/layout.ts';

@@ -1,5 +1,5 @@
 // npx tsx test/snapshots/record.ts <name> --cluster <name> | --kubeconfig <file> [--context <name>]
-// Records what lint reads of a running cluster, as fixtures/snapshots/<name>.json.gz.
+// Records what lint reads of a running cluster, as test/fixtures/snapshots/<name>.json.gz.
 import { parseArgs } from 'node:util';
 import { withRunning } from '../../harness/advise/running.ts';
 import { UsageError } from '../../harness/util/errors.ts';

@@ -1,4 +1,4 @@
-// The recorded snapshots of real clusters, in fixtures/snapshots.
+// The recorded snapshots of real clusters, in test/fixtures/snapshots.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +6,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import type { DescribedSnapshot } from '../../harness/model/snapshot.ts';
 
 function pathOf(name: string): string {
-  return fileURLToPath(new URL(`../../fixtures/snapshots/${name}.json.gz`, import.meta.url));
+  return fileURLToPath(new URL(`../fixtures/snapshots/${name}.json.gz`, import.meta.url));
 }
 
 export function storedSnapshot(name: string): DescribedSnapshot {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { changed, inserted, without } from '../../fixtures/runs/altered.ts';
-import { BAD_RUNS } from '../../fixtures/runs/bad-runs.ts';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../fixtures/runs/record-of.ts';
-import { recorded } from '../../fixtures/runs/recorded/read.ts';
+import { changed, inserted, without } from '../fixtures/runs/altered.ts';
+import { BAD_RUNS } from '../fixtures/runs/bad-runs.ts';
+import { goodRun } from '../fixtures/runs/good-run.ts';
+import { recordOf } from '../fixtures/runs/record-of.ts';
+import { recorded } from '../fixtures/runs/recorded/read.ts';
 import type { JournalEvent } from '../../harness/record/events.ts';
 import { worsened } from '../journals/worsen.ts';
 import { examine, type Expected, weakness } from './verdicts.ts';

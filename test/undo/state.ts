@@ -1,5 +1,5 @@
 // Compares the state of a lab with its previous one: the fingerprint, and anything that holdfast could leave on a host.
-import { TOPOLOGY } from '../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../fixtures/runs/good-run-plan.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { takeFingerprint } from '../../harness/cluster/state/fingerprint.ts';
 import { type SteadyFindings, steadyStateAttempts } from '../../harness/cluster/state/steady.ts';

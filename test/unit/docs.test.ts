@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { EXAMPLE, NIGHT, textsIn, writeReportsOf } from '../../fixtures/example/example.ts';
+import { EXAMPLE, NIGHT, textsIn, writeReportsOf } from '../fixtures/example/example.ts';
 
 test('docs/example is what the reporters write today', { timeout: 120_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-example-'));

@@ -14,7 +14,7 @@ import { reportOfJournal } from '../../harness/report/reports.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const HOLDFAST = join(ROOT, 'bin/holdfast.mjs');
-const RECORDED = join(ROOT, 'fixtures/runs/recorded');
+const RECORDED = join(ROOT, 'test/fixtures/runs/recorded');
 const LIMIT = { timeout: 60_000 };
 
 const reports = mkdtempSync(join(tmpdir(), 'exit-codes-'));

@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import ssh2 from 'ssh2';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { STACKED } from '../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../fixtures/runs/found-topology.ts';
 import * as index from '../../harness/index.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 

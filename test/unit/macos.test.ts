@@ -50,7 +50,7 @@ test('report works', () => {
   mkdirSync(join(folder, 'run'));
   writeFileSync(
     join(folder, 'run/journal.jsonl'),
-    gunzipSync(readFileSync(join(ROOT, 'fixtures/example/night.jsonl.gz'))),
+    gunzipSync(readFileSync(join(ROOT, 'test/fixtures/example/night.jsonl.gz'))),
   );
   expect(holdfast('report', 'run').text).toMatch(/^verdict: fail/);
   expect(existsSync(join(folder, 'run/report.html'))).toBe(true);

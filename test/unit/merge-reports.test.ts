@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test as base } from 'vitest';
-import { parseRun } from '../../fixtures/runs/record-of.ts';
+import { parseRun } from '../fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../harness/judge/result.ts';
 import type { JournalEvent, RunStarted } from '../../harness/record/events.ts';
 import { withDefaults } from '../../harness/run/caller.ts';
@@ -32,7 +32,7 @@ const SCENARIOS = ['cut-vip-holder-from-etcd', 'drop-vrrp-only', 'power-off-vip-
 const PASSED = 'power-off-vip-holder';
 const recorded = new Map(
   SCENARIOS.map((name) => {
-    const packed = readFileSync(join(ROOT, `fixtures/runs/recorded/v1.36.2-${name}.jsonl.gz`));
+    const packed = readFileSync(join(ROOT, `test/fixtures/runs/recorded/v1.36.2-${name}.jsonl.gz`));
     return [name, parseRun(gunzipSync(packed).toString())];
   }),
 );

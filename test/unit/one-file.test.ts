@@ -30,7 +30,7 @@ test('each says in one sentence what a file lacks', () => {
 });
 
 test('lint and predict say so too', () => {
-  expect(() => readClusterFiles([`${ROOT}/fixtures/stored/inventory.yaml`])).toThrow(
+  expect(() => readClusterFiles([`${ROOT}/test/fixtures/stored/inventory.yaml`])).toThrow(
     'lacks the vip and the roles',
   );
 });

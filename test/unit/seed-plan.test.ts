@@ -19,7 +19,7 @@ const folder = mkdtempSync(join(tmpdir(), 'holdfast-bundle-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 function said(name: string): string {
-  return readFileSync(new URL(`../../fixtures/seed/outputs/${name}.txt`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../fixtures/seed/outputs/${name}.txt`, import.meta.url), 'utf8');
 }
 
 /** What the seed shows, by the beginning of the command. */

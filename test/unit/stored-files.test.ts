@@ -7,7 +7,7 @@ import { loadSettings } from '../../harness/run/options/settings-file.ts';
 import { readYamlScenario } from '../../harness/scenario/yaml-scenario.ts';
 
 function pathOf(name: string): string {
-  return fileURLToPath(new URL(`../../fixtures/stored/${name}`, import.meta.url));
+  return fileURLToPath(new URL(`../fixtures/stored/${name}`, import.meta.url));
 }
 
 test('a scenario', () => {

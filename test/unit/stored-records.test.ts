@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { parseRun } from '../../fixtures/runs/record-of.ts';
+import { parseRun } from '../fixtures/runs/record-of.ts';
 import { asExpectation } from '../../harness/judge/expectations/prediction.ts';
 import { descriptorOf } from '../../harness/lab/providers/containers/labels.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
@@ -23,7 +23,7 @@ import { clockOriginNow, runClock } from '../../harness/util/clock.ts';
 import { expectationsOf } from '../support/expectations.ts';
 import { fakeLab } from '../support/hosts/fake-lab.ts';
 
-const FIXTURES = fileURLToPath(new URL('../../fixtures', import.meta.url));
+const FIXTURES = fileURLToPath(new URL('../fixtures', import.meta.url));
 /** Has every field that an attached cluster could have in holdfast 0.2. */
 const ATTACHED = join(FIXTURES, 'stored/attached-cluster.json');
 

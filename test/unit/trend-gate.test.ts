@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { goodRun } from '../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../fixtures/runs/record-of.ts';
+import { goodRun } from '../fixtures/runs/good-run.ts';
+import { reportOf } from '../fixtures/runs/record-of.ts';
 
 const HOLDFAST = join(import.meta.dirname, '../../bin/holdfast.mjs');
 const BASELINE = 'holdfast-baseline.yaml';

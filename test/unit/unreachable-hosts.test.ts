@@ -6,7 +6,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test as base } from 'vitest';
-import { STACKED } from '../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../fixtures/runs/found-topology.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 import type { Plan } from '../../harness/model/topology/topology.ts';
 import { JOURNAL_VERSION, type JournalEvent } from '../../harness/record/events.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type * as k8s from '@kubernetes/client-node';
 import { expect, test } from 'vitest';
-import { StandInKubelets } from '../../fixtures/stand-in-kubelets.ts';
+import { StandInKubelets } from '../fixtures/stand-in-kubelets.ts';
 import { isPodReady } from '../../harness/cluster/state/readiness.ts';
 import { sendTo } from '../../harness/kube/calls.ts';
 import { lintWithout, type WithoutReport } from '../../harness/library.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import type { Discovery } from '../../cluster/survey/discover.ts';
 import { describe } from './attach.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { foundWithRoles } from '../../../fixtures/runs/found-topology.ts';
+import { foundWithRoles } from '../../../test/fixtures/runs/found-topology.ts';
 import { predict, predictChanges } from '../../advise/predict.ts';
 import { designOfTopology } from '../../advise/designs.ts';
 import { renderChanges, renderPredictions } from './predict.ts';

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import type { RunResultFile } from '../../judge/result.ts';
 import { changesSinceShard } from '../../report/former-result.ts';
 import { explainError } from '../../util/errors.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
+import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { LiveState } from '../../record/live-state.ts';
 import { LiveLanes } from './live-lanes.ts';
 

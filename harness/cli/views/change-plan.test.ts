@@ -4,8 +4,8 @@ import {
   foundWithRoles,
   STACKED,
   STACKED_INSTANCES,
-} from '../../../fixtures/runs/found-topology.ts';
-import { TOPOLOGY, VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
+} from '../../../test/fixtures/runs/found-topology.ts';
+import { TOPOLOGY, VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { type ChangePlan, changePlan } from '../../advise/change-plan.ts';
 import { parseChanges } from '../../model/topology/settings.ts';
 import { designOfTopology } from '../../advise/designs.ts';

@@ -1,6 +1,6 @@
 // Whether the members of etcd get their messages to each other. Followers hardly talk until their leader is lost, so a connection between
 // them can stay stuck unnoticed: after a cut, TCP waits about as long again before it repeats what it could not send, and etcd sends its
-// votes behind that (fixtures/runs/cases/votes-behind-a-backoff.jsonl.gz).
+// votes behind that (test/fixtures/runs/cases/votes-behind-a-backoff.jsonl.gz).
 import { type Description, hostsWithRole } from '../../model/description.ts';
 import { ETCD_PEER_PORT } from '../../model/ports.ts';
 import { TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';

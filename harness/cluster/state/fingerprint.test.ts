@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import type { Cluster } from '../cluster.ts';
 import { takeFingerprint } from './fingerprint.ts';

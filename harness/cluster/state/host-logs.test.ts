@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import type { Component } from '../../model/description.ts';

@@ -1,6 +1,6 @@
 // Uses the output of ip(8) and tc(8) from hosts with IPv6, a VLAN and a routing table of their own.
 import { expect, test } from 'vitest';
-import { STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { sectionsOf } from '../sections.ts';
 import { networkParts } from './host-network.ts';
 

@@ -1,7 +1,7 @@
 // Uses output of the script recorded on a master, shortened.
 import { expect, test } from 'vitest';
-import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { hostStateScript, readHostState } from './host-state.ts';
 
 const MASTER = `@@ neighbour

@@ -1,7 +1,7 @@
 // Steady state of attached clusters, from what their hosts and API say.
 import { describe, expect, test } from 'vitest';
-import { BALANCED, STACKED, STACKED_INSTANCES } from '../../../fixtures/runs/found-topology.ts';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { BALANCED, STACKED, STACKED_INSTANCES } from '../../../test/fixtures/runs/found-topology.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { controlPlanePods } from '../../model/control-plane-pods.ts';
 import type { HostPlan } from '../../model/description.ts';

@@ -8,7 +8,7 @@ import { leaseSecondsOf, requireApi } from './api.ts';
 type Documents = Record<string, unknown>;
 
 const RECORDED = readFileSync(
-  new URL('../../../fixtures/runs/discovery-v1.20.2.json', import.meta.url),
+  new URL('../../../test/fixtures/runs/discovery-v1.20.2.json', import.meta.url),
   'utf8',
 );
 const CURRENT = releaseFacts('v1.20.2');

@@ -1,6 +1,6 @@
 // Settings of running programs, as kubeadm, kubespray and others start them.
 import { describe, expect, test } from 'vitest';
-import { STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
 import type { HostPlan } from '../../model/description.ts';
 import { etcdServersOf } from './etcd.ts';

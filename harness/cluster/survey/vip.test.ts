@@ -59,7 +59,7 @@ describe('the endpoint', () => {
 
   test('is kube-vip’s where its static pod has the address', async () => {
     const manifest = readFileSync(
-      new URL('../../../fixtures/foreign-cluster/kube-vip-pod.yaml', import.meta.url),
+      new URL('../../../test/fixtures/foreign-cluster/kube-vip-pod.yaml', import.meta.url),
       'utf8',
     );
     const pods = podsIn(manifest.replace('ADDRESS', '10.0.0.10'));

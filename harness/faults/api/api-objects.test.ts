@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { type Workbench, workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import type { Fault, FaultParams, FaultPlan, HostAction } from '../fault.ts';

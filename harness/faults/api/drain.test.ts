@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { systemd219 } from '../../../test/support/hosts/systemd-219.ts';
 import { drain } from './drain.ts';

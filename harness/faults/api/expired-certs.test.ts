@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { expiredCerts } from './expired-certs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-certificates-'));

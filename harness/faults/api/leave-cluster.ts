@@ -16,7 +16,7 @@ export const leaveCluster = onHosts({
     // kubelet runs again as soon as the host has joined.
     processesDown: targets.map((host) => ({ host, process: 'kubelet', how: 'stopped', comesBack: true })),
     // If its node was deleted meanwhile, kubelet ends the containers that it finds
-    // (fixtures/runs/cases/pods-restart-at-a-join.jsonl.gz).
+    // (test/fixtures/runs/cases/pods-restart-at-a-join.jsonl.gz).
     podsRestart: targets,
   }),
   unavailable: firstReason(async ({ topology, testbed }, target) => {

@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { readEtcdStatus } from '../../cluster/inspection/etcd-status.ts';

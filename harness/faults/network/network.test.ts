@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { UsageError } from '../../util/errors.ts';

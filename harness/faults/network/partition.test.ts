@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { hostsWithRole } from '../../model/description.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { FaultParams } from '../fault.ts';

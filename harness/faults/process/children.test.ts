@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { FOUND, STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { type Workbench, workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { type Component, PROCESSES, type Supervisor } from '../../model/description.ts';

@@ -1,6 +1,6 @@
 // The order of steps for faults that a host cannot undo itself. Tests of watchdogs and power control are in harness/hosts.
 import { describe, expect, test } from 'vitest';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import type { Power } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';

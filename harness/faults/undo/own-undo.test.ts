@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
 import { OPTIONS_OF_219, systemd219 } from '../../../test/support/hosts/systemd-219.ts';
 import { SUBJECTS } from '../../../test/undo/subjects.ts';

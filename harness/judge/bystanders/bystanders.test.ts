@@ -1,7 +1,7 @@
 // Pods and leases, added to the record of a power cut of the VIP's holder.
 import { expect, test } from 'vitest';
-import { goodRun, HOLDER } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { goodRun, HOLDER } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, PodState, ScenarioRecord } from '../../record/events.ts';
 import { limitsKept } from '../checks/limits-kept.ts';
 import { injectedFaults } from '../scenario-view.ts';

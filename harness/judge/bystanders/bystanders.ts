@@ -84,7 +84,7 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
 
 /**
  * A kubelet that uses the apiserver of its own host becomes NotReady without it, and its pods with it
- * (fixtures/runs/scenarios/upgrade-control-plane.jsonl.gz).
+ * (test/fixtures/runs/scenarios/upgrade-control-plane.jsonl.gz).
  */
 function followsTarget({ what, node = '', atMs }: Harm, record: ScenarioRecord): boolean {
   const isTarget = injectedFaults(record).some(

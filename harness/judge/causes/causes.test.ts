@@ -1,9 +1,9 @@
 // Recorded runs prove their causes. Without the mechanism, the same runs have none.
 import { describe, expect, test } from 'vitest';
-import { BAD_RUNS } from '../../../fixtures/runs/bad-runs.ts';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { runOf } from '../../../fixtures/runs/record-of.ts';
-import { recorded, recordedWithLimit } from '../../../fixtures/runs/recorded/read.ts';
+import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { runOf } from '../../../test/fixtures/runs/record-of.ts';
+import { recorded, recordedWithLimit } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { JournalEvent, RunRecord } from '../../record/events.ts';
 import type { RunResultFile } from '../result.ts';
 import { judgeRun, scenarioResult } from '../results/judge.ts';

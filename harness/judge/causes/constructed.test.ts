@@ -1,10 +1,10 @@
 // Causes in runs that tests alter: with the events that prove them, and without their mechanism.
 import { describe, expect, test } from 'vitest';
-import { changed } from '../../../fixtures/runs/altered.ts';
-import { BAD_RUNS } from '../../../fixtures/runs/bad-runs.ts';
-import { HOLDER, MOMENTS } from '../../../fixtures/runs/good-run.ts';
-import { runOf } from '../../../fixtures/runs/record-of.ts';
-import { recorded } from '../../../fixtures/runs/recorded/read.ts';
+import { changed } from '../../../test/fixtures/runs/altered.ts';
+import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
+import { HOLDER, MOMENTS } from '../../../test/fixtures/runs/good-run.ts';
+import { runOf } from '../../../test/fixtures/runs/record-of.ts';
+import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { judgeRun } from '../results/judge.ts';
 import type { RunCause } from './schema.ts';

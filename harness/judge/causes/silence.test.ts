@@ -1,7 +1,7 @@
 // Every rule on every recorded scenario, as if all checks had failed during the whole scenario and no outage were allowed. Only the mechanisms
 // that the record proves may remain.
 import { expect, test } from 'vitest';
-import { RECORDED, recorded } from '../../../fixtures/runs/recorded/read.ts';
+import { RECORDED, recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { scenarioResult } from '../results/judge.ts';
 import { SUBJECTS, type Violation, type ViolationSubject } from '../violations/schema.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { goodRun, MOMENTS } from '../../../fixtures/runs/good-run.ts';
-import { LEDGER_RUNS } from '../../../fixtures/runs/ledger-runs.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { goodRun, MOMENTS } from '../../../test/fixtures/runs/good-run.ts';
+import { LEDGER_RUNS } from '../../../test/fixtures/runs/ledger-runs.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { appendsOf, writesOf } from '../ledger.ts';
 import { acknowledgedWritesKept } from './acknowledged-writes-kept.ts';

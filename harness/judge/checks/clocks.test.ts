@@ -1,10 +1,10 @@
 // The effect of clock uncertainty on verdicts and measured times.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { inserted } from '../../../fixtures/runs/altered.ts';
-import { clockMeasured, heldTwiceFor, withUncertainty } from '../../../fixtures/runs/clock-runs.ts';
-import { goodRun, HOLDER, MOMENTS } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { inserted } from '../../../test/fixtures/runs/altered.ts';
+import { clockMeasured, heldTwiceFor, withUncertainty } from '../../../test/fixtures/runs/clock-runs.ts';
+import { goodRun, HOLDER, MOMENTS } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, ScenarioRecord } from '../../record/events.ts';
 import { decompositionOf } from '../failover/decomposition.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf, vipTimelineOf } from '../timelines/vip-view.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { changed, failed, isBetween } from '../../../fixtures/runs/altered.ts';
-import { goodRun, MOMENTS, NODES } from '../../../fixtures/runs/good-run.ts';
-import { NODE_AWAY, nodeCutOff } from '../../../fixtures/runs/measurement-runs.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { changed, failed, isBetween } from '../../../test/fixtures/runs/altered.ts';
+import { goodRun, MOMENTS, NODES } from '../../../test/fixtures/runs/good-run.ts';
+import { NODE_AWAY, nodeCutOff } from '../../../test/fixtures/runs/measurement-runs.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { enoughSamples } from './enough-samples.ts';
 import { samplersOf } from '../measurement/samplers.ts';

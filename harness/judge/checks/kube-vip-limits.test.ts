@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { parseRun } from '../../../fixtures/runs/record-of.ts';
+import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { outcomeAsExpected } from './outcome-as-expected.ts';
 import { vipMovedWithinBudget } from './vip-moved-within-budget.ts';
 
-const file = new URL('../../../fixtures/runs/recorded/v1.34.3-kube-vip.jsonl.gz', import.meta.url);
+const file = new URL('../../../test/fixtures/runs/recorded/v1.34.3-kube-vip.jsonl.gz', import.meta.url);
 const { scenarios } = parseRun(gunzipSync(readFileSync(file)).toString('utf8'));
 
 /** The scenario as it would be with another duration of the lease. */

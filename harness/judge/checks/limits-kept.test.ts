@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { changed, failed, isBetween } from '../../../fixtures/runs/altered.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { changed, failed, isBetween } from '../../../test/fixtures/runs/altered.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { parseLimit } from '../limits.ts';
 import { injectedFaults, seriesOf } from '../scenario-view.ts';

@@ -1,10 +1,10 @@
 // Restarts are accepted only if the injected faults explain them.
 import { describe, expect, test } from 'vitest';
-import { changed } from '../../../fixtures/runs/bad-runs.ts';
-import { FOUND } from '../../../fixtures/runs/found-topology.ts';
-import { goodRun, HOLDER, NODES, SUCCESSOR, THIRD } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
-import { withFinalVitals } from '../../../fixtures/runs/vitals-runs.ts';
+import { changed } from '../../../test/fixtures/runs/bad-runs.ts';
+import { FOUND } from '../../../test/fixtures/runs/found-topology.ts';
+import { goodRun, HOLDER, NODES, SUCCESSOR, THIRD } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
+import { withFinalVitals } from '../../../test/fixtures/runs/vitals-runs.ts';
 import type { FaultEffect, JournalEvent, ScenarioRecord } from '../../record/events.ts';
 import type { Judgement } from '../check.ts';
 import { clockSteady } from './clock-steady.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { BAD_RUNS } from '../../../fixtures/runs/bad-runs.ts';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { runOf } from '../../../fixtures/runs/record-of.ts';
-import { recorded } from '../../../fixtures/runs/recorded/read.ts';
+import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { runOf } from '../../../test/fixtures/runs/record-of.ts';
+import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { CheckResult } from '../result.ts';
 import { judgeRun } from '../results/judge.ts';

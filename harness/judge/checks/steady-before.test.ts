@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { changed, failed } from '../../../fixtures/runs/altered.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { changed, failed } from '../../../test/fixtures/runs/altered.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { FailureKind } from '../../record/events.ts';
 import { beginningMs } from '../scenario-view.ts';
 import { steadyBefore } from './steady-before.ts';

@@ -53,7 +53,7 @@ function doubtAboutBaseline(record: ScenarioRecord, series: Series, faultMs: num
   return [{ text: `${name} failed in ${share} before the fault (${kinds})`, failed }];
 }
 
-/** As at any other time, a few requests may time out (fixtures/runs/cases/one-timeout-before-the-fault.jsonl.gz). */
+/** As at any other time, a few requests may time out (test/fixtures/runs/cases/one-timeout-before-the-fault.jsonl.gz). */
 function areTolerated(failed: readonly Sample[], { intervalMs, timeoutMs }: ProbeDefinition): boolean {
   return failed.every(({ failure }) => failure === 'timeout') && failed.length * intervalMs <= timeoutMs;
 }

@@ -1,8 +1,8 @@
 // A scenario with several failovers, as worst-phase has.
 import { expect, test } from 'vitest';
-import { inserted } from '../../../fixtures/runs/altered.ts';
-import { HOLDER, SUCCESSOR, THIRD, vipAddress } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { inserted } from '../../../test/fixtures/runs/altered.ts';
+import { HOLDER, SUCCESSOR, THIRD, vipAddress } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, ScenarioRecord } from '../../record/events.ts';
 import type { Judgement } from '../check.ts';
 import { CHECKS } from './index.ts';

@@ -1,8 +1,8 @@
 // Scenarios without a fault: checks that need a fault accept this, and nothing may fail.
 import { describe, expect, test } from 'vitest';
-import { failed, isBetween, succeeded } from '../../../fixtures/runs/altered.ts';
-import { goodRun, MOMENTS, NODES } from '../../../fixtures/runs/good-run.ts';
-import { parseRun } from '../../../fixtures/runs/record-of.ts';
+import { failed, isBetween, succeeded } from '../../../test/fixtures/runs/altered.ts';
+import { goodRun, MOMENTS, NODES } from '../../../test/fixtures/runs/good-run.ts';
+import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, Sample, VitalsTaken } from '../../record/events.ts';
 import type { ScenarioResult } from '../result.ts';
 import { scenarioResult } from '../results/judge.ts';

@@ -281,7 +281,7 @@ function usedByClients({ topology, vip }: ControlPlane): readonly string[] {
     : hostsWithRole(topology, 'master').map(({ name }) => name);
 }
 
-/** An apiserver keeps sending to a member that it no longer reaches (fixtures/runs/cases/apiserver-cut-from-one-member.jsonl.gz). */
+/** An apiserver keeps sending to a member that it no longer reaches (test/fixtures/runs/cases/apiserver-cut-from-one-member.jsonl.gz). */
 function cutMember(masters: readonly string[], { topology, damage, quorum, serves }: ControlPlane): Terms {
   const hasCutMember = (master: string): boolean =>
     (etcdMembersOf(topology, master) ?? quorum.members).some((member) => !damage.linked(master, member));

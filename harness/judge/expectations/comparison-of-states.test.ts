@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { isBetween } from '../../../fixtures/runs/altered.ts';
-import { FOUND } from '../../../fixtures/runs/found-topology.ts';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { isBetween } from '../../../test/fixtures/runs/altered.ts';
+import { FOUND } from '../../../test/fixtures/runs/found-topology.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ClusterTimers } from '../../model/description.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { compareScheduling, compareVip, type Comparison } from './comparison-of-states.ts';

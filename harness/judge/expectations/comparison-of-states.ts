@@ -102,7 +102,7 @@ export function compareScheduling(
     // A single renewal may have been written earlier and reported late.
     const renewed = names.filter((name) => seen.filter(({ lease }) => lease === name).length > 1);
     const silent = names.filter((name) => !renewed.includes(name));
-    // While the API takes writes, the loss of one of the two is enough (fixtures/runs/cases/no-scheduler-left.jsonl.gz).
+    // While the API takes writes, the loss of one of the two is enough (test/fixtures/runs/cases/no-scheduler-left.jsonl.gz).
     const needsAll = span.predictions.some((one) => one.capability === 'api-write' && one.works === false);
     if (renewed.length === 0) return { verdict: 'pass', text: 'No lease was renewed' };
     return silent.length > 0 && !needsAll

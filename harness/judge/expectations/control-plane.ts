@@ -169,7 +169,7 @@ export function electionWithin(plane: ControlPlane): number {
   return quorum.serving.length === quorum.members.length ? 0 : etcdElectionMs(topology);
 }
 
-/** Of a datastore on the control-plane nodes that is not etcd (fixtures/runs/cases/dqlite-elects-a-leader.jsonl.gz). */
+/** Of a datastore on the control-plane nodes that is not etcd (test/fixtures/runs/cases/dqlite-elects-a-leader.jsonl.gz). */
 function ownStoreElectionMs({ topology, damage }: ControlPlane): number {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   const isWhole = masters.every(

@@ -10,7 +10,7 @@ import { etcdQuorum } from './quorum.ts';
 
 /**
  * A member that does not hear the leader cannot serve, and with pre-vote it cannot replace that leader either. A leader that is cut from its
- * quorum steps down, and is then such a member itself (fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
+ * quorum steps down, and is then such a member itself (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
  */
 export function membersCutFromLeader(
   snapshot: DescribedSnapshot,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { HOLDER, SUCCESSOR, THIRD, TOPOLOGY, VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
+import { HOLDER, SUCCESSOR, THIRD, TOPOLOGY, VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../../test/support/expectations.ts';
 import {
   masterDownMs,

@@ -120,7 +120,7 @@ function lossOf(
   const mayHang = apiserver === undefined || apiserver.how === 'paused';
   const { name, ms } = checkTerm(departed, 'fall', mayHang);
   const kind = isFault ? 'fault-state' : 'priority-drop';
-  // An apiserver that has lost etcd first repeats the result of its last check (fixtures/runs/cases/apiserver-notices-etcd-late.jsonl.gz).
+  // An apiserver that has lost etcd first repeats the result of its last check (test/fixtures/runs/cases/apiserver-notices-etcd-late.jsonl.gz).
   return apiserver === undefined && damage.impairment(host) === undefined && !topology.cluster.balancer
     ? {
         kind,

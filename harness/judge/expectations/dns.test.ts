@@ -1,6 +1,6 @@
 // DNS runs on the masters, so it depends on them, but not on the API.
 import { expect, test } from 'vitest';
-import { HOLDER, MASTERS, NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
+import { HOLDER, MASTERS, NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../../test/support/expectations.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import type { Prediction } from './prediction.ts';

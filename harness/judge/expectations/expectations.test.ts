@@ -6,7 +6,7 @@ import {
   SUCCESSOR,
   TOPOLOGY,
   VRRP_INSTANCES,
-} from '../../../fixtures/runs/good-run-plan.ts';
+} from '../../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../../test/support/expectations.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { changed } from '../../../fixtures/runs/altered.ts';
-import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { changed } from '../../../test/fixtures/runs/altered.ts';
+import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ProcessName } from '../../model/description.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { expectationsFor, type FaultSpan, faultSpans } from './fault-spans.ts';

@@ -6,7 +6,7 @@ import {
   STACKED,
   STACKED_INSTANCES,
   STACKED_MASTERS,
-} from '../../../fixtures/runs/found-topology.ts';
+} from '../../../test/fixtures/runs/found-topology.ts';
 import { expectationsOf } from '../../../test/support/expectations.ts';
 import type { BalancerTimes, ClusterTimers, SourcedMs } from '../../model/description.ts';
 import type { Plan } from '../../model/topology/topology.ts';

@@ -8,7 +8,7 @@ import {
   THIRD,
   TOPOLOGY,
   VRRP_INSTANCES,
-} from '../../../fixtures/runs/good-run-plan.ts';
+} from '../../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../../test/support/expectations.ts';
 import type { Plan } from '../../model/topology/topology.ts';
 import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';

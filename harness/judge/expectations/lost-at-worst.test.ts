@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { HOLDER, MASTERS, NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../fixtures/runs/good-run-plan.ts';
+import { HOLDER, MASTERS, NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
 import type { Description } from '../../model/description.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { impact } from './impact.ts';

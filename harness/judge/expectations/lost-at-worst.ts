@@ -39,7 +39,7 @@ export function withLimitsAtWorst(
 
 /**
  * With each impaired host switched off, and with its apiserver hung. A cut of etcd's peer port can also take the member at the other end of
- * the link (fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz). Empty if no host is impaired.
+ * the link (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz). Empty if no host is impaired.
  */
 function impairedAsLost(effects: Faults, snapshot: DescribedSnapshot): readonly Faults[] {
   const hosts = effects.flatMap(({ impaired = [] }) => impaired.map(({ host }) => host));
@@ -78,7 +78,7 @@ function doubtfulAsLost(effects: Faults, design: Description, holder: string | u
 
 /**
  * @param transition of the faults themselves: a deaf holder's check fails only once its apiserver has noticed the loss of etcd
- * (fixtures/runs/cases/deaf-holder.jsonl.gz)
+ * (test/fixtures/runs/cases/deaf-holder.jsonl.gz)
  */
 function widestLimit(
   losses: readonly Prediction[],

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { parseRun } from '../../../fixtures/runs/record-of.ts';
+import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import { quorumLostBy } from '../causes/etcd/etcd-without-quorum.ts';
 import { failoverPremise } from '../failover/premise.ts';
 import { injectedFaults } from '../scenario-view.ts';
@@ -10,7 +10,7 @@ import { recordedCluster } from './recorded-cluster.ts';
 
 /** Three control-plane nodes with an etcd member each. */
 const JOURNAL = gunzipSync(
-  readFileSync('fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz'),
+  readFileSync('test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz'),
 ).toString();
 
 test.each([true, false])(

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { decomposed, withFaultEffect } from '../../../fixtures/runs/failover-runs.ts';
-import { goodRun, MOMENTS, NODES } from '../../../fixtures/runs/good-run.ts';
+import { decomposed, withFaultEffect } from '../../../test/fixtures/runs/failover-runs.ts';
+import { goodRun, MOMENTS, NODES } from '../../../test/fixtures/runs/good-run.ts';
 import type { JournalEvent, PodState } from '../../record/events.ts';
 import type { Decomposition } from '../result.ts';
 

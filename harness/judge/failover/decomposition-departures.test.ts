@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { without } from '../../../fixtures/runs/altered.ts';
+import { without } from '../../../test/fixtures/runs/altered.ts';
 import {
   advert,
   apiServedFrom,
@@ -8,8 +8,8 @@ import {
   delayed,
   termOf,
   withFaultEffect,
-} from '../../../fixtures/runs/failover-runs.ts';
-import { goodRun, HOLDER, MOMENTS, SUCCESSOR, THIRD } from '../../../fixtures/runs/good-run.ts';
+} from '../../../test/fixtures/runs/failover-runs.ts';
+import { goodRun, HOLDER, MOMENTS, SUCCESSOR, THIRD } from '../../../test/fixtures/runs/good-run.ts';
 import type { JournalEvent } from '../../record/events.ts';
 
 const { faultFromMs, lastAdvertMs, takenOverMs } = MOMENTS;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { changed, failed, isBetween } from '../../../fixtures/runs/altered.ts';
-import { DEMAND_RUNS } from '../../../fixtures/runs/demand-runs.ts';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { changed, failed, isBetween } from '../../../test/fixtures/runs/altered.ts';
+import { DEMAND_RUNS } from '../../../test/fixtures/runs/demand-runs.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, MachineLoad } from '../../record/events.ts';
 import type { CheckResult } from '../result.ts';
 import { scenarioResult } from '../results/judge.ts';

@@ -79,7 +79,7 @@ export function healingOf({ healingMs, healed, injected }: InjectedFault): Span 
 
 /**
  * TCP and gRPC wait longer before each attempt, at most as long as they have tried so far (RFC 6298, section 5.5). An apiserver is ready
- * with its first connection to etcd, and has others (fixtures/runs/cases/reads-after-isolation.jsonl.gz: reads failed for 6 s after the
+ * with its first connection to etcd, and has others (test/fixtures/runs/cases/reads-after-isolation.jsonl.gz: reads failed for 6 s after the
  * VIP had returned, while /readyz succeeded).
  */
 export function reconnectMs(fault: InjectedFault): number {

@@ -1,5 +1,5 @@
 // A liveness probe replaces a paused process, and the new one answers while the fault is still in force
-// (fixtures/runs/cases/hanging-apiserver-restarted.jsonl.gz).
+// (test/fixtures/runs/cases/hanging-apiserver-restarted.jsonl.gz).
 import { changesIn } from '../../record/cluster-changes.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { effectsOf, predictorAt } from '../expectations/fault-spans.ts';

@@ -158,7 +158,7 @@ function lastsToEnd({ open, outages, phase, samples }: Part, outage: Outage): bo
 
 /**
  * A host that reboots is back in the network before holdfast can log in, and a balancer may use it before its apiserver is ready. Clients
- * have shown that they do without it, and the next phase limits the rest (fixtures/runs/cases/fails-again-at-boot.jsonl.gz).
+ * have shown that they do without it, and the next phase limits the rest (test/fixtures/runs/cases/fails-again-at-boot.jsonl.gz).
  */
 function returnsWithBoot({ outages, phase }: Part, outage: Outage): boolean {
   const { endMs: recoveredMs = phase.fromMs } = outages[outages.indexOf(outage) - 1] ?? {};
@@ -223,7 +223,7 @@ function judgeLength(
   }
   const time = { fromMs: startMs, toMs: lastFailedMs };
   // The timeout is a tolerance, not a limit with intervals added. It counts from the first failure to the last, or else a slower pace
-  // would tolerate less (fixtures/runs/cases/two-writes-time-out.jsonl.gz).
+  // would tolerate less (test/fixtures/runs/cases/two-writes-time-out.jsonl.gz).
   const mostMs = longestMs === definition.timeoutMs ? lowerMs : upperMs;
   return {
     ...seen,

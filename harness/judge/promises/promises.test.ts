@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { changed, failed, isBetween, succeeded } from '../../../fixtures/runs/altered.ts';
-import { FOUND } from '../../../fixtures/runs/found-topology.ts';
-import { goodRun, HOLDER, MOMENTS, THIRD } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
-import { recorded } from '../../../fixtures/runs/recorded/read.ts';
+import { changed, failed, isBetween, succeeded } from '../../../test/fixtures/runs/altered.ts';
+import { FOUND } from '../../../test/fixtures/runs/found-topology.ts';
+import { goodRun, HOLDER, MOMENTS, THIRD } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
+import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { FaultEffect, JournalEvent, ScenarioRecord } from '../../record/events.ts';
 import { scenarioResult } from '../results/judge.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';

@@ -101,7 +101,7 @@ function promiseOf(subject: Subject, earlier: readonly (Deadline | undefined)[])
 
 /**
  * An apiserver checks etcd only when it is asked, so its last good result lasts until the next request, too
- * (fixtures/runs/cases/livez-without-quorum.jsonl.gz: /livez answered 3.4 s after the loss of the quorum).
+ * (test/fixtures/runs/cases/livez-without-quorum.jsonl.gz: /livez answered 3.4 s after the loss of the quorum).
  */
 function noticeOfLoss({ definition: { capability, intervalMs } }: Series): number {
   return capability === 'api' || capability === 'apiserver' ? 2 * intervalMs : 0;
@@ -110,7 +110,7 @@ function noticeOfLoss({ definition: { capability, intervalMs } }: Series): numbe
 function allowancesOfFault(subject: Subject): readonly Allowance[] {
   const { atWorst } = subject.prediction;
   if (!atWorst || atWorst.kind === 'unknown' || atWorst.ms === 0) return [];
-  // A host that gets the VIP back can be lost again (fixtures/runs/cases/holder-lost-again-and-again.jsonl.gz).
+  // A host that gets the VIP back can be lost again (test/fixtures/runs/cases/holder-lost-again-and-again.jsonl.gz).
   if (atWorst.kind === 'lost host') {
     const { record, phase } = subject;
     const formerHolders = [...phase.inForce, ...phase.recovering].flatMap(({ beganMs }) =>

@@ -103,7 +103,7 @@ function vipReturn(subject: Subject): Allowance | undefined {
     return { terms: handoverTerms(phase.instances), times, because, isHandover: true };
   }
   if (!hasVrrp(record.run.topology)) return undefined;
-  // kubeadm may still be at work on that host (fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz).
+  // kubeadm may still be at work on that host (test/fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz).
   const step = phase.fault?.prepared.changes ? prediction.terms : [];
   const times = returnsOfVip(subject);
   const terms = handoverTerms(phase.instances);
@@ -114,7 +114,7 @@ function vipReturn(subject: Subject): Allowance | undefined {
 
 /**
  * When one of two holders gives way, the other has no reason to announce the VIP, so clients wait for its next gratuitous ARP
- * (fixtures/runs/cases/clients-after-a-split.jsonl.gz). The wait can begin while both have the VIP (announces-and-gives-way.jsonl.gz). If
+ * (test/fixtures/runs/cases/clients-after-a-split.jsonl.gz). The wait can begin while both have the VIP (announces-and-gives-way.jsonl.gz). If
  * the fault swallows that ARP, clients wait until the holder is replaced (split-ends-during-the-fault.jsonl.gz).
  */
 function endsOfSplits(subject: Subject): readonly Allowance[] {

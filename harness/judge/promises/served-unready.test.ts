@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { parseRun } from '../../../fixtures/runs/record-of.ts';
+import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import type { Sample, ScenarioRecord } from '../../record/events.ts';
 import { outcomeAsExpected } from '../checks/outcome-as-expected.ts';
 
-const JOURNAL = new URL('../../../fixtures/runs/cases/serves-before-it-is-ready.jsonl.gz', import.meta.url);
+const JOURNAL = new URL('../../../test/fixtures/runs/cases/serves-before-it-is-ready.jsonl.gz', import.meta.url);
 const RECORD = parseRun(gunzipSync(readFileSync(JOURNAL)).toString()).scenarios[0] as ScenarioRecord;
 
 test.each<[string, string, (sample: Sample) => Partial<Sample> | false]>([

@@ -1,5 +1,5 @@
 // An apiserver reports that it is not ready for some seconds after its etcd is back, while it serves clients already
-// (fixtures/runs/cases/serves-before-it-is-ready.jsonl.gz). The verdict is about clients, so such an answer breaks no promise.
+// (test/fixtures/runs/cases/serves-before-it-is-ready.jsonl.gz). The verdict is about clients, so such an answer breaks no promise.
 import type { Sample, ScenarioRecord } from '../../record/events.ts';
 import { type Series, seriesOf } from '../scenario-view.ts';
 

@@ -2,7 +2,7 @@
 //
 // The node that forwards them keeps each unanswered attempt in its connection tracking for two minutes, with the pod that it chose
 // (nf_conntrack_tcp_timeout_syn_sent), and kube-proxy removes such entries only for UDP. A client that uses the same source port again
-// meets that entry (fixtures/runs/cases/source-port-used-again.jsonl.gz).
+// meets that entry (test/fixtures/runs/cases/source-port-used-again.jsonl.gz).
 import { term } from '../expectations/budget.ts';
 import { hostsAway } from '../expectations/damage.ts';
 import { workloadNodes } from '../expectations/workload.ts';

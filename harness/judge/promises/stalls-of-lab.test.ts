@@ -2,14 +2,14 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { parseRun } from '../../../fixtures/runs/record-of.ts';
+import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../record/events.ts';
 import { outcomeAsExpected } from '../checks/outcome-as-expected.ts';
 
 type Edit = (event: JournalEvent, sinceFaultS: number) => JournalEvent | readonly JournalEvent[];
 
 function verdictOf(name: string, edit: Edit): string {
-  const journal = new URL(`../../../fixtures/runs/cases/${name}.jsonl.gz`, import.meta.url);
+  const journal = new URL(`../../../test/fixtures/runs/cases/${name}.jsonl.gz`, import.meta.url);
   const record = parseRun(gunzipSync(readFileSync(journal)).toString()).scenarios[0] as ScenarioRecord;
   const faultMs = record.events.find(({ type }) => type === 'fault.injected')?.atMs ?? NaN;
   const events = record.events.flatMap((event) => edit(event, (event.atMs - faultMs) / 1000));

@@ -1,5 +1,5 @@
 // Slow answers that a lab causes itself. Its hosts share the cores of one machine, so a program that starts on one of them delays
-// the apiserver on another, which real hosts would not (fixtures/runs/cases/lab-without-free-cores.jsonl.gz).
+// the apiserver on another, which real hosts would not (test/fixtures/runs/cases/lab-without-free-cores.jsonl.gz).
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
 import { capabilityOf } from '../expectations/prediction.ts';
@@ -72,7 +72,7 @@ function areEnough(left: readonly Sample[], all: readonly Sample[]): boolean {
 
 /**
  * If a fault slows down a host that these clients need, slow answers are what the scenario measures. They do not need a host whose loss
- * would cost them nothing (fixtures/runs/cases/stall-beside-impaired-standby.jsonl.gz).
+ * would cost them nothing (test/fixtures/runs/cases/stall-beside-impaired-standby.jsonl.gz).
  */
 function isUnimpaired({ definition, phase }: Part): boolean {
   const prediction = phase.predictions.find(({ capability }) => capability === capabilityOf(definition));
@@ -134,7 +134,7 @@ function isThroughout(evidence: readonly Span[], { fromMs, toMs }: Span): boolea
 
 /**
  * A query is not sent again, so a late answer shows a server that waited for a CPU, and not a lost packet
- * (fixtures/runs/cases/dns-without-free-cores.jsonl.gz).
+ * (test/fixtures/runs/cases/dns-without-free-cores.jsonl.gz).
  */
 function wasDnsLate(record: ScenarioRecord, time: Span, timeoutMs: number): boolean {
   if (time.toMs - time.fromMs > SLOWEST_MS) return false;

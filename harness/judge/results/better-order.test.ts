@@ -1,7 +1,7 @@
 // Of a real upgrade, in which the first node to be upgraded held the VIP.
 import { expect, test } from 'vitest';
-import { recorded } from '../../../fixtures/runs/recorded/read.ts';
-import { runOf } from '../../../fixtures/runs/record-of.ts';
+import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
+import { runOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { betterOrders } from './better-order.ts';
 

@@ -1,8 +1,8 @@
 // The outage of a recorded upgrade with kubeadm, which ended before the new pod of the apiserver was reported.
 import { describe, expect, test } from 'vitest';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
-import { sampleAt } from '../../../fixtures/runs/sample-at.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
+import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { JournalEvent, ProbeDefinition } from '../../record/events.ts';
 import { changesOf, circumstancesOf } from './cluster-changes.ts';
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { isBetween, succeeded } from '../../../fixtures/runs/altered.ts';
-import { goodRun, MOMENTS } from '../../../fixtures/runs/good-run.ts';
-import { parseRun, reportOf, runOf } from '../../../fixtures/runs/record-of.ts';
+import { isBetween, succeeded } from '../../../test/fixtures/runs/altered.ts';
+import { goodRun, MOMENTS } from '../../../test/fixtures/runs/good-run.ts';
+import { parseRun, reportOf, runOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { reportMd } from '../../report/reporters/markdown.ts';
 import { renderTerminal } from '../../report/reporters/terminal.ts';
@@ -11,7 +11,7 @@ import type { ScenarioResult } from '../result.ts';
 import { outageRanges } from './design-change.ts';
 import { judgeRun } from './judge.ts';
 
-const RECORDED = new URL('../../../fixtures/runs/recorded/', import.meta.url);
+const RECORDED = new URL('../../../test/fixtures/runs/recorded/', import.meta.url);
 
 function recorded(name: string): readonly ScenarioResult[] {
   const journal = gunzipSync(readFileSync(new URL(`${name}.jsonl.gz`, RECORDED))).toString('utf8');

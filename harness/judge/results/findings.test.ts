@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { changed, failed, inserted, isBetween } from '../../../fixtures/runs/altered.ts';
-import { goodRun, HOLDER, NODES, SUCCESSOR, vipAddress } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { changed, failed, inserted, isBetween } from '../../../test/fixtures/runs/altered.ts';
+import { goodRun, HOLDER, NODES, SUCCESSOR, vipAddress } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { FaultEffect, JournalEvent } from '../../record/events.ts';
 import { findingsOf } from './findings.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { reworded } from '../../../fixtures/runs/altered.ts';
-import { BAD_RUNS, changed, inserted } from '../../../fixtures/runs/bad-runs.ts';
-import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
-import { runOf } from '../../../fixtures/runs/record-of.ts';
+import { reworded } from '../../../test/fixtures/runs/altered.ts';
+import { BAD_RUNS, changed, inserted } from '../../../test/fixtures/runs/bad-runs.ts';
+import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
+import { runOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent, RunRecord } from '../../record/events.ts';
 import { type RunResultFile, runResultSchema } from '../result.ts';
 import { type Verdict, worstVerdict } from '../verdict.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { loadResult } from './load.ts';
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
-import { sampleAt } from '../../../fixtures/runs/sample-at.ts';
+import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
+import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import { storedRecord } from '../../../test/journals/stored.ts';
 import { moreFacts } from '../../report/reporters/sections/more-facts.ts';
 import type { JournalEvent } from '../../record/events.ts';

@@ -1,7 +1,7 @@
 // The VIP according to addresses, ARP entries and adverts, also when one of these is missing or contradicts the others.
 import { describe, expect, test } from 'vitest';
-import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
-import { recordOf } from '../../../fixtures/runs/record-of.ts';
+import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { totalMs } from '../timelines/span.ts';
 import { arpTimelineOf } from '../timelines/vip-view.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { sampleAt } from '../../../fixtures/runs/sample-at.ts';
+import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import { type Disruption, disruptionsOf } from './disruptions.ts';
 
 /** @param pattern one character for each request: X failed */

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { sampleAt } from '../../../fixtures/runs/sample-at.ts';
+import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
 import { perSecond } from './per-second.ts';
 

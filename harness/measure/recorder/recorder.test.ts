@@ -1,6 +1,6 @@
 // The ledger of a long watch, with a store that can lose records.
 import { expect, test } from 'vitest';
-import { PROBES } from '../../../fixtures/runs/good-run-plan.ts';
+import { PROBES } from '../../../test/fixtures/runs/good-run-plan.ts';
 import type { ApiAnswer } from '../../kube/client.ts';
 import { ofThisProcess, OwnNamespace } from '../../kube/namespace.ts';
 import type { JournalEvent, JournalWriter, LedgerRead } from '../../record/events.ts';

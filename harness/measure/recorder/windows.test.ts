@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { sampleAt } from '../../../fixtures/runs/sample-at.ts';
+import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { Windows } from './windows.ts';
 

@@ -7,7 +7,7 @@ import type { Description, TestbedDescriptor } from '../description.ts';
 import { publicTopology } from './public-topology.ts';
 
 const LAB: Description = loadTopology('reference').topology;
-const STORED = new URL('../../../fixtures/stored/attached-cluster.json', import.meta.url);
+const STORED = new URL('../../../test/fixtures/stored/attached-cluster.json', import.meta.url);
 const ATTACHED = upgradedTestbed(JSON.parse(readFileSync(STORED, 'utf8')) as TestbedDescriptor).topology;
 
 // A scenario gets these records as they are.

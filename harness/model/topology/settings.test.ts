@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { STACKED, STACKED_INSTANCES } from '../../../fixtures/runs/found-topology.ts';
+import { STACKED, STACKED_INSTANCES } from '../../../test/fixtures/runs/found-topology.ts';
 import { designOf } from '../../advise/predict.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { explainError, UsageError } from '../../util/errors.ts';

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { parseRun } from '../../../fixtures/runs/record-of.ts';
+import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import { judgeRun } from '../../judge/results/judge.ts';
 import { takeoverOf } from './digest.ts';
 
 test('a takeover is counted from the last fault before it, with or without a limit', () => {
-  const journal = gunzipSync(readFileSync('fixtures/runs/recorded/v1.34.3-kube-vip.jsonl.gz')).toString();
+  const journal = gunzipSync(readFileSync('test/fixtures/runs/recorded/v1.34.3-kube-vip.jsonl.gz')).toString();
   const { scenarios } = judgeRun(parseRun(journal));
   const seconds = scenarios.map((scenario) => {
     const { ms = 0, allowedMs } = takeoverOf(scenario) ?? {};

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { changed, failed, isBetween } from '../../../fixtures/runs/altered.ts';
-import { BAD_RUNS } from '../../../fixtures/runs/bad-runs.ts';
-import { goodRun, MOMENTS, NODES, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
-import { reportOf, reportOfText } from '../../../fixtures/runs/record-of.ts';
+import { changed, failed, isBetween } from '../../../test/fixtures/runs/altered.ts';
+import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
+import { goodRun, MOMENTS, NODES, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
+import { reportOf, reportOfText } from '../../../test/fixtures/runs/record-of.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { RunReport } from '../report.ts';
@@ -16,7 +16,7 @@ import { renderTerminal } from './terminal.ts';
 const textOf = (results: readonly ScenarioResult[]): string[] => rowLines(rowsOf(results));
 const resultsOf = (events: readonly JournalEvent[]) => reportOf(events).result.scenarios;
 const storedReport = (name: string): RunReport =>
-  reportOfText(gunzipSync(readFileSync(`fixtures/runs/${name}.jsonl.gz`)).toString());
+  reportOfText(gunzipSync(readFileSync(`test/fixtures/runs/${name}.jsonl.gz`)).toString());
 const stored = (...names: string[]) => names.flatMap((name) => storedReport(name).result.scenarios);
 
 /** The API does not answer while a worker has no power. */

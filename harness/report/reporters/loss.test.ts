@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { HOLDER, MASTERS, NODES, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
+import { HOLDER, MASTERS, NODES, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { FAULTS } from '../../faults/index.ts';
 import { combined, labelOf, type Loss, lossOf } from './loss.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { TOPOLOGY } from '../../../fixtures/runs/good-run-plan.ts';
-import { goodRun, HOLDER, SUCCESSOR } from '../../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../../fixtures/runs/record-of.ts';
+import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
+import { goodRun, HOLDER, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import { diagramsOf } from './mermaid.ts';
 
 const files = diagramsOf(reportOf(goodRun()));

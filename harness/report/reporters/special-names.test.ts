@@ -1,8 +1,8 @@
 // Names with a meaning in Markdown, Mermaid, HTML, a shell or a terminal must appear as they are.
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { goodRun, HOLDER } from '../../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../../fixtures/runs/record-of.ts';
+import { goodRun, HOLDER } from '../../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import { pasteableCommand } from '../../hosts/host.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { escapeMarkdown, escapeMermaid } from '../../util/escape.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { failed, isBetween } from '../../../fixtures/runs/altered.ts';
-import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR, THIRD } from '../../../fixtures/runs/good-run.ts';
-import { recordOf, reportOf } from '../../../fixtures/runs/record-of.ts';
+import { failed, isBetween } from '../../../test/fixtures/runs/altered.ts';
+import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR, THIRD } from '../../../test/fixtures/runs/good-run.ts';
+import { recordOf, reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import { scenarioResult } from '../../judge/results/judge.ts';
 import type { JournalEvent, Sample } from '../../record/events.ts';
 import { toleranceMd } from './markdown.ts';

@@ -1,8 +1,8 @@
 // All reports agree: values are parsed from their texts and compared with the result.
 import { describe, expect, test } from 'vitest';
-import { BAD_RUNS } from '../../../fixtures/runs/bad-runs.ts';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../../fixtures/runs/record-of.ts';
+import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import { type Verdict, VERDICTS } from '../../judge/verdict.ts';
 import { readableBounds } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';

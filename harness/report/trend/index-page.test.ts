@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { BAD_RUNS } from '../../../fixtures/runs/bad-runs.ts';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../../fixtures/runs/record-of.ts';
+import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../judge/result.ts';
 import { indexPage } from './index-page.ts';
 

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { reportOf, reportOfText } from '../../../fixtures/runs/record-of.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { reportOf, reportOfText } from '../../../test/fixtures/runs/record-of.ts';
 import { sinceLastTime } from './last-time.ts';
 import { type Night, nightOf } from './measures.ts';
 import { type Baseline, baselineOf, compareNights } from './regressions.ts';
@@ -99,7 +99,7 @@ test.each([
   ['scenarios/hang-apiserver-on-vip-holder', 'scenarios/hang-apiserver'],
 ])('the recorded runs %s and %s differ only by noise or by their target', (...names) => {
   const pair = names.map((name) => {
-    const packed = readFileSync(new URL(`../../../fixtures/runs/${name}.jsonl.gz`, import.meta.url));
+    const packed = readFileSync(new URL(`../../../test/fixtures/runs/${name}.jsonl.gz`, import.meta.url));
     const { scenarios } = nightOf(reportOfText(gunzipSync(packed).toString()).result);
     return { ...GOOD, scenarios: scenarios.map((one) => ({ ...one, name: 'same' })) };
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { goodRun } from '../../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../../fixtures/runs/record-of.ts';
+import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import { type Night, nightOf } from './measures.ts';
 import { trendOf, type TrendRow } from './trend.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { FOUND } from '../../../fixtures/runs/found-topology.ts';
+import { FOUND } from '../../../test/fixtures/runs/found-topology.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import type { JournalEvent, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';

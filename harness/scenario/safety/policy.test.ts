@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { UsageError } from '../../util/errors.ts';
 import { abortConditions, hostLimit, needsConsent, requireConsent } from './policy.ts';

@@ -1,6 +1,6 @@
 // The part `remedies-on-cluster` of the night. Follows the remedies of findings and of causes on the test cluster. Afterwards lint has to
 // find nothing new, and the cluster has to pass a failover.
-import { runLabProgram } from '../../../fixtures/lab-program.ts';
+import { runLabProgram } from '../../fixtures/lab-program.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
 import type { LintFinding } from '../../../harness/model/finding.ts';
 import { HoldfastError } from '../../../harness/util/errors.ts';

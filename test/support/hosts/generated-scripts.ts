@@ -1,5 +1,5 @@
 // Collects the shell scripts that holdfast generates, by running its functions on hosts that answer nothing.
-import { STACKED } from '../../../fixtures/runs/found-topology.ts';
+import { STACKED } from '../../fixtures/runs/found-topology.ts';
 import type { Cluster } from '../../../harness/cluster/cluster.ts';
 import { certificatesOn } from '../../../harness/cluster/inspection/certificates.ts';
 import { readEtcdStatus } from '../../../harness/cluster/inspection/etcd-status.ts';

@@ -30,7 +30,7 @@ export const etcdElectsNoLeader: Cause = {
       reports.filter(({ atMs }) => atMs > phase.fromMs).map(({ leaderId }) => leaderId),
     );
     if (reports.some(({ host, memberId }) => hosts.includes(host) && leaders.has(memberId))) return undefined;
-    // Members that keep a slow leader report no change (fixtures/runs/cases/leader-without-bandwidth.jsonl.gz).
+    // Members that keep a slow leader report no change (test/fixtures/runs/cases/leader-without-bandwidth.jsonl.gz).
     const leader = etcdLeaderAt(record, phase.fromMs) ?? '';
     if (leaders.size === 0 && damageBy(...phase.inForce).impairment(leader) !== undefined) return undefined;
     const members = hosts.join(' and ');

@@ -1,5 +1,5 @@
 // keepalived: a cut link takes etcd from the apiserver with the VIP, and clients wait for the health check
-// (fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
+// (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
 import { etcdMembersOf, hasVrrp, isServedByHolder } from '../../../model/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { named } from '../../../util/text.ts';

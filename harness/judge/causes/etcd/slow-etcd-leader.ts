@@ -1,7 +1,7 @@
 // etcd keeps a leader that is too slow to commit anything in time.
 //
 // Followers start an election only if heartbeats stay away, and a leader sends those without waiting for its disk
-// (fixtures/runs/cases/slow-etcd-leader.jsonl.gz).
+// (test/fixtures/runs/cases/slow-etcd-leader.jsonl.gz).
 import { hostsWithRole } from '../../../model/description.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';

@@ -68,7 +68,7 @@ function proofsUntil(toMs: number, record: ScenarioRecord, fault: InjectedFault)
   if (!lost || !suspects.every((host) => hits(fault, host))) return [];
   const all = since(lost.startMs);
   const share = `${all.filter(({ ok }) => !ok).length} of ${all.length}`;
-  // If the balancer takes servers in turn, another series can still fail afterwards (fixtures/runs/cases/balancer-takes-turns.jsonl.gz).
+  // If the balancer takes servers in turn, another series can still fail afterwards (test/fixtures/runs/cases/balancer-takes-turns.jsonl.gz).
   const lastMs = seriesOf(record)
     .filter(({ definition }) => THROUGH_VIP.has(definition.capability) && definition.connection === 'new')
     .flatMap(({ samples }) => samples.findLast(({ ok, atMs }) => !ok && atMs < toMs) ?? [])

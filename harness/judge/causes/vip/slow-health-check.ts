@@ -76,12 +76,12 @@ function delayOf(record: ScenarioRecord, result: ScenarioResult, move: VipMove):
     );
   const [outage, ended] = [during(client?.name), during(apiserver?.name)];
   if (from === undefined || to === undefined || !outage || !ended) return [];
-  // The apiserver of a slow host has not stopped, and passes some checks (fixtures/runs/cases/holder-with-slow-disk.jsonl.gz).
+  // The apiserver of a slow host has not stopped, and passes some checks (test/fixtures/runs/cases/holder-with-slow-disk.jsonl.gz).
   if (damageDuring(record, spanOf(outage)).impairment(from) !== undefined) return [];
-  // Clients that failed while the apiserver still answered had another reason (fixtures/runs/cases/holder-with-expired-certificate.jsonl.gz).
+  // Clients that failed while the apiserver still answered had another reason (test/fixtures/runs/cases/holder-with-expired-certificate.jsonl.gz).
   if (ended.startMs > outage.startMs + TOGETHER_MS) return [];
   const design = { topology: record.run.topology, instances: vrrpInstancesAt(record, movedMs) ?? [] };
-  // Shorter timers do not help a check that took longer than its own (fixtures/runs/cases/holder-without-bandwidth.jsonl.gz).
+  // Shorter timers do not help a check that took longer than its own (test/fixtures/runs/cases/holder-without-bandwidth.jsonl.gz).
   if (movedMs - outage.startMs > longestWaitMs(design, from, 'paused') + LATE_MS) return [];
   const instance = design.instances.find(({ host }) => host === from);
   const lowered = eventsOfType(record.events, 'vrrp.advert').find(

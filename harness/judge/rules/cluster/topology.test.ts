@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../../fixtures/runs/good-run-plan.ts';
+import { NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../../test/fixtures/runs/good-run-plan.ts';
 import { type ConfFile, readConfFiles } from '../../../config/keepalived/keepalived-files.ts';
 import { bySeverity, type LintFinding } from '../../../model/finding.ts';
 import { applyRules } from '../index.ts';

@@ -1,6 +1,6 @@
 // What is no defect, and who is blamed. The defects themselves are tried on a real cluster (test/defects).
 import { describe, expect, test } from 'vitest';
-import { foundWithRoles } from '../../../../fixtures/runs/found-topology.ts';
+import { foundWithRoles } from '../../../../test/fixtures/runs/found-topology.ts';
 import { lintSnapshot } from '../../../advise/lint-report.ts';
 import { flagsOf } from '../../../cluster/survey/manifests.ts';
 import type { Answer, ApiUser, AskedApiserver, ProgramFacts } from '../../../model/inspection.ts';

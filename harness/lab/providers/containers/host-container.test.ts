@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { TOPOLOGY } from '../../../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../../../../test/fixtures/runs/good-run-plan.ts';
 import { hostContainer } from './host-container.ts';
 
 const [plan] = TOPOLOGY.hosts;

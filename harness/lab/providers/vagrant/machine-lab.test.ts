@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { TOPOLOGY } from '../../../../fixtures/runs/good-run-plan.ts';
+import { TOPOLOGY } from '../../../../test/fixtures/runs/good-run-plan.ts';
 import { resolveTarget } from '../../../hosts/ssh/resolve.ts';
 import type { Plan } from '../../../model/topology/topology.ts';
 import { libvirt } from './libvirt.ts';

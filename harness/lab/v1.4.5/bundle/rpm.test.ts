@@ -7,7 +7,7 @@ import { inPieces } from '../../../../test/support/images/streams.ts';
 import { BundleRefusal } from '../../images/archive/refusal.ts';
 import { readRpm } from './rpm.ts';
 
-const REAL = new URL('../../../../fixtures/rpms/', import.meta.url);
+const REAL = new URL('../../../../test/fixtures/rpms/', import.meta.url);
 const real = readFileSync(new URL('holdfast-tiny-1.2-3.el7.noarch.rpm', REAL));
 const written = { name: 'kubelet', version: '1.4.1', release: '0', architecture: 'x86_64' };
 

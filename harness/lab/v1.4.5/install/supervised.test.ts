@@ -15,7 +15,7 @@ const MASTER = '10-10-102-91.master';
 const NODE = '10-10-103-96.node';
 
 function outputOf(name: string): string {
-  return readFileSync(new URL(`../../../../fixtures/seed/outputs/${name}.txt`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../../../../test/fixtures/seed/outputs/${name}.txt`, import.meta.url), 'utf8');
 }
 
 interface Setup {

@@ -30,7 +30,7 @@ test('keepalived’s options match the design document', () => {
 /** Completes the file, of which the document only shows the beginning. */
 function seedManifest(name: string): string {
   const part = readFileSync(
-    new URL(`../../../../fixtures/seed/files/${name}.json.part`, import.meta.url),
+    new URL(`../../../../test/fixtures/seed/files/${name}.json.part`, import.meta.url),
     'utf8',
   );
   const whole = `${part.replace('     略...\n', '').replace(/],\s*略\.\.\.\s*$/, ']')}}]}}`;

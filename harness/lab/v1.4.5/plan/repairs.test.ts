@@ -9,7 +9,7 @@ import { ROWS } from './rows.ts';
 const plan = planSeed({ topology: loadTopology('seed').topology, manifests: NO_MANIFESTS });
 
 function outputOf(name: string): string {
-  return readFileSync(new URL(`../../../../fixtures/seed/outputs/${name}.txt`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../../../../test/fixtures/seed/outputs/${name}.txt`, import.meta.url), 'utf8');
 }
 
 function idsFor(during: string, output: string): readonly string[] {

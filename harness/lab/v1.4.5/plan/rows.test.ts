@@ -18,7 +18,7 @@ interface SeedEntry {
   readonly says?: string;
 }
 
-const SEED = new URL('../../../../fixtures/seed/', import.meta.url);
+const SEED = new URL('../../../../test/fixtures/seed/', import.meta.url);
 const seedText = (name: string): string => readFileSync(new URL(name, SEED), 'utf8');
 const entries = parse(seedText('commands.yaml')) as readonly SeedEntry[];
 const textOf = ({ command, says }: SeedEntry): string => command ?? says ?? '';

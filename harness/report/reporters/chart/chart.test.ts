@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { changed, failed, inserted, isBetween } from '../../../../fixtures/runs/altered.ts';
-import { goodRun, HOLDER, MOMENTS, SUCCESSOR, vipAddress } from '../../../../fixtures/runs/good-run.ts';
-import { recordOf, reportOf } from '../../../../fixtures/runs/record-of.ts';
+import { changed, failed, inserted, isBetween } from '../../../../test/fixtures/runs/altered.ts';
+import { goodRun, HOLDER, MOMENTS, SUCCESSOR, vipAddress } from '../../../../test/fixtures/runs/good-run.ts';
+import { recordOf, reportOf } from '../../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../../record/events.ts';
 import { type Chart, FAILED, type Row, type SpanKind } from '../../chart.ts';
 import { chartOf } from './index.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { BAD_RUNS, changed } from '../../../../fixtures/runs/bad-runs.ts';
-import { goodRun, HOLDER, SUCCESSOR } from '../../../../fixtures/runs/good-run.ts';
-import { reportOf } from '../../../../fixtures/runs/record-of.ts';
+import { BAD_RUNS, changed } from '../../../../test/fixtures/runs/bad-runs.ts';
+import { goodRun, HOLDER, SUCCESSOR } from '../../../../test/fixtures/runs/good-run.ts';
+import { reportOf } from '../../../../test/fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../../record/events.ts';
 import { reportHtml } from './page.ts';
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { goodRun, MOMENTS } from '../../../../fixtures/runs/good-run.ts';
-import { parseRun, reportOf } from '../../../../fixtures/runs/record-of.ts';
+import { goodRun, MOMENTS } from '../../../../test/fixtures/runs/good-run.ts';
+import { parseRun, reportOf } from '../../../../test/fixtures/runs/record-of.ts';
 import { logged } from '../../../judge/causes/cause.ts';
 import type { LogLine } from '../../../record/events.ts';
 import { badNews } from '../chat.ts';
@@ -14,7 +14,7 @@ import { causesSection } from './causes.ts';
 import { logExcerpts } from './logs.ts';
 
 const FILE = new URL(
-  '../../../../fixtures/runs/recorded/v1.34.3-kube-vip-failures.jsonl.gz',
+  '../../../../test/fixtures/runs/recorded/v1.34.3-kube-vip-failures.jsonl.gz',
   import.meta.url,
 );
 

@@ -1,9 +1,9 @@
 // Reports of a cluster that others changed while holdfast measured it.
 import { expect, test } from 'vitest';
-import { goodRun } from '../../../../fixtures/runs/good-run.ts';
-import { recordedText } from '../../../../fixtures/runs/recorded/read.ts';
-import { reportOf, reportOfText } from '../../../../fixtures/runs/record-of.ts';
-import { sampleAt } from '../../../../fixtures/runs/sample-at.ts';
+import { goodRun } from '../../../../test/fixtures/runs/good-run.ts';
+import { recordedText } from '../../../../test/fixtures/runs/recorded/read.ts';
+import { reportOf, reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
+import { sampleAt } from '../../../../test/fixtures/runs/sample-at.ts';
 import type { JournalEvent, ProbeDefinition, ScenarioStarted } from '../../../record/events.ts';
 import { renderTerminal } from '../terminal.ts';
 

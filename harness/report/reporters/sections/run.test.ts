@@ -1,6 +1,6 @@
 // Figures of a report must not contradict its verdict, nor look better than what clients saw.
 import { expect, test } from 'vitest';
-import { reportOfText } from '../../../../fixtures/runs/record-of.ts';
+import { reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
 import { storedText } from '../../../../test/journals/stored.ts';
 import type { RunReport } from '../../report.ts';
 import { reportMd } from '../markdown.ts';

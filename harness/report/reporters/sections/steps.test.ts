@@ -1,7 +1,7 @@
 // What each step of a scenario cost.
 import { expect, test } from 'vitest';
-import { recordedText } from '../../../../fixtures/runs/recorded/read.ts';
-import { reportOfText } from '../../../../fixtures/runs/record-of.ts';
+import { recordedText } from '../../../../test/fixtures/runs/recorded/read.ts';
+import { reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { blocksText } from '../terminal.ts';
 import { faultSteps } from './steps.ts';
