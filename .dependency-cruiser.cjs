@@ -1,17 +1,17 @@
 // Imports point one way (docs/architecture.md). Each folder lists what it may import of ours; all else is an error.
-const DATA = ['record', 'config', 'model', 'util'];
+const DATA = ['record', 'config', 'domain', 'util'];
 const ACCESS = ['kube', 'hosts', ...DATA];
 const CLUSTERS = ['lab', 'cluster', ...ACCESS];
 const PARTS = ['measure', 'maintenance', 'faults', 'judge', ...CLUSTERS];
 const mayImport = {
   util: [],
-  model: ['util'],
-  config: ['model', 'util'],
-  record: ['model', 'util'],
+  domain: ['util'],
+  config: ['domain', 'util'],
+  record: ['domain', 'util'],
   judge: DATA,
   report: ['judge', ...DATA],
-  hosts: ['model', 'util'],
-  kube: ['hosts', 'config', 'model', 'util'],
+  hosts: ['domain', 'util'],
+  kube: ['hosts', 'config', 'domain', 'util'],
   faults: ACCESS,
   cluster: ACCESS,
   lab: ['cluster', ...ACCESS],

@@ -1,5 +1,5 @@
 // Compares the measurements with the requirements for the prober. A missing measurement counts as a failure.
-import { FULL_PACE } from '../harness/model/pace.ts';
+import { FULL_PACE } from '../harness/domain/pace.ts';
 import type { SeenOutage } from '../test/support/probes/truth.ts';
 import { type Crowd, PODS, ratioAt } from './prober-crowd.ts';
 import type { Load } from './prober-load.ts';

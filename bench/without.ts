@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import pRetry from 'p-retry';
 import { microTime, StandInKubelets } from '../test/fixtures/stand-in-kubelets.ts';
-import { ZONE_LABEL } from '../harness/model/zones.ts';
+import { ZONE_LABEL } from '../harness/domain/zones.ts';
 import { PROGRAMS } from '../test/advice/real/programs.ts';
 import { runProgram } from '../test/support/program.ts';
 import { FOLDER } from '../test/watch/cluster.ts';

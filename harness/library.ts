@@ -1,6 +1,6 @@
 // The library under the command. Its functions take and return plain data (docs/library.md).
 import type { ChangeOutcome as OwnChangeOutcome } from './advise/try-change.ts';
-import { type PublicTopology, publicTopology } from './model/topology/public-topology.ts';
+import { type PublicTopology, publicTopology } from './domain/topology/public-topology.ts';
 import type { RunOutcome as OwnRunOutcome } from './run/experiment.ts';
 import type { Created as OwnCreated } from './run/labs/create.ts';
 import type { WatchOutcome as OwnWatchOutcome } from './run/watch.ts';

@@ -1,7 +1,7 @@
 // The times for which scenarios wait.
 import { leaderTakeoverMs as takeoverOf } from './judge/expectations/timers.ts';
-import { nodeGraceMs as graceOf } from './model/facts.ts';
-import { describePartial, type PartialTopology } from './model/topology/public-topology.ts';
+import { nodeGraceMs as graceOf } from './domain/facts.ts';
+import { describePartial, type PartialTopology } from './domain/topology/public-topology.ts';
 
 /** Time after which a silent node is NotReady. If it is unknown, the default of the release. */
 export function nodeGraceMs(topology: PartialTopology): number {

@@ -1,6 +1,6 @@
 // What a change means for the files of an existing cluster, and what it would gain. Nothing is changed.
-import { type Description, hostsWithRole } from '../model/description.ts';
-import { etcdMembersOf, keepalivedConf, supervisorOf, unitOf } from '../model/facts.ts';
+import { type Description, hostsWithRole } from '../domain/description.ts';
+import { etcdMembersOf, keepalivedConf, supervisorOf, unitOf } from '../domain/facts.ts';
 import {
   type Change,
   type Design,
@@ -9,8 +9,8 @@ import {
   requireUsable,
   type SettingName,
   withChanges,
-} from '../model/topology/settings.ts';
-import { speaksWith, type TrackScript, type VrrpInstance } from '../model/vrrp.ts';
+} from '../domain/topology/settings.ts';
+import { speaksWith, type TrackScript, type VrrpInstance } from '../domain/vrrp.ts';
 import type { DesignChange } from '../record/design-change.ts';
 import { chosenScenarios } from '../run/options/complete-request.ts';
 import { designOfCluster, predictGain } from './predict.ts';

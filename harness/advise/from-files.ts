@@ -7,9 +7,9 @@ import { filesAround } from '../config/keepalived/keepalived-scripts.ts';
 import { vipIn } from '../config/kube-vip/settings.ts';
 import { isUnknown } from '../config/placeholders.ts';
 import { knownOf } from '../judge/rules/known.ts';
-import { vipHosts } from '../model/description.ts';
-import type { Known } from '../model/snapshot.ts';
-import type { VrrpInstance } from '../model/vrrp.ts';
+import { vipHosts } from '../domain/description.ts';
+import type { Known } from '../domain/snapshot.ts';
+import type { VrrpInstance } from '../domain/vrrp.ts';
 
 /** keepalived.conf does not contain the host's address; it only matters for equal priorities. */
 const UNKNOWN_ADDRESS = '0.0.0.0';

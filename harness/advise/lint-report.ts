@@ -2,10 +2,10 @@
 import { type HostLoss, isExplained, type Survival, survivalOf } from '../judge/losses.ts';
 import { ON_ONE_NODE, onOneNode } from '../judge/rules/cluster/applications.ts';
 import { applyRules, RULES } from '../judge/rules/index.ts';
-import { downHosts } from '../model/down-hosts.ts';
-import { type Acceptance, bySeverity, isAcceptedBy, type LintFinding } from '../model/finding.ts';
-import type { ClusterPods } from '../model/pods.ts';
-import { type DescribedSnapshot, ifRead } from '../model/snapshot.ts';
+import { downHosts } from '../domain/down-hosts.ts';
+import { type Acceptance, bySeverity, isAcceptedBy, type LintFinding } from '../domain/finding.ts';
+import type { ClusterPods } from '../domain/pods.ts';
+import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
 import { groupedBy } from '../util/grouped.ts';
 
 export interface LintReport extends Partial<Survival> {

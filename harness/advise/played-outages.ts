@@ -2,7 +2,7 @@
 import { holderOf, impact } from '../judge/expectations/impact.ts';
 import type { Prediction } from '../judge/expectations/prediction.ts';
 import { limitOf } from '../judge/expectations/worst-case.ts';
-import type { DescribedSnapshot } from '../model/snapshot.ts';
+import type { DescribedSnapshot } from '../domain/snapshot.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import { type OrderedFaults, orderOf } from '../scenario/order.ts';

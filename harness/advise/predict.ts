@@ -6,18 +6,18 @@ import { betterTimes } from '../judge/causes/vip/kube-vip-settings.ts';
 import { COMPARED } from '../judge/results/design-change.ts';
 import { plannedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
-import type { Description } from '../model/description.ts';
-import { missingRequirement, timerOf } from '../model/facts.ts';
-import { hostAliases } from '../model/topology/host-names.ts';
+import type { Description } from '../domain/description.ts';
+import { missingRequirement, timerOf } from '../domain/facts.ts';
+import { hostAliases } from '../domain/topology/host-names.ts';
 import {
   type Change,
   type Design,
   presentValues,
   reducedTo,
   withChanges,
-} from '../model/topology/settings.ts';
-import type { Plan } from '../model/topology/topology.ts';
-import { zoneTargets } from '../model/zones.ts';
+} from '../domain/topology/settings.ts';
+import type { Plan } from '../domain/topology/topology.ts';
+import { zoneTargets } from '../domain/zones.ts';
 import type { DesignChange } from '../record/design-change.ts';
 import { findTestbeds, pickCluster, withCluster, withTestbed } from '../run/testbeds/find.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';

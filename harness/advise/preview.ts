@@ -1,8 +1,8 @@
 // Shows what a run would do on each host, without changing anything.
 import { describeLoad } from '../measure/load/levels.ts';
-import type { Defect } from '../model/finding.ts';
-import type { Design } from '../model/topology/settings.ts';
-import { unreadState } from '../model/snapshot.ts';
+import type { Defect } from '../domain/finding.ts';
+import type { Design } from '../domain/topology/settings.ts';
+import { unreadState } from '../domain/snapshot.ts';
 import { withDefaults, type Caller } from '../run/caller.ts';
 import { withDefects } from '../run/defects.ts';
 import { type CompleteRequest, completeRequest } from '../run/options/complete-request.ts';

@@ -2,7 +2,7 @@
 import { Cluster } from '../cluster/cluster.ts';
 import type { Api } from '../kube/client.ts';
 import type { KubeconfigChoice } from '../kube/login/kubeconfig-choice.ts';
-import type { DescribedSnapshot } from '../model/snapshot.ts';
+import type { DescribedSnapshot } from '../domain/snapshot.ts';
 import { findTestbeds, pickCluster, withTestbed } from '../run/testbeds/find.ts';
 import { UsageError } from '../util/errors.ts';
 import { withKubeconfig } from './through-kubeconfig.ts';

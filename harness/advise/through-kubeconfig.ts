@@ -30,8 +30,8 @@ import { openTunnel } from '../kube/login/proxy.ts';
 import { opener } from '../measure/prober/transport/target.ts';
 import { tlsMaterial } from '../measure/prober/transport/tls-material.ts';
 import { describeThroughApi } from '../measure/recorder/api-series.ts';
-import { inUrl } from '../model/facts.ts';
-import type { Apiserver, AskedApiserver, UsedCertificate } from '../model/inspection.ts';
+import { inUrl } from '../domain/facts.ts';
+import type { Apiserver, AskedApiserver, UsedCertificate } from '../domain/inspection.ts';
 import {
   type ClusterState,
   type DescribedSnapshot,
@@ -39,7 +39,7 @@ import {
   type Holder,
   ifRead,
   isUnread,
-} from '../model/snapshot.ts';
+} from '../domain/snapshot.ts';
 import { asError, EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import { hostOf } from '../util/host-of-url.ts';

@@ -2,15 +2,15 @@
 import { loadTopology } from '../config/read-topology.ts';
 import { outageRanges } from '../judge/results/design-change.ts';
 import { SEED_PROFILE } from '../lab/v1.4.5/plan/index.ts';
-import { formatPath, problemsOf } from '../model/topology/rules.ts';
+import { formatPath, problemsOf } from '../domain/topology/rules.ts';
 import {
   type Change,
   parseChanges,
   presentValues,
   requireUsable,
   withChanges,
-} from '../model/topology/settings.ts';
-import { describePlan, type Plan, planIn } from '../model/topology/topology.ts';
+} from '../domain/topology/settings.ts';
+import { describePlan, type Plan, planIn } from '../domain/topology/topology.ts';
 import { withDefaults, type Caller } from '../run/caller.ts';
 import type { RunOutcome } from '../run/experiment.ts';
 import { withEngine } from '../run/labs/prepare-images.ts';

@@ -2,8 +2,8 @@
 import { listenForHeartbeats } from '../cluster/pods/heartbeats.ts';
 import { applyRules } from '../judge/rules/index.ts';
 import { answerWithout, awaitsHeartbeats, type WithoutReport } from '../judge/without.ts';
-import { type DescribedSnapshot, ifRead } from '../model/snapshot.ts';
-import { zoneTargets } from '../model/zones.ts';
+import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
+import { zoneTargets } from '../domain/zones.ts';
 import { type Caller, withDefaults } from '../run/caller.ts';
 import { loadAcceptances } from '../run/options/accepted-findings.ts';
 import { UsageError } from '../util/errors.ts';

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { FAULTS } from '../faults/index.ts';
 import * as library from '../index.ts';
 import { profileNamed } from '../lab/images/profiles/index.ts';
-import { currentName } from '../model/former-names.ts';
+import { currentName } from '../domain/former-names.ts';
 import { readCatalogue } from './commands/list.ts';
 import { makeProgram } from './program.ts';
 import { comparisonJson, runJson } from './terminal/former-keys.ts';

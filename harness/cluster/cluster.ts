@@ -5,8 +5,8 @@ import type { Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { call, findAt, listAt, listNodes, listPods, sendTo, unless } from '../kube/calls.ts';
 import { type Api, type ApiAnswer, clientOn, type KubeClient, type KubeCredentials } from '../kube/client.ts';
-import { controlPlanePods, type PodStates } from '../model/control-plane-pods.ts';
-import { type Description, hostsWithRole } from '../model/description.ts';
+import { controlPlanePods, type PodStates } from '../domain/control-plane-pods.ts';
+import { type Description, hostsWithRole } from '../domain/description.ts';
 import {
   electionPath,
   endpointUrl,
@@ -15,12 +15,12 @@ import {
   releaseOf,
   rowOf,
   serverNameOf,
-} from '../model/facts.ts';
-import { electionIn, lastHeartbeatMs, type RenewedObject } from '../model/heartbeats.ts';
-import { LOGAPI_NODE_PORT } from '../model/ports.ts';
-import type { ReleaseFacts } from '../model/release-facts.ts';
-import type { PublicTopology } from '../model/topology/public-topology.ts';
-import type { VrrpInstance } from '../model/vrrp.ts';
+} from '../domain/facts.ts';
+import { electionIn, lastHeartbeatMs, type RenewedObject } from '../domain/heartbeats.ts';
+import { LOGAPI_NODE_PORT } from '../domain/ports.ts';
+import type { ReleaseFacts } from '../domain/release-facts.ts';
+import type { PublicTopology } from '../domain/topology/public-topology.ts';
+import type { VrrpInstance } from '../domain/vrrp.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import { USER_AGENT } from '../util/user-agent.ts';

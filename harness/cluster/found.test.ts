@@ -7,9 +7,9 @@ import { BALANCED, STACKED, STACKED_INSTANCES } from '../../test/fixtures/runs/f
 import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import { makeCertificate } from '../../test/support/probes/scripted-servers.ts';
-import { etcdEndpoints } from '../model/etcd-shell.ts';
-import { preferredHolder } from '../model/facts.ts';
-import type { Plan } from '../model/topology/topology.ts';
+import { etcdEndpoints } from '../domain/etcd-shell.ts';
+import { preferredHolder } from '../domain/facts.ts';
+import type { Plan } from '../domain/topology/topology.ts';
 import { Cluster } from './cluster.ts';
 import {
   etcdLeaderOf,

@@ -1,7 +1,7 @@
 // The administrator's credentials, from the kubeconfig of a control-plane node. They stay in memory.
 import type { Host } from '../hosts/host.ts';
 import type { KubeCredentials } from '../kube/client.ts';
-import { KUBECONFIG } from '../model/facts.ts';
+import { KUBECONFIG } from '../domain/facts.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 
 const READ_TIMEOUT_MS = 10_000;

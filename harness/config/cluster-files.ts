@@ -1,11 +1,11 @@
 // Recognises the files that lint and predict are given by their content, because their names differ between installations.
 import { existsSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { BalancerFile } from '../model/balancer.ts';
-import type { InstallerFile } from '../model/installer.ts';
-import type { K0sConfig } from '../model/k0s.ts';
-import type { KubeVipManifest } from '../model/kube-vip.ts';
-import { topologySchema } from '../model/topology/schema.ts';
+import type { BalancerFile } from '../domain/balancer.ts';
+import type { InstallerFile } from '../domain/installer.ts';
+import type { K0sConfig } from '../domain/k0s.ts';
+import type { KubeVipManifest } from '../domain/kube-vip.ts';
+import { topologySchema } from '../domain/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { nearestName } from '../util/suggest.ts';
@@ -20,7 +20,7 @@ import { kubeVipManifestsIn, type YamlFile } from './kube-vip/manifests.ts';
 import { LocatedYaml } from './located-yaml.ts';
 import { isNginxConf, readNginxFile } from './nginx/nginx-file.ts';
 import { JUDGED_FILES, type OtherFile, otherFile } from './other-files.ts';
-import type { Plan } from '../model/topology/topology.ts';
+import type { Plan } from '../domain/topology/topology.ts';
 import { controlLineIn, RENDER_IT, withMarkedPlaceholders } from './placeholders.ts';
 import { listTopologies, loadTopology, parseTopology } from './read-topology.ts';
 import { readUserFile } from './user-file.ts';

@@ -1,7 +1,7 @@
 // Reads the few keys that decide availability from the files of kubeadm, k3s, RKE2 and Talos, and from a script that starts etcd.
-import { distributionNamedIn } from '../model/distributions.ts';
-import type { InstallerFile } from '../model/installer.ts';
-import { API_PORT } from '../model/ports.ts';
+import { distributionNamedIn } from '../domain/distributions.ts';
+import type { InstallerFile } from '../domain/installer.ts';
+import { API_PORT } from '../domain/ports.ts';
 import { valueAt } from './located-yaml.ts';
 import { isUnknown } from './placeholders.ts';
 import { isMapping } from './yaml-documents.ts';

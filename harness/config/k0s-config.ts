@@ -1,7 +1,7 @@
 // Reads what decides the availability of k0s from its configuration: a k0s.yaml, or a k0sctl.yaml that contains one.
 import { z } from 'zod';
-import type { K0sConfig, K0sKeepalived } from '../model/k0s.ts';
-import type { VrrpInstance } from '../model/vrrp.ts';
+import type { K0sConfig, K0sKeepalived } from '../domain/k0s.ts';
+import type { VrrpInstance } from '../domain/vrrp.ts';
 import type { YamlFile } from './kube-vip/manifests.ts';
 import { isUnknown } from './placeholders.ts';
 import { overlay } from './read-topology.ts';

@@ -1,7 +1,7 @@
 // A YAML file written by the user. Every problem is reported with its line, column and what was expected.
 import { isMap, isNode, isScalar, isSeq, LineCounter, type ParsedNode } from 'yaml';
 import { z } from 'zod';
-import { formatPath, type Problem } from '../model/topology/rules.ts';
+import { formatPath, type Problem } from '../domain/topology/rules.ts';
 import { UsageError } from '../util/errors.ts';
 import { nearestName } from '../util/suggest.ts';
 import { count, shortened } from '../util/text.ts';

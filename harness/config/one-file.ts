@@ -1,6 +1,6 @@
 // One file describes a cluster: attach reads how to reach it, and predict and lint read its design. Each skips the keys of the others.
 import { isIPv4 } from 'node:net';
-import { topologySchema } from '../model/topology/schema.ts';
+import { topologySchema } from '../domain/topology/schema.ts';
 import { UsageError } from '../util/errors.ts';
 import { isMapping, withoutKeys } from './yaml-documents.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { hostsWith, rejected } from '../../test/support/topology-files.ts';
-import { describePlan } from '../model/topology/topology.ts';
+import { describePlan } from '../domain/topology/topology.ts';
 import { explainError } from '../util/errors.ts';
 import { listTopologies, loadTopology, parseTopology } from './read-topology.ts';
 

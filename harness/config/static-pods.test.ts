@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { ProcessName } from '../model/description.ts';
+import type { ProcessName } from '../domain/description.ts';
 import { manifestOf, staticPodPids } from './static-pods.ts';
 
 const APISERVER = `spec:

@@ -1,6 +1,6 @@
 // Shell code for POSIX sh that finds the static pods of a host.
-import type { ProcessName } from '../model/description.ts';
-import { MANIFEST_FOLDERS } from '../model/distributions.ts';
+import type { ProcessName } from '../domain/description.ts';
+import { MANIFEST_FOLDERS } from '../domain/distributions.ts';
 
 /** Of kubeadm. It can name another folder (KubeletConfiguration, staticPodPath). */
 const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';

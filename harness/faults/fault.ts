@@ -1,7 +1,7 @@
 // A fault changes hosts, proves that it did, and can be healed. Everything is identified by name, so that another process can
 // heal it.
 import type { Testbed } from '../hosts/provider.ts';
-import type { Description } from '../model/description.ts';
+import type { Description } from '../domain/description.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 
 export type FaultParams = Readonly<Record<string, string | number | boolean>>;

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
-import type { Plan } from '../model/topology/topology.ts';
+import type { Plan } from '../domain/topology/topology.ts';
 import { leaveCluster } from './api/leave-cluster.ts';
 import { etcdDataLost } from './etcd/etcd-data-lost.ts';
 import type { Fault, FaultCall, FaultParams, HostAction } from './fault.ts';

@@ -1,7 +1,7 @@
 // Providers create and remove the hosts of a lab, or reach those that exist. They do not install Kubernetes.
 import type { Readable } from 'node:stream';
-import type { TestbedDescriptor } from '../model/description.ts';
-import type { Plan } from '../model/topology/topology.ts';
+import type { TestbedDescriptor } from '../domain/description.ts';
+import type { Plan } from '../domain/topology/topology.ts';
 import type { ProgressListener } from '../util/progress.ts';
 import type { Host, Power } from './host.ts';
 

@@ -1,5 +1,5 @@
 // A check computes a verdict, with a measurement and an explanation, from the record of one scenario.
-import type { Need } from '../model/facts.ts';
+import type { Need } from '../domain/facts.ts';
 import type { ScenarioRecord } from '../record/events.ts';
 import type { CheckResult } from './result.ts';
 import { byVerdict, type Verdict } from './verdict.ts';

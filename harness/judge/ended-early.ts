@@ -1,5 +1,5 @@
 // Finds faults that ended before they were healed. What the cluster did afterwards says nothing about these faults.
-import type { ProcessName } from '../model/description.ts';
+import type { ProcessName } from '../domain/description.ts';
 import type { Capability, ScenarioRecord } from '../record/events.ts';
 import { ms } from '../util/text.ts';
 import { damageBy } from './expectations/damage.ts';

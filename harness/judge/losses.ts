@@ -1,9 +1,9 @@
 // Would the cluster survive? The model's answer for the loss of each host, and for all of them together.
-import { type Description, hostsWithRole } from '../model/description.ts';
-import { downHosts } from '../model/down-hosts.ts';
-import { hasVipHolder, holderLease, isRouted, rowOf } from '../model/facts.ts';
-import type { Defect } from '../model/finding.ts';
-import { type DescribedSnapshot, ifRead } from '../model/snapshot.ts';
+import { type Description, hostsWithRole } from '../domain/description.ts';
+import { downHosts } from '../domain/down-hosts.ts';
+import { hasVipHolder, holderLease, isRouted, rowOf } from '../domain/facts.ts';
+import type { Defect } from '../domain/finding.ts';
+import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
 import { named, readableTime } from '../util/text.ts';
 import { impact } from './expectations/impact.ts';
 import type { Prediction } from './expectations/prediction.ts';

@@ -1,8 +1,8 @@
 // The timers that the limits of a run depend on, each with its source.
 import { z } from 'zod';
-import type { ClusterTimers, Description } from '../model/description.ts';
-import { isRouted, timerOf } from '../model/facts.ts';
-import type { VrrpInstance } from '../model/vrrp.ts';
+import type { ClusterTimers, Description } from '../domain/description.ts';
+import { isRouted, timerOf } from '../domain/facts.ts';
+import type { VrrpInstance } from '../domain/vrrp.ts';
 
 export const timerResult = z
   .object({

@@ -1,7 +1,7 @@
 // Accessors for a scenario's record: events by type, faults, series and its end.
-import { hostsWithRole } from '../model/description.ts';
-import { hasVrrp } from '../model/facts.ts';
-import type { VrrpInstance } from '../model/vrrp.ts';
+import { hostsWithRole } from '../domain/description.ts';
+import { hasVrrp } from '../domain/facts.ts';
+import type { VrrpInstance } from '../domain/vrrp.ts';
 import type {
   Evidence,
   FaultEffect,

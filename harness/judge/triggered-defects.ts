@@ -1,6 +1,6 @@
 // Which of the defects that were found before a run a scenario has brought out.
-import { PROCESSES } from '../model/description.ts';
-import type { Defect, Trigger } from '../model/finding.ts';
+import { PROCESSES } from '../domain/description.ts';
+import type { Defect, Trigger } from '../domain/finding.ts';
 import type { FaultEffect, ScenarioRecord } from '../record/events.ts';
 import { damageBy } from './expectations/damage.ts';
 import { isElected } from './expectations/redundancy.ts';

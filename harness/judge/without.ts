@@ -1,7 +1,7 @@
 // May these hosts be taken down now? The model's answer for the control plane and for all workloads.
-import { downHosts } from '../model/down-hosts.ts';
-import { type Acceptance, isAcceptedBy, type LintFinding } from '../model/finding.ts';
-import { type DescribedSnapshot, ifRead, isUnread, type SectionName } from '../model/snapshot.ts';
+import { downHosts } from '../domain/down-hosts.ts';
+import { type Acceptance, isAcceptedBy, type LintFinding } from '../domain/finding.ts';
+import { type DescribedSnapshot, ifRead, isUnread, type SectionName } from '../domain/snapshot.ts';
 import { named } from '../util/text.ts';
 import { impact, impactOnWorkloads, nodeLossOf } from './expectations/impact.ts';
 import { exposedWorkloads, type WorkloadLoss } from './expectations/pods/workloads.ts';

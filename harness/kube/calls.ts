@@ -1,7 +1,7 @@
 // Requests to the API, as the typed calls of @kubernetes/client-node. Paths are written out only where the library has no call: for
 // what differs between releases, such as the leases of v1.4.5, and for what is no object, such as /readyz.
 import type * as k8s from '@kubernetes/client-node';
-import { type Page, readPages, withPage, withQuery } from '../model/pages.ts';
+import { type Page, readPages, withPage, withQuery } from '../domain/pages.ts';
 import { HoldfastError } from '../util/errors.ts';
 import type { Api, ApiAnswer } from './client.ts';
 

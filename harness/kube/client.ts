@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
 import { checkServerIdentity, connect, type ConnectionOptions } from 'node:tls';
 import type { Host } from '../hosts/host.ts';
-import { inUrl } from '../model/facts.ts';
+import { inUrl } from '../domain/facts.ts';
 import { backOffMs, retryAfterMs } from '../util/back-off.ts';
 import { asError, HoldfastError } from '../util/errors.ts';
 import { hostOf } from '../util/host-of-url.ts';

@@ -1,6 +1,6 @@
 // Asks etcd through its JSON gateway. Each host asks its own member, so that certificate and key do not leave the host.
 import type { Testbed } from '../hosts/provider.ts';
-import { etcdShell, NEEDS_CURL } from '../model/etcd-shell.ts';
+import { etcdShell, NEEDS_CURL } from '../domain/etcd-shell.ts';
 import { briefReason } from '../util/errors.ts';
 
 const TIMEOUT_MS = 10_000;

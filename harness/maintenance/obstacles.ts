@@ -1,6 +1,6 @@
 // Checks that several steps of maintenance share. Each returns clauses for `Operation.obstacles`, and changes nothing.
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
-import type { Description } from '../model/description.ts';
+import type { Description } from '../domain/description.ts';
 import { lastLine } from '../util/text.ts';
 import { stackedEtcd } from './operation.ts';
 

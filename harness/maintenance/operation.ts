@@ -1,8 +1,8 @@
 // A step of maintenance. It changes the cluster for good, so it is completed and not undone.
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Api } from '../kube/client.ts';
-import { type Description, hostsWithRole, type ProcessName } from '../model/description.ts';
-import { supervisorOf } from '../model/facts.ts';
+import { type Description, hostsWithRole, type ProcessName } from '../domain/description.ts';
+import { supervisorOf } from '../domain/facts.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 import { HoldfastError } from '../util/errors.ts';
 

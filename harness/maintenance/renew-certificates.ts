@@ -5,11 +5,11 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { restartStaticPods, staticPodPids } from '../config/static-pods.ts';
 import type { Host } from '../hosts/host.ts';
-import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
-import type { ProcessName } from '../model/description.ts';
+import { CONTROL_PLANE } from '../domain/control-plane-pods.ts';
+import type { ProcessName } from '../domain/description.ts';
 import type { Evidence } from '../record/events.ts';
 import { reasonOf } from '../kube/calls.ts';
-import { releaseOf } from '../model/facts.ts';
+import { releaseOf } from '../domain/facts.ts';
 import { waitFor } from '../util/wait.ts';
 import { needsAuthorityKeys, needsPrograms, obstaclesOn } from './obstacles.ts';
 import { apiserverOn, type Operation, restarting, stackedEtcd } from './operation.ts';

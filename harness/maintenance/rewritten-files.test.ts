@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../test/support/hosts/fake-host.ts';
-import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
+import { CONTROL_PLANE } from '../domain/control-plane-pods.ts';
 import { KUBELET_CONFIG, lostSettings, readKubeadmInput } from './rewritten-files.ts';
 
 const PROGRAMS = [...CONTROL_PLANE, 'etcd'];

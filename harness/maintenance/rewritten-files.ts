@@ -10,10 +10,10 @@ import {
 import { flagsOf, podsIn, type StaticPod } from '../cluster/survey/manifests.ts';
 import { parseYaml } from '../config/yaml-documents.ts';
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
-import type { Description } from '../model/description.ts';
-import { ADMIN_CONF } from '../model/distributions.ts';
-import { lostFlagInWords, lostFlags } from '../model/kubeadm-flags.ts';
-import { minorOf } from '../model/versions.ts';
+import type { Description } from '../domain/description.ts';
+import { ADMIN_CONF } from '../domain/distributions.ts';
+import { lostFlagInWords, lostFlags } from '../domain/kubeadm-flags.ts';
+import { minorOf } from '../domain/versions.ts';
 import { EnvironmentError } from '../util/errors.ts';
 import { lastLine } from '../util/text.ts';
 import { CHECK_TIMEOUT_MS } from './obstacles.ts';

@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { upgradeWords } from '../cluster/inspection/kubeadm-config.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
 import { requireNext } from '../lab/images/next-release.ts';
-import { CONTROL_PLANE } from '../model/control-plane-pods.ts';
+import { CONTROL_PLANE } from '../domain/control-plane-pods.ts';
 import { jobUnit } from './host-job.ts';
 import { needsNoRunningJob, needsPrograms, obstaclesOn } from './obstacles.ts';
 import { stackedEtcd } from './operation.ts';

@@ -7,8 +7,8 @@ import { podPatches } from '../lab/build/kubeadm.ts';
 import { nextRelease, requireNext } from '../lab/images/next-release.ts';
 import { releaseProfile } from '../lab/images/profiles/index.ts';
 import { releaseFolder } from '../lab/images/release/index.ts';
-import type { UpgradePlan } from '../model/description.ts';
-import { compareVersions } from '../model/versions.ts';
+import type { UpgradePlan } from '../domain/description.ts';
+import { compareVersions } from '../domain/versions.ts';
 import { JOB_SCRIPT, jobScript, jobUnit } from './host-job.ts';
 import { addWitness, removeWitness } from './witness.ts';
 

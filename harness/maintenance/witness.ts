@@ -1,7 +1,7 @@
 // A workload that shows in labs what maintenance does to bystanders.
 import { readFile } from 'node:fs/promises';
 import type { Cluster } from '../cluster/cluster.ts';
-import { kubectlOf } from '../model/facts.ts';
+import { kubectlOf } from '../domain/facts.ts';
 
 const MANIFEST = new URL('../../fixtures/manifests/witness.yaml', import.meta.url);
 

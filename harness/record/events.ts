@@ -1,9 +1,9 @@
 // The events of a run's journal, one JSON object per line. `atMs` is the time since the start of the run (harness/util/clock.ts).
 // Everything that holdfast reports is computed from these events.
-import type { ClusterDescription, Description, TestbedDescriptor } from '../model/description.ts';
-import type { Answer } from '../model/inspection.ts';
-import type { VrrpInstance } from '../model/vrrp.ts';
-import type { AcceptedWeakness } from '../model/weakness.ts';
+import type { ClusterDescription, Description, TestbedDescriptor } from '../domain/description.ts';
+import type { Answer } from '../domain/inspection.ts';
+import type { VrrpInstance } from '../domain/vrrp.ts';
+import type { AcceptedWeakness } from '../domain/weakness.ts';
 import type { ClockOrigin } from '../util/clock.ts';
 import type { DesignChange } from './design-change.ts';
 import type { FaultEvent, FaultHealed } from './fault-events.ts';

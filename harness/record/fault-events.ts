@@ -1,6 +1,6 @@
 // The events in the life of a fault.
-import type { ProcessName } from '../model/description.ts';
-import type { ClusterState } from '../model/snapshot.ts';
+import type { ProcessName } from '../domain/description.ts';
+import type { ClusterState } from '../domain/snapshot.ts';
 
 export type FaultEvent =
   | SnapshotTaken

@@ -6,7 +6,7 @@ import { STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { workbench } from '../../test/support/hosts/stubbed-programs.ts';
 import { pasteableCommand } from '../hosts/host.ts';
-import type { Description } from '../model/description.ts';
+import type { Description } from '../domain/description.ts';
 import { pageAssets } from '../report/page-assets.ts';
 import { reportOfJournal, writeReports } from '../report/reports.ts';
 import type { JournalEvent } from './events.ts';

@@ -1,5 +1,5 @@
 // Keeps secrets out of journals, and so out of every report. Only the record of a cluster has its commands and passwords.
-import type { Description } from '../model/description.ts';
+import type { Description } from '../domain/description.ts';
 import { secretMask } from '../util/secrets.ts';
 
 const NOT_TOLD = '(not told)';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, test as base } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { runOf } from '../../test/fixtures/runs/record-of.ts';
-import { planIn } from '../model/topology/topology.ts';
+import { planIn } from '../domain/topology/topology.ts';
 import { UsageError } from '../util/errors.ts';
 import type { JournalEvent, Note, RunRecord } from './events.ts';
 import { followJournal, JournalReader, openJournal, readEvents, readRun, sizeOf } from './journal.ts';

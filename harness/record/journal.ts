@@ -1,7 +1,7 @@
 // The journal file of a run: writing events, reading them back, and following the file while it grows. One event per line.
 import { closeSync, existsSync, fstatSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Description } from '../model/description.ts';
+import type { Description } from '../domain/description.ts';
 import { asError, HoldfastError, UsageError } from '../util/errors.ts';
 import {
   JOURNAL_VERSION,

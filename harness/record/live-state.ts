@@ -1,5 +1,5 @@
 // What is known of a running scenario at this moment, from its events as they are written.
-import type { VrrpInstance } from '../model/vrrp.ts';
+import type { VrrpInstance } from '../domain/vrrp.ts';
 import { THROUGH_VIP } from './capabilities.ts';
 import type {
   Capability,

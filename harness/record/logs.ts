@@ -1,5 +1,5 @@
 // What the parts of a cluster logged during a scenario that did not pass. Part of the journal (harness/record/events.ts).
-import type { ProcessName } from '../model/description.ts';
+import type { ProcessName } from '../domain/description.ts';
 import type { Stamp } from '../util/clock.ts';
 
 /** "containerd" stands for any container runtime. */

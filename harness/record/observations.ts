@@ -1,6 +1,6 @@
 // Events of the measurement: samples of the probes, holders of the VIP, VRRP and ARP packets, and the state of the cluster. Part of the
 // journal (harness/record/events.ts). Events that extend Stamp were timestamped by a host: the observer, or the one they name.
-import type { Pace } from '../model/pace.ts';
+import type { Pace } from '../domain/pace.ts';
 import type { Stamp } from '../util/clock.ts';
 import type { Capability } from './capabilities.ts';
 import type { ClusterEvent } from './cluster-events.ts';

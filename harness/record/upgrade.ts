@@ -1,6 +1,6 @@
 // Upgrades what earlier versions of holdfast stored, when it is read: records of clusters, journals and results. No other file depends
 // on their age.
-import { CONTROL_PLANE_PODS, controlPlanePods } from '../model/control-plane-pods.ts';
+import { CONTROL_PLANE_PODS, controlPlanePods } from '../domain/control-plane-pods.ts';
 import {
   type ClusterDescription,
   type ClusterTimers,
@@ -8,11 +8,11 @@ import {
   hostsWithRole,
   type TestbedDescriptor,
   type Supervisor,
-} from '../model/description.ts';
-import { DEFAULT_TIMERS_MS } from '../model/facts.ts';
-import { releaseFacts } from '../model/release-facts.ts';
-import { hostsMeant } from '../model/topology/hosts-meant.ts';
-import { describePlan, type Topology } from '../model/topology/topology.ts';
+} from '../domain/description.ts';
+import { DEFAULT_TIMERS_MS } from '../domain/facts.ts';
+import { releaseFacts } from '../domain/release-facts.ts';
+import { hostsMeant } from '../domain/topology/hosts-meant.ts';
+import { describePlan, type Topology } from '../domain/topology/topology.ts';
 import type { FaultHealed, FaultPrepared, JournalEvent } from './events.ts';
 import type { ProbeDefinition } from './observations.ts';
 

@@ -1,5 +1,5 @@
 // Events about the workloads of a cluster, and about the correctness of the API's answers. Part of the journal.
-import type { ClusterPods } from '../model/pods.ts';
+import type { ClusterPods } from '../domain/pods.ts';
 import type { Stamp } from '../util/clock.ts';
 
 /** Of a pod that is meant to keep running, and is no part of the control plane or of holdfast. */

@@ -1,6 +1,6 @@
 // Reporters and their input: the judged run, and what is shown of each scenario. Its size does not grow with the number of samples.
 import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
-import type { Description } from '../model/description.ts';
+import type { Description } from '../domain/description.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
 import type { Chart } from './chart.ts';
 import type { HostLog } from './reporters/sections/blocks.ts';

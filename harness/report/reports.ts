@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { scenarioResult, runResult } from '../judge/results/judge.ts';
-import type { AcceptedWeakness } from '../model/weakness.ts';
+import type { AcceptedWeakness } from '../domain/weakness.ts';
 import type { JournalEvent, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
 import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';

@@ -4,9 +4,9 @@ import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
 import { surveyHost } from '../cluster/survey/host-survey.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { applyRules } from '../judge/rules/index.ts';
-import type { Description } from '../model/description.ts';
-import type { Defect } from '../model/finding.ts';
-import { ifRead } from '../model/snapshot.ts';
+import type { Description } from '../domain/description.ts';
+import type { Defect } from '../domain/finding.ts';
+import { ifRead } from '../domain/snapshot.ts';
 import { withCluster } from './testbeds/find.ts';
 
 /** The description of the cluster with its present defects. @param note gets what could not be checked */

@@ -6,7 +6,7 @@ import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import { requireRights, type Right } from '../kube/rights.ts';
 import { type Load, LOAD_LEVELS, type LoadReport } from '../measure/load/levels.ts';
 import { type Clients, startClients } from '../measure/load/start-clients.ts';
-import { endpointUrl } from '../model/facts.ts';
+import { endpointUrl } from '../domain/facts.ts';
 import { followJournal, type Journal, sizeOf } from '../record/journal.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';

@@ -1,5 +1,5 @@
 // The preview of one scenario as text.
-import { ifRead } from '../model/snapshot.ts';
+import { ifRead } from '../domain/snapshot.ts';
 import { named } from '../util/text.ts';
 import type { ScenarioPreview } from './scenario-preview.ts';
 import { faultHeadline, renderFaultPreview, stopsInWords } from '../scenario/safety/preview.ts';

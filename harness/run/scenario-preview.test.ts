@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { BALANCED, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { loadTopology } from '../config/read-topology.ts';
-import type { Plan } from '../model/topology/topology.ts';
+import type { Plan } from '../domain/topology/topology.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';
 import { scenario, type ScenarioDefinition } from '../scenario/definition.ts';

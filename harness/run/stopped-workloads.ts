@@ -2,9 +2,9 @@
 import { nodeLossOf } from '../judge/expectations/impact.ts';
 import { effectOnPods } from '../judge/expectations/pods/nodes.ts';
 import { exposedWorkloads } from '../judge/expectations/pods/workloads.ts';
-import type { Description } from '../model/description.ts';
-import type { ClusterPods } from '../model/pods.ts';
-import { isUnread, type Section } from '../model/snapshot.ts';
+import type { Description } from '../domain/description.ts';
+import type { ClusterPods } from '../domain/pods.ts';
+import { isUnread, type Section } from '../domain/snapshot.ts';
 import type { PlannedFault } from '../scenario/safety/refusals.ts';
 
 /**

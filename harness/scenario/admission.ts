@@ -6,7 +6,7 @@ import { readState } from '../cluster/snapshot/state.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { hostsAway } from '../judge/expectations/damage.ts';
 import { effectOnPods } from '../judge/expectations/pods/nodes.ts';
-import { type ClusterState, unreadState } from '../model/snapshot.ts';
+import { type ClusterState, unreadState } from '../domain/snapshot.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';

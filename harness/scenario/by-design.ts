@@ -1,7 +1,7 @@
 // Assigns roles from the topology alone, for a preview without a cluster. The preferred node holds the VIP, and the first
 // candidate is the leader.
-import { type Description, hostsWithRole } from '../model/description.ts';
-import { preferredHolder } from '../model/facts.ts';
+import { type Description, hostsWithRole } from '../domain/description.ts';
+import { preferredHolder } from '../domain/facts.ts';
 import type { RoleLookup } from './targets.ts';
 
 export function rolesByDesign(topology: Description): RoleLookup {

@@ -2,7 +2,7 @@
 import type { Testbed } from '../hosts/provider.ts';
 import type { Measuring } from '../measure/recorder/cluster-recorder.ts';
 import type { Processes } from '../measure/recorder/cpu.ts';
-import type { TestbedDescriptor } from '../model/description.ts';
+import type { TestbedDescriptor } from '../domain/description.ts';
 import type { JournalWriter } from '../record/events.ts';
 import type { ClockOrigin, RunClock } from '../util/clock.ts';
 import type { ScenarioDefinition } from './definition.ts';

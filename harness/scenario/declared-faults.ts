@@ -1,7 +1,7 @@
 // The faults that a scenario declares. Its body injects them by name and can inject no others.
 import type { FaultParams } from '../faults/fault.ts';
 import type { KnownFault } from '../faults/index.ts';
-import { isZoneTarget } from '../model/zones.ts';
+import { isZoneTarget } from '../domain/zones.ts';
 import { HoldfastError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 import type { Wanted } from './injections.ts';

@@ -5,7 +5,7 @@ import type { CheckName } from '../judge/checks/index.ts';
 import type { Operation } from '../maintenance/operation.ts';
 import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';
-import type { Need } from '../model/facts.ts';
+import type { Need } from '../domain/facts.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
 import type { Injection } from './injections.ts';
 import type { Order } from './order.ts';

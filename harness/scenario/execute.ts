@@ -4,8 +4,8 @@ import { Cluster, publicCluster } from '../cluster/cluster.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
 import { checksOf } from '../judge/checks/index.ts';
 import { leftovers } from '../judge/results/cleanliness.ts';
-import type { Description } from '../model/description.ts';
-import { missingRequirement } from '../model/facts.ts';
+import type { Description } from '../domain/description.ts';
+import { missingRequirement } from '../domain/facts.ts';
 import type {
   FingerprintTaken,
   JournalEvent,

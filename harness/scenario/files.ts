@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { SUITES } from '../../scenarios/suites.ts';
 import { pasteableCommand } from '../hosts/host.ts';
-import { currentName } from '../model/former-names.ts';
+import { currentName } from '../domain/former-names.ts';
 import { asError, EnvironmentError, UsageError } from '../util/errors.ts';
 import type { ScenarioDefinition } from './definition.ts';
 

@@ -3,8 +3,8 @@
 import { endConnectionsFromVip, withDeadConnections } from '../cluster/state/dead-connections.ts';
 import { findMisled, flushVipArpEntries } from '../cluster/state/vip-neighbours.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import type { Description } from '../model/description.ts';
-import { hasVipHolder } from '../model/facts.ts';
+import type { Description } from '../domain/description.ts';
+import { hasVipHolder } from '../domain/facts.ts';
 import type { JournalWriter, SteadyState } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError } from '../util/errors.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
-import type { Plan } from '../model/topology/topology.ts';
+import type { Plan } from '../domain/topology/topology.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { lateExitMs } from './lost-lease.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
-import type { Plan } from '../model/topology/topology.ts';
+import type { Plan } from '../domain/topology/topology.ts';
 import type { FaultEffect, ProbeDefinition } from '../record/events.ts';
 import { type LiveFault, LiveState } from '../record/live-state.ts';
 import { awaitVipMove, outlastOutage, outlastPendingPods } from './observing.ts';

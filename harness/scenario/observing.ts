@@ -10,8 +10,8 @@ import {
 import { limitOf } from '../judge/expectations/worst-case.ts';
 import { parseLimit } from '../judge/limits.ts';
 import { noticeMs } from '../judge/scenario-view.ts';
-import type { Description } from '../model/description.ts';
-import { holderLease, nodeGraceMs } from '../model/facts.ts';
+import type { Description } from '../domain/description.ts';
+import { holderLease, nodeGraceMs } from '../domain/facts.ts';
 import { BYSTANDERS } from '../record/capabilities.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { asError } from '../util/errors.ts';

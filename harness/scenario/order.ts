@@ -1,6 +1,6 @@
 // The order in which a scenario injects and heals its faults, as data that the preview can play.
 import { z } from 'zod';
-import type { Description } from '../model/description.ts';
+import type { Description } from '../domain/description.ts';
 import { UsageError } from '../util/errors.ts';
 import type { DeclaredFault, DeclaredFaults } from './declared-faults.ts';
 import { isMoving, type Target } from './targets.ts';

@@ -2,7 +2,7 @@
 import { listNodes } from '../kube/calls.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Logapi, LOGAPI_AS_DEPLOYED, type LogapiPod, missingOf } from '../measure/workload/logapi.ts';
-import { hostsWithRole } from '../model/description.ts';
+import { hostsWithRole } from '../domain/description.ts';
 import { groupedBy } from '../util/grouped.ts';
 import type { Attempt } from '../util/wait.ts';
 

@@ -13,9 +13,9 @@ import {
 import { type Damage, damageBy } from '../judge/expectations/damage.ts';
 import { listNodes } from '../kube/calls.ts';
 import { clientOn, type KubeClient } from '../kube/client.ts';
-import type { ProcessName } from '../model/description.ts';
-import { endpointPort, hasVipHolder, releaseOf } from '../model/facts.ts';
-import type { Answer } from '../model/inspection.ts';
+import type { ProcessName } from '../domain/description.ts';
+import { endpointPort, hasVipHolder, releaseOf } from '../domain/facts.ts';
+import type { Answer } from '../domain/inspection.ts';
 import { asError } from '../util/errors.ts';
 import { filterAsync } from '../util/filter-async.ts';
 import type { ExecuteOptions } from './context.ts';

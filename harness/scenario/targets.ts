@@ -1,10 +1,10 @@
 // Resolves the targets of faults: host names, places such as master2, and roles such as vip-holder.
 import type { Cluster } from '../cluster/cluster.ts';
-import { type Description, type HostRole, hostsWithRole } from '../model/description.ts';
-import { hasVipHolder, missingRequirement } from '../model/facts.ts';
-import { toleratedFailures } from '../model/quorum.ts';
-import { hostAliases } from '../model/topology/host-names.ts';
-import { isZoneTarget, zoneTargets } from '../model/zones.ts';
+import { type Description, type HostRole, hostsWithRole } from '../domain/description.ts';
+import { hasVipHolder, missingRequirement } from '../domain/facts.ts';
+import { toleratedFailures } from '../domain/quorum.ts';
+import { hostAliases } from '../domain/topology/host-names.ts';
+import { isZoneTarget, zoneTargets } from '../domain/zones.ts';
 import { EnvironmentError, HoldfastError, UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { lint } from '../../harness/advise/lint-files.ts';
-import type { LintFinding } from '../../harness/model/finding.ts';
+import type { LintFinding } from '../../harness/domain/finding.ts';
 
 export type Files = Readonly<Record<string, string>>;
 

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
-import { type Plan, planIn } from '../../harness/model/topology/topology.ts';
+import { type Plan, planIn } from '../../harness/domain/topology/topology.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 import { openToSsh, powerCommands, type SshWay, task, writeSshConfig } from '../hosts/ssh-lab.ts';
 

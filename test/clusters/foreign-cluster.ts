@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
-import { hostsWithRole } from '../../harness/model/description.ts';
-import { describePlan, type Plan } from '../../harness/model/topology/topology.ts';
+import { hostsWithRole } from '../../harness/domain/description.ts';
+import { describePlan, type Plan } from '../../harness/domain/topology/topology.ts';
 import { HoldfastError, UsageError } from '../../harness/util/errors.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 import {

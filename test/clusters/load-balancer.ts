@@ -10,7 +10,7 @@ import { followEngine, imageExists } from '../../harness/lab/images/engine.ts';
 import { observerContainer } from '../../harness/lab/providers/containers/host-container.ts';
 import { startLabContainer } from '../../harness/lab/providers/containers/lab-container.ts';
 import { containerName, imageLabels } from '../../harness/lab/providers/containers/labels.ts';
-import { hostsWithRole } from '../../harness/model/description.ts';
+import { hostsWithRole } from '../../harness/domain/description.ts';
 
 const NAME = 'lb';
 const PROGRAMS =

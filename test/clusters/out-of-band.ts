@@ -2,8 +2,8 @@
 // the same before and after holdfast was used.
 import type { Host } from '../../harness/hosts/host.ts';
 import type { Testbed } from '../../harness/hosts/provider.ts';
-import { hostsWithRole } from '../../harness/model/description.ts';
-import { KUBECONFIG } from '../../harness/model/facts.ts';
+import { hostsWithRole } from '../../harness/domain/description.ts';
+import { KUBECONFIG } from '../../harness/domain/facts.ts';
 
 /**
  * Kubernetes' chains change with its pods, and the engine's DNS resolver uses other ports after each start of the container. The kubelet

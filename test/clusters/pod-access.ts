@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import type { Testbed } from '../../harness/hosts/provider.ts';
 import { containerName } from '../../harness/lab/providers/containers/labels.ts';
-import { hostsWithRole } from '../../harness/model/description.ts';
+import { hostsWithRole } from '../../harness/domain/description.ts';
 import { buildImage, IMAGE, removeImage, run } from '../support/images/holdfast-image.ts';
 
 /** No registry is available. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { FAULTS } from '../../harness/faults/index.ts';
-import { nodeGraceMs } from '../../harness/model/facts.ts';
+import { nodeGraceMs } from '../../harness/domain/facts.ts';
 import { loadScenario } from '../../harness/scenario/files.ts';
 import { seededRandom } from '../../harness/util/random.ts';
 import { topologyOf } from './cluster.ts';

@@ -1,8 +1,8 @@
 // Draws scenarios from the registries of faults and targets. The same seed gives the same scenarios.
 import type { Fault, FaultParams, Parameter } from '../../harness/faults/fault.ts';
 import { FAULTS } from '../../harness/faults/index.ts';
-import { type Description, type HostRole, hostsWithRole } from '../../harness/model/description.ts';
-import { nodeGraceMs } from '../../harness/model/facts.ts';
+import { type Description, type HostRole, hostsWithRole } from '../../harness/domain/description.ts';
+import { nodeGraceMs } from '../../harness/domain/facts.ts';
 import { locateFaults } from '../../harness/scenario/rehearsal/locate.ts';
 import { rolesByDesign } from '../../harness/scenario/by-design.ts';
 import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';

@@ -1,6 +1,6 @@
 // Which second faults cannot be injected while the first is in force. A user would not ask for these.
 import { impact } from '../../harness/judge/expectations/impact.ts';
-import type { Description } from '../../harness/model/description.ts';
+import type { Description } from '../../harness/domain/description.ts';
 import type { FaultEffect } from '../../harness/record/events.ts';
 
 interface Located {

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { withDeadConnections } from '../../harness/cluster/state/dead-connections.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
-import { endpointPort } from '../../harness/model/facts.ts';
+import { endpointPort } from '../../harness/domain/facts.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { FOREIGN_TOPOLOGY } from '../clusters/foreign-cluster.ts';

@@ -10,7 +10,7 @@ import { hostsOf } from '../../harness/cluster/snapshot/hosts.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { LocalHost } from '../../harness/hosts/local-host.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
-import { isUnread, problemOf } from '../../harness/model/snapshot.ts';
+import { isUnread, problemOf } from '../../harness/domain/snapshot.ts';
 import { fakeLab } from '../support/hosts/fake-lab.ts';
 import { copyEtcd } from './etcd-program.ts';
 

@@ -11,7 +11,7 @@ import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
-import type { TestbedDescriptor } from '../../harness/model/description.ts';
+import type { TestbedDescriptor } from '../../harness/domain/description.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { FOREIGN_TOPOLOGY, makeForeignHosts } from '../clusters/foreign-cluster.ts';

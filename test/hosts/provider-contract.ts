@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import type { Host, Power } from '../../harness/hosts/host.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
-import type { HostPlan } from '../../harness/model/description.ts';
-import { planIn } from '../../harness/model/topology/topology.ts';
+import type { HostPlan } from '../../harness/domain/description.ts';
+import { planIn } from '../../harness/domain/topology/topology.ts';
 import { UsageError } from '../../harness/util/errors.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';

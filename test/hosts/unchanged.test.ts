@@ -13,7 +13,7 @@ import {
 } from '../../harness/faults/undo/own-undo.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
-import { planIn } from '../../harness/model/topology/topology.ts';
+import { planIn } from '../../harness/domain/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';

@@ -8,9 +8,9 @@ import { rehearseOnDesign } from '../../harness/advise/played-outages.ts';
 import { designOf } from '../../harness/advise/predict.ts';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
-import { hostsWithRole } from '../../harness/model/description.ts';
-import { missingRequirement } from '../../harness/model/facts.ts';
-import type { Design } from '../../harness/model/topology/settings.ts';
+import { hostsWithRole } from '../../harness/domain/description.ts';
+import { missingRequirement } from '../../harness/domain/facts.ts';
+import type { Design } from '../../harness/domain/topology/settings.ts';
 import type {
   FaultEffect,
   JournalEvent,

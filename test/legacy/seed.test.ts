@@ -15,7 +15,7 @@ import { type BundleFolder, openBundle, withImages } from '../../harness/lab/v1.
 import { createSeedCluster, type SeedCluster } from '../../harness/lab/v1.4.5/install/create.ts';
 import { planFor } from '../../harness/lab/v1.4.5/install/plan.ts';
 import { type SeedPlan, tokenIn } from '../../harness/lab/v1.4.5/plan/plan.ts';
-import { planIn } from '../../harness/model/topology/topology.ts';
+import { planIn } from '../../harness/domain/topology/topology.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { type ProgressListener, silentProgress } from '../../harness/util/progress.ts';
 import { waitFor } from '../../harness/util/wait.ts';

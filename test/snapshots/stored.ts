@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { DescribedSnapshot } from '../../harness/model/snapshot.ts';
+import type { DescribedSnapshot } from '../../harness/domain/snapshot.ts';
 
 function pathOf(name: string): string {
   return fileURLToPath(new URL(`../fixtures/snapshots/${name}.json.gz`, import.meta.url));

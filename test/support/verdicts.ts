@@ -8,7 +8,7 @@ import { recordEndMs } from '../../harness/judge/scenario-view.ts';
 import { overlap } from '../../harness/judge/timelines/span.ts';
 import { isUndecided } from '../../harness/judge/verdict.ts';
 import { isAccepted } from '../../harness/judge/violations/violations.ts';
-import type { AcceptedWeakness } from '../../harness/model/weakness.ts';
+import type { AcceptedWeakness } from '../../harness/domain/weakness.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { readRun } from '../../harness/record/journal.ts';
 

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
-import { hostsWithRole, type TestbedDescriptor } from '../../harness/model/description.ts';
+import { hostsWithRole, type TestbedDescriptor } from '../../harness/domain/description.ts';
 import { newRunId } from '../../harness/record/run-folder.ts';
 import { claimTestbed } from '../../harness/run/testbeds/leases.ts';
 import { HoldfastError } from '../../harness/util/errors.ts';

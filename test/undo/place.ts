@@ -3,7 +3,7 @@ import { loadTopology } from '../../harness/config/read-topology.ts';
 import type { Testbed, Provider } from '../../harness/hosts/provider.ts';
 import { DEFAULT_PROFILE } from '../../harness/lab/images/profiles/index.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
-import { hostsWithRole } from '../../harness/model/description.ts';
+import { hostsWithRole } from '../../harness/domain/description.ts';
 import { create } from '../../harness/run/labs/create.ts';
 import { findIdleCluster } from '../../harness/run/labs/idle-cluster.ts';
 import { prepareImages, withEngine } from '../../harness/run/labs/prepare-images.ts';

@@ -4,7 +4,7 @@ import type { FaultParams } from '../../harness/faults/fault.ts';
 import type { FaultName } from '../../harness/faults/index.ts';
 import { providerKind } from '../../harness/lab/providers/providers.ts';
 import { ClusterRecorder } from '../../harness/measure/recorder/cluster-recorder.ts';
-import type { TestbedDescriptor } from '../../harness/model/description.ts';
+import type { TestbedDescriptor } from '../../harness/domain/description.ts';
 import { readRun } from '../../harness/record/journal.ts';
 import { startRun } from '../../harness/run/experiment.ts';
 import type { DeclaredFault } from '../../harness/scenario/declared-faults.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test as base } from 'vitest';
 import { STACKED } from '../fixtures/runs/found-topology.ts';
 import { LabNotes } from '../../harness/lab/providers/lab-notes.ts';
-import type { Plan } from '../../harness/model/topology/topology.ts';
+import type { Plan } from '../../harness/domain/topology/topology.ts';
 import { JOURNAL_VERSION, type JournalEvent } from '../../harness/record/events.ts';
 import { clockOriginNow } from '../../harness/util/clock.ts';
 import { type Started, startHoldfast } from '../clusters/holdfast-command.ts';

@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { loadTopology } from '../../harness/config/read-topology.ts';
 import { runLocal } from '../../harness/hosts/local.ts';
-import { hostsWithRole } from '../../harness/model/description.ts';
-import { describePlan, type Plan } from '../../harness/model/topology/topology.ts';
+import { hostsWithRole } from '../../harness/domain/description.ts';
+import { describePlan, type Plan } from '../../harness/domain/topology/topology.ts';
 import type { ProgressListener } from '../../harness/util/progress.ts';
 
 export const RUN_ID = 'machines';

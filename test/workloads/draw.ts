@@ -1,6 +1,6 @@
 // Draws a set of nodes and workloads, and the nodes that it loses. Sets share a cluster: each has its own namespace, region and nodes.
 import { microTime } from '../fixtures/stand-in-kubelets.ts';
-import { ZONE_LABEL } from '../../harness/model/zones.ts';
+import { ZONE_LABEL } from '../../harness/domain/zones.ts';
 import { seededRandom } from '../../harness/util/random.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';

@@ -3,7 +3,7 @@ import { fstatSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
-import { resolveHostName } from '../../model/topology/host-names.ts';
+import { resolveHostName } from '../../domain/topology/host-names.ts';
 import { findTestbeds, pickCluster } from '../../run/testbeds/find.ts';
 import { HoldfastError, InterruptedError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, CLUSTER_HELP } from '../flags/options.ts';

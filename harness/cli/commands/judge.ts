@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
-import type { AcceptedWeakness } from '../../model/weakness.ts';
+import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { keepFormerResult, numbered } from '../../report/former-result.ts';
 import { readResult } from '../../report/history.ts';
 import { pageAssets } from '../../report/page-assets.ts';

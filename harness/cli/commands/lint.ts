@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { lint } from '../../advise/lint-files.ts';
 import { hasFailed, lintSnapshot, withUnmatched } from '../../advise/lint-report.ts';
 import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
-import type { DescribedSnapshot } from '../../model/snapshot.ts';
+import type { DescribedSnapshot } from '../../domain/snapshot.ts';
 import { loadAcceptances } from '../../run/options/accepted-findings.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag } from '../flags/options.ts';

@@ -4,7 +4,7 @@ import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import type { Power, PowerState } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import type { TestbedDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../domain/description.ts';
 import { statusOf, type TestbedStatus, renderStatus } from './status.ts';
 
 const { topology } = loadTopology();

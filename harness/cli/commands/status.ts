@@ -4,8 +4,8 @@ import type { NodeStates } from '../../cluster/cluster.ts';
 import { vipHolders } from '../../cluster/state/vip.ts';
 import type { PowerState } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { etcdEndpoints } from '../../model/etcd-shell.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { etcdEndpoints } from '../../domain/etcd-shell.ts';
 import { findKubeconfig } from '../../run/labs/access/kubeconfig.ts';
 import {
   attachCluster,

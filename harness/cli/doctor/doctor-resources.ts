@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { freemem } from 'node:os';
 import { findEngine } from '../../lab/providers/engine/engine.ts';
 import type { Finding, FindingState } from '../../lab/providers/engine/finding.ts';
-import { compareVersions } from '../../model/versions.ts';
+import { compareVersions } from '../../domain/versions.ts';
 import { gib, LAB_MEMORY_BYTES } from '../../run/labs/capacity.ts';
 
 const NODE_VERSION_MIN = '20.19';

@@ -1,7 +1,7 @@
 // Adds the keys that JSON output had in holdfast 0.1, so that scripts which read them keep working.
 import type { ShownPlan } from '../../lab/v1.4.5/plan/by-host.ts';
-import type { Description } from '../../model/description.ts';
-import { supervisorOf } from '../../model/facts.ts';
+import type { Description } from '../../domain/description.ts';
+import { supervisorOf } from '../../domain/facts.ts';
 import type { ScenarioPreview } from '../../run/scenario-preview.ts';
 import type { FaultPreview } from '../../scenario/safety/preview.ts';
 

@@ -7,7 +7,7 @@ import {
 } from '../../../test/fixtures/runs/found-topology.ts';
 import { TOPOLOGY, VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { type ChangePlan, changePlan } from '../../advise/change-plan.ts';
-import { parseChanges } from '../../model/topology/settings.ts';
+import { parseChanges } from '../../domain/topology/settings.ts';
 import { designOfTopology } from '../../advise/designs.ts';
 import { renderChangePlan } from './change-plan.ts';
 

@@ -1,7 +1,7 @@
 // holdfast run --dry-run: previews scenarios on the running cluster, or from the topology if there is none.
 import type { RunDuration } from '../../advise/duration.ts';
 import type { RunPreview } from '../../advise/preview.ts';
-import { ifRead, isUnread } from '../../model/snapshot.ts';
+import { ifRead, isUnread } from '../../domain/snapshot.ts';
 import { whyImpossible } from '../../run/possible-scenarios.ts';
 import { renderScenarioPreview, summaryOf } from '../../run/preview-text.ts';
 import { uniqueRefusals } from '../../run/scenario-preview.ts';

@@ -1,7 +1,7 @@
 // The output of holdfast lint.
 import { isBrokenNow, isOpenLoss, type LintReport, type ReportedFinding } from '../../advise/lint-report.ts';
 import type { HostLoss } from '../../judge/losses.ts';
-import type { Acceptance, Defect } from '../../model/finding.ts';
+import type { Acceptance, Defect } from '../../domain/finding.ts';
 import { type PlainCase, plainJunitXml } from '../../report/reporters/junit.ts';
 import { printable } from '../../util/escape.ts';
 import { groupedBy } from '../../util/grouped.ts';

@@ -10,8 +10,8 @@ import {
   type PodSpec,
   UNREACHABLE,
   type WorkloadFacts,
-} from '../../model/pods.ts';
-import type { DescribedSnapshot } from '../../model/snapshot.ts';
+} from '../../domain/pods.ts';
+import type { DescribedSnapshot } from '../../domain/snapshot.ts';
 import { applyRules } from '../../judge/rules/index.ts';
 import { answerWithout, awaitsHeartbeats, type Question } from '../../judge/without.ts';
 

@@ -2,7 +2,7 @@
 import type * as k8s from '@kubernetes/client-node';
 import { call, findAt } from '../../kube/calls.ts';
 import type { Api, ApiConnection, KubeClient } from '../../kube/client.ts';
-import type { Answer, Apiserver, AskedApiserver } from '../../model/inspection.ts';
+import type { Answer, Apiserver, AskedApiserver } from '../../domain/inspection.ts';
 import { SERVICE_NAME } from '../survey/certified-name.ts';
 import { type Coverage, sampleInWords } from './coverage.ts';
 import { extensionQuestions } from './extensions.ts';

@@ -1,7 +1,7 @@
 // The certificates that the programs of a cluster use. Private keys never leave the host.
 import { X509Certificate } from 'node:crypto';
 import type { Host } from '../../hosts/host.ts';
-import type { UsedCertificate } from '../../model/inspection.ts';
+import type { UsedCertificate } from '../../domain/inspection.ts';
 import { sectionsOf } from '../sections.ts';
 
 const PROGRAMS = 'kube-apiserver|kube-controller-manager|kube-scheduler|kubelet|etcd';

@@ -1,6 +1,6 @@
 // Keeps track of how far a running cluster could be checked. Each part is checked on its own, because half of a cluster may be down.
 import { StatusError } from '../../kube/calls.ts';
-import { type Gap, ifRead, type SectionName, type Unread } from '../../model/snapshot.ts';
+import { type Gap, ifRead, type SectionName, type Unread } from '../../domain/snapshot.ts';
 import { explainError } from '../../util/errors.ts';
 import { count } from '../../util/text.ts';
 

@@ -3,9 +3,9 @@ import type { Testbed } from '../../hosts/provider.ts';
 import { StatusError } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import { alarmsOn, askEtcd } from '../../kube/etcd.ts';
-import { hostsWithRole } from '../../model/description.ts';
-import { etcdCurl, NEEDS_CURL } from '../../model/etcd-shell.ts';
-import type { EtcdMemberState, EtcdStatus, ProgramFacts } from '../../model/inspection.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { etcdCurl, NEEDS_CURL } from '../../domain/etcd-shell.ts';
+import type { EtcdMemberState, EtcdStatus, ProgramFacts } from '../../domain/inspection.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 
 interface Status {

@@ -3,7 +3,7 @@ import type * as k8s from '@kubernetes/client-node';
 import { call, reasonOf, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import { isAllowed, type Right } from '../../kube/rights.ts';
-import { matches } from '../../model/selectors.ts';
+import { matches } from '../../domain/selectors.ts';
 import { type Coverage, sampleInWords, sampleOf } from './coverage.ts';
 import type { Question } from './questions.ts';
 import { endpointsOf, hasRule, listWebhooks, type Webhook } from './webhooks.ts';

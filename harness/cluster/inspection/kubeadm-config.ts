@@ -4,8 +4,8 @@ import { parseYaml } from '../../config/yaml-documents.ts';
 import type { Host } from '../../hosts/host.ts';
 import { call, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import type { Description } from '../../model/description.ts';
-import type { KubeadmSettings, LostFlag } from '../../model/kubeadm-flags.ts';
+import type { Description } from '../../domain/description.ts';
+import type { KubeadmSettings, LostFlag } from '../../domain/kubeadm-flags.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { flagOf, flagsOf } from '../survey/manifests.ts';
 

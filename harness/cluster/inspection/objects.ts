@@ -2,9 +2,9 @@
 import type * as k8s from '@kubernetes/client-node';
 import { call, listPods, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
-import { inUrl } from '../../model/facts.ts';
-import type { Apiserver, ApiUser, DnsPod, ProgramFacts } from '../../model/inspection.ts';
+import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
+import { inUrl } from '../../domain/facts.ts';
+import type { Apiserver, ApiUser, DnsPod, ProgramFacts } from '../../domain/inspection.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { count } from '../../util/text.ts';
 import { isPodReady } from '../state/readiness.ts';

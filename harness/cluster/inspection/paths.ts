@@ -1,8 +1,8 @@
 // Tries the connections between hosts that only a failure uses.
 import type { Host } from '../../hosts/host.ts';
-import type { NetworkPath } from '../../model/inspection.ts';
-import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
-import { etcdMembersOf, etcdUrl, inUrl } from '../../model/facts.ts';
+import type { NetworkPath } from '../../domain/inspection.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { etcdMembersOf, etcdUrl, inUrl } from '../../domain/facts.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 
 type Wanted = Omit<NetworkPath, 'isOpen'>;

@@ -2,8 +2,8 @@
 import type * as k8s from '@kubernetes/client-node';
 import { call, findAt, messageOf, reasonOf, unless } from '../../kube/calls.ts';
 import type { Api, ApiAnswer, KubeClient } from '../../kube/client.ts';
-import type { Answer } from '../../model/inspection.ts';
-import { minorOf } from '../../model/versions.ts';
+import type { Answer } from '../../domain/inspection.ts';
+import { minorOf } from '../../domain/versions.ts';
 import { asError } from '../../util/errors.ts';
 import { letTimePass } from '../../util/wait.ts';
 import { isReady } from '../state/readiness.ts';

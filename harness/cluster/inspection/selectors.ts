@@ -1,7 +1,7 @@
 // Finds the workloads whose selectors tie them to one node.
 import type * as k8s from '@kubernetes/client-node';
-import type { TiedWorkload } from '../../model/inspection.ts';
-import { accepts } from '../../model/selectors.ts';
+import type { TiedWorkload } from '../../domain/inspection.ts';
+import { accepts } from '../../domain/selectors.ts';
 
 export interface Workload {
   readonly kind: string;

@@ -2,8 +2,8 @@
 // to where its adverts would go. Their version and virtual router are 0, which every router discards (RFC 5798, section 7.1). A raw
 // socket receives them behind the firewall, as that of keepalived does.
 import type { Testbed } from '../../hosts/provider.ts';
-import type { NetworkPath } from '../../model/inspection.ts';
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { NetworkPath } from '../../domain/inspection.ts';
+import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 
 const GROUP = '224.0.0.18';

@@ -2,9 +2,9 @@
 import type * as k8s from '@kubernetes/client-node';
 import { call, listAll, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import type { RequiredWebhook, Webhooks } from '../../model/inspection.ts';
-import type { PodWebhook } from '../../model/pods.ts';
-import { matches } from '../../model/selectors.ts';
+import type { RequiredWebhook, Webhooks } from '../../domain/inspection.ts';
+import type { PodWebhook } from '../../domain/pods.ts';
+import { matches } from '../../domain/selectors.ts';
 
 export type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
 

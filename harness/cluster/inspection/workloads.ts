@@ -2,9 +2,9 @@
 import type * as k8s from '@kubernetes/client-node';
 import { listAt, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import { ALL_LEASES, isWorkloadLease, type RenewedObject } from '../../model/heartbeats.ts';
-import type { PodBudget } from '../../model/pods.ts';
-import type { Sections, Unread } from '../../model/snapshot.ts';
+import { ALL_LEASES, isWorkloadLease, type RenewedObject } from '../../domain/heartbeats.ts';
+import type { PodBudget } from '../../domain/pods.ts';
+import type { Sections, Unread } from '../../domain/snapshot.ts';
 
 interface Lease {
   readonly metadata: k8s.V1ObjectMeta;

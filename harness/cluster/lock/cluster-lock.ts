@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import { EnvironmentError, HoldfastError, briefReason, UsageError } from '../../util/errors.ts';
 import { stretched } from '../../util/patience.ts';
 import { letTimePass } from '../../util/wait.ts';

@@ -1,8 +1,8 @@
 // Which nodes are alive. A node stays Ready for most of a minute after it has died, so only a new heartbeat proves it.
 import { listAt } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import { lastHeartbeatMs, type RenewedObject } from '../../model/heartbeats.ts';
-import { type Heartbeats, isUnread, type Section } from '../../model/snapshot.ts';
+import { lastHeartbeatMs, type RenewedObject } from '../../domain/heartbeats.ts';
+import { type Heartbeats, isUnread, type Section } from '../../domain/snapshot.ts';
 import { Coverage } from '../inspection/coverage.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';

@@ -2,7 +2,7 @@
 import type * as k8s from '@kubernetes/client-node';
 import { listAt, listNodes, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import { isApplication, ownerOf, SCALED } from '../../model/owners.ts';
+import { isApplication, ownerOf, SCALED } from '../../domain/owners.ts';
 import {
   type ClusterPods,
   CORDONED,
@@ -11,8 +11,8 @@ import {
   type PodSpec,
   type Volume,
   type WorkloadFacts,
-} from '../../model/pods.ts';
-import { isUnread, type Section } from '../../model/snapshot.ts';
+} from '../../domain/pods.ts';
+import { isUnread, type Section } from '../../domain/snapshot.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { groupedBy } from '../../util/grouped.ts';

@@ -1,7 +1,7 @@
 // What the scheduler considers of a pod.
 import type * as k8s from '@kubernetes/client-node';
-import type { PodSpec, PodTerm, Resources, Spread } from '../../model/pods.ts';
-import type { Labels, Selector } from '../../model/selectors.ts';
+import type { PodSpec, PodTerm, Resources, Spread } from '../../domain/pods.ts';
+import type { Labels, Selector } from '../../domain/selectors.ts';
 
 const DECIMAL = 'n u m  k M G T P E'.split(' ');
 const BINARY = ' Ki Mi Gi Ti Pi Ei'.split(' ');

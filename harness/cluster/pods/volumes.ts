@@ -2,9 +2,9 @@
 import type * as k8s from '@kubernetes/client-node';
 import { listAt } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import type { Volume } from '../../model/pods.ts';
-import type { NodeTerm } from '../../model/selectors.ts';
-import { ZONE_LABEL } from '../../model/zones.ts';
+import type { Volume } from '../../domain/pods.ts';
+import type { NodeTerm } from '../../domain/selectors.ts';
+import { ZONE_LABEL } from '../../domain/zones.ts';
 
 /** By <namespace>/<name> of their claims. */
 export async function readVolumes(

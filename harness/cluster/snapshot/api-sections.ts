@@ -2,10 +2,10 @@
 import type * as k8s from '@kubernetes/client-node';
 import { listNodes } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import type { NodeFacts, ProgramFacts } from '../../model/inspection.ts';
-import { lostFlags } from '../../model/kubeadm-flags.ts';
-import { ifRead, isUnread, type Section, type Sections, type Snapshot } from '../../model/snapshot.ts';
-import { ZONE_LABEL } from '../../model/zones.ts';
+import type { NodeFacts, ProgramFacts } from '../../domain/inspection.ts';
+import { lostFlags } from '../../domain/kubeadm-flags.ts';
+import { ifRead, isUnread, type Section, type Sections, type Snapshot } from '../../domain/snapshot.ts';
+import { ZONE_LABEL } from '../../domain/zones.ts';
 import { type ApiserverAccess, askApiservers } from '../inspection/apiservers.ts';
 import type { Coverage } from '../inspection/coverage.ts';
 import { readKubeadmConfig } from '../inspection/kubeadm-config.ts';

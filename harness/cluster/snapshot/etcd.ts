@@ -1,10 +1,10 @@
 // The members of etcd with their votes and health. etcd's own list counts; the topology only says where to ask first.
 import { shellQuote } from '../../hosts/host.ts';
-import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
-import { etcdLoginFlags, NEEDS_CURL, ownHttpUrl } from '../../model/etcd-shell.ts';
-import { etcdHttpUrl, etcdMetricsUrl, inUrl, isLoopbackUrl } from '../../model/facts.ts';
-import { ETCD_PEER_PORT } from '../../model/ports.ts';
-import { type EtcdMember, type Health, isUnread, problemOf, type Section } from '../../model/snapshot.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { etcdLoginFlags, NEEDS_CURL, ownHttpUrl } from '../../domain/etcd-shell.ts';
+import { etcdHttpUrl, etcdMetricsUrl, inUrl, isLoopbackUrl } from '../../domain/facts.ts';
+import { ETCD_PEER_PORT } from '../../domain/ports.ts';
+import { type EtcdMember, type Health, isUnread, problemOf, type Section } from '../../domain/snapshot.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 import { CLOSED_PATHS } from '../inspection/paths.ts';
 import type { Hosts } from './hosts.ts';

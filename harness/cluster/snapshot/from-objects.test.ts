@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ifRead, isUnread } from '../../model/snapshot.ts';
+import { ifRead, isUnread } from '../../domain/snapshot.ts';
 import { type Objects, stateIn } from './from-objects.ts';
 
 const HOSTS = ['a', 'b', 'c'];

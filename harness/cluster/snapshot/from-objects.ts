@@ -1,9 +1,9 @@
 // The design and the state of a control plane, as far as the objects in its API show them.
 import type * as k8s from '@kubernetes/client-node';
-import type { Description, HostPlan, HostRole } from '../../model/description.ts';
-import { distributionNamedIn } from '../../model/distributions.ts';
-import { isLoopbackUrl } from '../../model/facts.ts';
-import type { Apiserver, AskedApiserver, ProgramFacts } from '../../model/inspection.ts';
+import type { Description, HostPlan, HostRole } from '../../domain/description.ts';
+import { distributionNamedIn } from '../../domain/distributions.ts';
+import { isLoopbackUrl } from '../../domain/facts.ts';
+import type { Apiserver, AskedApiserver, ProgramFacts } from '../../domain/inspection.ts';
 import {
   type ClusterState,
   type EtcdMember,
@@ -12,7 +12,7 @@ import {
   isBroken,
   isUnread,
   type Section,
-} from '../../model/snapshot.ts';
+} from '../../domain/snapshot.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 import { isReady } from '../state/readiness.ts';
 import type { Basics } from './api-sections.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
-import type { Holder } from '../../model/snapshot.ts';
+import type { Holder } from '../../domain/snapshot.ts';
 import { readHolders } from './holders.ts';
 
 const { topology: reference } = loadTopology();

@@ -1,9 +1,9 @@
 // The hosts that can hold the address of the API: which one has it, and whether each could serve clients with it.
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
-import { type Description, type HostPlan, vipHosts } from '../../model/description.ts';
-import { endpointPort, hasVipHolder, hasVrrp, inUrl, keepalivedConf } from '../../model/facts.ts';
-import { type Holder, isUnread } from '../../model/snapshot.ts';
-import { priorityWhile, type TrackScript, type VrrpInstance } from '../../model/vrrp.ts';
+import { type Description, type HostPlan, vipHosts } from '../../domain/description.ts';
+import { endpointPort, hasVipHolder, hasVrrp, inUrl, keepalivedConf } from '../../domain/facts.ts';
+import { type Holder, isUnread } from '../../domain/snapshot.ts';
+import { priorityWhile, type TrackScript, type VrrpInstance } from '../../domain/vrrp.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { KEEPALIVED_CONF } from '../survey/keepalived-reader.ts';
 import type { Hosts } from './hosts.ts';

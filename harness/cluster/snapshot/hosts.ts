@@ -1,8 +1,8 @@
 // How the parts of a snapshot run their scripts on hosts.
 import { YIELD } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import type { Description } from '../../model/description.ts';
-import type { Unread } from '../../model/snapshot.ts';
+import type { Description } from '../../domain/description.ts';
+import type { Unread } from '../../domain/snapshot.ts';
 import { briefReason } from '../../util/errors.ts';
 import { sectionsOf } from '../sections.ts';
 

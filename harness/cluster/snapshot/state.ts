@@ -1,6 +1,6 @@
 // Reads the state of a control plane through its hosts. Read-only, and it decides nothing.
-import { releaseOf } from '../../model/facts.ts';
-import type { Apiserver, Section, ClusterState } from '../../model/snapshot.ts';
+import { releaseOf } from '../../domain/facts.ts';
+import type { Apiserver, Section, ClusterState } from '../../domain/snapshot.ts';
 import { asError } from '../../util/errors.ts';
 import type { Cluster } from '../cluster.ts';
 import { readEtcdMembers } from './etcd.ts';

@@ -3,18 +3,18 @@ import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
 import { readHaproxyFile } from '../../config/haproxy/haproxy-file.ts';
 import { readNginxFile } from '../../config/nginx/nginx-file.ts';
 import { clientOn } from '../../kube/client.ts';
-import type { BalancerFile } from '../../model/balancer.ts';
-import { type Description, type HostPlan, hostsWithRole, vipHosts } from '../../model/description.ts';
-import { endpointPort, endpointUrl, hasVipHolder, hasVrrp, rowOf } from '../../model/facts.ts';
-import type { InspectedHost } from '../../model/inspection.ts';
-import type { LostFlag } from '../../model/kubeadm-flags.ts';
+import type { BalancerFile } from '../../domain/balancer.ts';
+import { type Description, type HostPlan, hostsWithRole, vipHosts } from '../../domain/description.ts';
+import { endpointPort, endpointUrl, hasVipHolder, hasVrrp, rowOf } from '../../domain/facts.ts';
+import type { InspectedHost } from '../../domain/inspection.ts';
+import type { LostFlag } from '../../domain/kubeadm-flags.ts';
 import {
   type ClusterState,
   type DescribedSnapshot,
   ifRead,
   isUnread,
   type Snapshot,
-} from '../../model/snapshot.ts';
+} from '../../domain/snapshot.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { count } from '../../util/text.ts';
 import type { Cluster } from '../cluster.ts';

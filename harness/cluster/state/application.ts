@@ -2,7 +2,7 @@
 import type { V1DaemonSetStatus, V1Deployment } from '@kubernetes/client-node';
 import { listAt } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import { APPLICATION_LABEL } from '../../model/application.ts';
+import { APPLICATION_LABEL } from '../../domain/application.ts';
 
 type Workload = Pick<V1Deployment, 'metadata' | 'spec' | 'status'> & {
   readonly status?: Partial<V1DaemonSetStatus>;

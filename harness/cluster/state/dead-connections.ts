@@ -1,8 +1,8 @@
 // Ends connections that are dead, but that their client or the kernel would keep for minutes after a fault.
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { hostsWithRole } from '../../model/description.ts';
-import { endpointPort } from '../../model/facts.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { endpointPort } from '../../domain/facts.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 
 const TIMEOUT_MS = 10_000;

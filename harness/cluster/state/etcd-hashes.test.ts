@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { fakeLab, type FakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import { hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import { compareEtcdMembers } from './etcd-hashes.ts';
 
 const { topology } = loadTopology('fixtures/topologies/three-etcd.yaml');

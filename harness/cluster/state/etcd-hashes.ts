@@ -1,7 +1,7 @@
 // Compares what etcd's members store. Each host queries its own member.
 import type { Testbed } from '../../hosts/provider.ts';
 import { askEtcd } from '../../kube/etcd.ts';
-import { hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import type { EtcdHashes } from '../../record/observations.ts';
 import { letTimePass } from '../../util/wait.ts';
 

@@ -1,8 +1,8 @@
 // Whether the members of etcd get their messages to each other. Followers hardly talk until their leader is lost, so a connection between
 // them can stay stuck unnoticed: after a cut, TCP waits about as long again before it repeats what it could not send, and etcd sends its
 // votes behind that (test/fixtures/runs/cases/votes-behind-a-backoff.jsonl.gz).
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { ETCD_PEER_PORT } from '../../model/ports.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { ETCD_PEER_PORT } from '../../domain/ports.ts';
 import { TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
 
 export const ETCD_LINKS = 'etcd links';

@@ -4,9 +4,9 @@ import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { answerIn, type EtcdAnswer } from '../../kube/etcd.ts';
-import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
-import { etcdCurl, etcdEndpoint, NEEDS_CURL, remoteEtcdCurl } from '../../model/etcd-shell.ts';
-import { etcdMetricsUrl } from '../../model/facts.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { etcdCurl, etcdEndpoint, NEEDS_CURL, remoteEtcdCurl } from '../../domain/etcd-shell.ts';
+import { etcdMetricsUrl } from '../../domain/facts.ts';
 import { CommandError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 

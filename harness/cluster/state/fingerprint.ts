@@ -2,8 +2,8 @@
 import type { V1ClusterRoleBinding, V1Node } from '@kubernetes/client-node';
 import pRetry from 'p-retry';
 import { listAt, listNodes, StatusError, unless } from '../../kube/calls.ts';
-import { CONTROL_PLANE_PODS } from '../../model/control-plane-pods.ts';
-import { FAULT_LABEL, FAULT_OBJECTS } from '../../model/fault-objects.ts';
+import { CONTROL_PLANE_PODS } from '../../domain/control-plane-pods.ts';
+import { FAULT_LABEL, FAULT_OBJECTS } from '../../domain/fault-objects.ts';
 import type { FingerprintTaken, VitalsTaken } from '../../record/events.ts';
 import type { Cluster } from '../cluster.ts';
 import { type HostStates, inspectHosts } from './host-state.ts';

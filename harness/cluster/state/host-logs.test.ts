@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import type { Component } from '../../model/description.ts';
+import type { Component } from '../../domain/description.ts';
 import { collectHostLogs } from './host-logs.ts';
 
 const JOURNALCTL = `units=$(printf '%s\\n' "$@" | sed -n 's/^--unit=//p')

@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Testbed } from '../../hosts/provider.ts';
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 import { asError } from '../../util/errors.ts';
 import { secretMask } from '../../util/secrets.ts';
 import { sourcesOn } from './program-logs.ts';

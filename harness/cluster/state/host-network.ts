@@ -1,5 +1,5 @@
 // The network of a host: what a scenario must leave unchanged.
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 
 /** For POSIX sh; `vipViewScript` prints the links and the IPv4 addresses. */
 export const HOST_NETWORK_SCRIPT = `echo '@@ queues'; tc qdisc show

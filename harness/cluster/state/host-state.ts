@@ -2,9 +2,9 @@
 // reads it all, and hosts only print, because each command and process costs CPU time on the cluster under test.
 import { YIELD } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { type Description, PROCESSES, type ProcessName } from '../../model/description.ts';
-import { MANIFEST_FOLDERS, PARENT_UNITS } from '../../model/distributions.ts';
-import { hasVrrp, keepalivedConf, supervisorOf } from '../../model/facts.ts';
+import { type Description, PROCESSES, type ProcessName } from '../../domain/description.ts';
+import { MANIFEST_FOLDERS, PARENT_UNITS } from '../../domain/distributions.ts';
+import { hasVrrp, keepalivedConf, supervisorOf } from '../../domain/facts.ts';
 import { BOOT, OOM_KILLS, SINCE } from '../../record/lives.ts';
 import { TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
 import { sectionsOf } from '../sections.ts';

@@ -1,7 +1,7 @@
 // Reads what the programs of a cluster logged on one host in a certain period, whatever supervises them. Read-only.
 import type { Host } from '../../hosts/host.ts';
-import type { Description } from '../../model/description.ts';
-import { rowOf } from '../../model/facts.ts';
+import type { Description } from '../../domain/description.ts';
+import { rowOf } from '../../domain/facts.ts';
 import type { LoggingProgram } from '../../record/events.ts';
 import { printable } from '../../util/escape.ts';
 import { sectionsOf } from '../sections.ts';

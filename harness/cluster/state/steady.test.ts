@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { BALANCED, STACKED, STACKED_INSTANCES } from '../../../test/fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
-import { controlPlanePods } from '../../model/control-plane-pods.ts';
-import type { HostPlan } from '../../model/description.ts';
-import { etcdEndpoints } from '../../model/etcd-shell.ts';
-import type { Plan } from '../../model/topology/topology.ts';
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import { controlPlanePods } from '../../domain/control-plane-pods.ts';
+import type { HostPlan } from '../../domain/description.ts';
+import { etcdEndpoints } from '../../domain/etcd-shell.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
+import type { VrrpInstance } from '../../domain/vrrp.ts';
 import type { Cluster, PodContainers, Replicas } from '../cluster.ts';
 import { inspectSteadyState, steadyStateAttempts } from './steady.ts';
 

@@ -5,11 +5,11 @@ import {
   type HostPlan,
   hostsWithRole,
   vipHosts,
-} from '../../model/description.ts';
-import { etcdEndpoints } from '../../model/etcd-shell.ts';
-import { missingRequirement, type Need, releaseOf, supervisorOf } from '../../model/facts.ts';
-import { ETCD_PEER_PORT } from '../../model/ports.ts';
-import { effectivePriority, electMaster } from '../../model/vrrp.ts';
+} from '../../domain/description.ts';
+import { etcdEndpoints } from '../../domain/etcd-shell.ts';
+import { missingRequirement, type Need, releaseOf, supervisorOf } from '../../domain/facts.ts';
+import { ETCD_PEER_PORT } from '../../domain/ports.ts';
+import { effectivePriority, electMaster } from '../../domain/vrrp.ts';
 import { asError } from '../../util/errors.ts';
 import type { Attempt } from '../../util/wait.ts';
 import type { Cluster } from '../cluster.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Api } from '../../kube/client.ts';
-import { releaseFacts } from '../../model/release-facts.ts';
+import { releaseFacts } from '../../domain/release-facts.ts';
 import { leaseSecondsOf, requireApi } from './api.ts';
 
 type Documents = Record<string, unknown>;

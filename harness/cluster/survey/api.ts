@@ -2,10 +2,10 @@
 import type { V1APIGroupList, V1APIResourceList } from '@kubernetes/client-node';
 import { findAt } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import { type Distribution, DISTRIBUTIONS } from '../../model/distributions.ts';
-import { electionPath } from '../../model/facts.ts';
-import { electionIn, type RenewedObject } from '../../model/heartbeats.ts';
-import type { ReleaseFacts } from '../../model/release-facts.ts';
+import { type Distribution, DISTRIBUTIONS } from '../../domain/distributions.ts';
+import { electionPath } from '../../domain/facts.ts';
+import { electionIn, type RenewedObject } from '../../domain/heartbeats.ts';
+import type { ReleaseFacts } from '../../domain/release-facts.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 
 /** API version → resource → verbs that holdfast uses. */

@@ -1,7 +1,7 @@
 // Finds the proxy behind a VIP that moves between the control-plane nodes, on the port that clients use.
 import { balancerTimes } from '../../config/haproxy/balancer.ts';
 import { parseHaproxyCfg } from '../../config/haproxy/haproxy-cfg.ts';
-import type { ClusterDescription } from '../../model/description.ts';
+import type { ClusterDescription } from '../../domain/description.ts';
 import { distributionOf, rowOf } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import type { FoundVip } from './vip.ts';

@@ -2,7 +2,7 @@
 // a file). Expectations depend on what the script checks.
 import { isPlainCommand, MOST_SCRIPT_BYTES, programOf } from '../../config/keepalived/keepalived-scripts.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
+import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
 
 /** Adds the content of track scripts that are script files on the host. */
 export async function withScriptContents(

@@ -4,8 +4,8 @@ import {
   type DistributionName,
   PROCESSES,
   type ProcessName,
-} from '../../model/description.ts';
-import { type Distribution, DISTRIBUTIONS } from '../../model/distributions.ts';
+} from '../../domain/description.ts';
+import { type Distribution, DISTRIBUTIONS } from '../../domain/distributions.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { podRunning } from './manifests.ts';
 

@@ -1,7 +1,7 @@
 // Finds where etcd listens, how its clients authenticate, and which members each apiserver uses.
-import type { ClusterDescription, HostPlan } from '../../model/description.ts';
-import { isLoopbackUrl } from '../../model/facts.ts';
-import { ETCD_PORT } from '../../model/ports.ts';
+import type { ClusterDescription, HostPlan } from '../../domain/description.ts';
+import { isLoopbackUrl } from '../../domain/facts.ts';
+import { ETCD_PORT } from '../../domain/ports.ts';
 import { hasProgram, rowOf } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { flagOf, onHost, podRunning } from './manifests.ts';

@@ -3,15 +3,15 @@ import { posix } from 'node:path';
 import { staticPodPids } from '../../config/static-pods.ts';
 import type { Host } from '../../hosts/host.ts';
 import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
-import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
-import type { KubeletAccess, ProcessName } from '../../model/description.ts';
+import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
+import type { KubeletAccess, ProcessName } from '../../domain/description.ts';
 import {
   type Distribution,
   DISTRIBUTIONS,
   MANIFEST_FOLDERS,
   PARENT_UNITS,
-} from '../../model/distributions.ts';
-import { KUBECONFIG } from '../../model/facts.ts';
+} from '../../domain/distributions.ts';
+import { KUBECONFIG } from '../../domain/facts.ts';
 import { sectionsOf } from '../sections.ts';
 import { KEEPALIVED_CONF } from './keepalived-reader.ts';
 import { flagsIn, podsIn, type RunningProgram, type StaticPod } from './manifests.ts';

@@ -7,9 +7,9 @@ import { accessIn } from '../../config/one-file.ts';
 import { completedSsh } from '../../config/read-topology.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { hostsOfConfig } from '../../hosts/ssh/openssh.ts';
-import type { ObserverPlan, PowerCommands, SshSettings, UpgradePlan } from '../../model/description.ts';
-import { checkProtected, type Problem } from '../../model/topology/rules.ts';
-import { clusterName, inventoryName, power, ssh, upgrade } from '../../model/topology/schema.ts';
+import type { ObserverPlan, PowerCommands, SshSettings, UpgradePlan } from '../../domain/description.ts';
+import { checkProtected, type Problem } from '../../domain/topology/rules.ts';
+import { clusterName, inventoryName, power, ssh, upgrade } from '../../domain/topology/schema.ts';
 import { UsageError } from '../../util/errors.ts';
 
 export interface Inventory {

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { makeCertificate } from '../../../test/support/probes/scripted-servers.ts';
-import { clusterMembers } from '../../model/description.ts';
-import { missingRequirement } from '../../model/facts.ts';
+import { clusterMembers } from '../../domain/description.ts';
+import { missingRequirement } from '../../domain/facts.ts';
 import { discover } from './discover.ts';
 import { limitsOf } from './limits.ts';
 

@@ -2,9 +2,9 @@
 
 import { readKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { Description } from '../../model/description.ts';
-import { keepalivedConf } from '../../model/facts.ts';
-import { type KeepalivedFile, type VrrpInstance, withoutPasswords } from '../../model/vrrp.ts';
+import type { Description } from '../../domain/description.ts';
+import { keepalivedConf } from '../../domain/facts.ts';
+import { type KeepalivedFile, type VrrpInstance, withoutPasswords } from '../../domain/vrrp.ts';
 import { withScriptContents } from './check-scripts.ts';
 
 /**

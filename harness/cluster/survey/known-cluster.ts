@@ -1,7 +1,7 @@
 // The latest description of a cluster: surveyed now, else as it was stored with the testbed.
 import { posix } from 'node:path';
 import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
-import type { ClusterDescription } from '../../model/description.ts';
+import type { ClusterDescription } from '../../domain/description.ts';
 import { explainError } from '../../util/errors.ts';
 import type { surveyHost } from './host-survey.ts';
 import { surveyCluster } from './survey.ts';

@@ -7,7 +7,7 @@ import {
   leaseIn,
   vipIn,
 } from '../../config/kube-vip/settings.ts';
-import type { BalancerTimes, ClusterDescription } from '../../model/description.ts';
+import type { BalancerTimes, ClusterDescription } from '../../domain/description.ts';
 import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { podRunning } from './manifests.ts';

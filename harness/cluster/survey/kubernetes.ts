@@ -2,9 +2,9 @@
 import type { V1Deployment, VersionInfo } from '@kubernetes/client-node';
 import { findAt, listNodes } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';
-import type { ClusterDescription } from '../../model/description.ts';
-import type { Distribution } from '../../model/distributions.ts';
-import { releaseFacts } from '../../model/release-facts.ts';
+import type { ClusterDescription } from '../../domain/description.ts';
+import type { Distribution } from '../../domain/distributions.ts';
+import { releaseFacts } from '../../domain/release-facts.ts';
 import { leaseSecondsOf, requireApi } from './api.ts';
 
 export interface FoundNode {

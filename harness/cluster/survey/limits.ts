@@ -1,6 +1,6 @@
 // Lists what is unavailable on an attached cluster, and why.
-import { hostsWithRole } from '../../model/description.ts';
-import { minorOf } from '../../model/versions.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { minorOf } from '../../domain/versions.ts';
 import type { Discovery } from './discover.ts';
 import { type HostSurvey, SYSTEMD_MIN } from './host-survey.ts';
 

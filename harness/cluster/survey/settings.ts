@@ -1,6 +1,6 @@
 // Reads settings of the programs that run on a host, each with its source. What cannot be read stays unknown.
 import { parse } from 'yaml';
-import type { ProcessName } from '../../model/description.ts';
+import type { ProcessName } from '../../domain/description.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { flagOf, podRunning, type RunningProgram } from './manifests.ts';
 

@@ -2,10 +2,10 @@
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { clientOn } from '../../kube/client.ts';
-import type { ClusterDescription, HostPlan, ProcessName } from '../../model/description.ts';
-import { DISTRIBUTIONS } from '../../model/distributions.ts';
-import { endpointPort, inUrl, releaseOf, RUNTIME_UNITS } from '../../model/facts.ts';
-import { releaseFacts } from '../../model/release-facts.ts';
+import type { ClusterDescription, HostPlan, ProcessName } from '../../domain/description.ts';
+import { DISTRIBUTIONS } from '../../domain/distributions.ts';
+import { endpointPort, inUrl, releaseOf, RUNTIME_UNITS } from '../../domain/facts.ts';
+import { releaseFacts } from '../../domain/release-facts.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { readCredentials } from '../host-credentials.ts';

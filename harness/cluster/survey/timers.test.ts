@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { STACKED } from '../../../test/fixtures/runs/found-topology.ts';
 import { hostSurvey } from '../../../test/support/hosts/host-survey.ts';
-import type { HostPlan } from '../../model/description.ts';
+import type { HostPlan } from '../../domain/description.ts';
 import { etcdServersOf } from './etcd.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { limitsOf } from './limits.ts';

@@ -1,7 +1,7 @@
 // The timers of an existing cluster, as its programs have them now.
-import type { ClusterTimers, ProcessName, SourcedMs } from '../../model/description.ts';
-import { DEFAULT_TIMERS_MS } from '../../model/facts.ts';
-import { releaseFacts } from '../../model/release-facts.ts';
+import type { ClusterTimers, ProcessName, SourcedMs } from '../../domain/description.ts';
+import { DEFAULT_TIMERS_MS } from '../../domain/facts.ts';
+import { releaseFacts } from '../../domain/release-facts.ts';
 import { durationOf } from '../../util/duration.ts';
 import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';

@@ -2,8 +2,8 @@
 import { isIP } from 'node:net';
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../../hosts/host.ts';
-import type { BalancerTimes, ClusterDescription } from '../../model/description.ts';
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { BalancerTimes, ClusterDescription } from '../../domain/description.ts';
+import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 import { hasProgram, rowOf } from './components.ts';

@@ -1,7 +1,7 @@
 // Recognises the backends of an haproxy.cfg that serve the Kubernetes API (docs/measuring.md).
-import type { Backend, BalancerFile } from '../../model/balancer.ts';
-import type { DistributionName } from '../../model/description.ts';
-import { distributionNamedIn } from '../../model/distributions.ts';
+import type { Backend, BalancerFile } from '../../domain/balancer.ts';
+import type { DistributionName } from '../../domain/description.ts';
+import { distributionNamedIn } from '../../domain/distributions.ts';
 
 /** Of kubeadm and nearly all distributions, and of MicroK8s. */
 const API_PORTS: ReadonlySet<number> = new Set([6443, 16443]);

@@ -1,6 +1,6 @@
 // The HAProxy through which clients reach the apiservers.
-import type { Backend } from '../../model/balancer.ts';
-import type { BalancerTimes } from '../../model/description.ts';
+import type { Backend } from '../../domain/balancer.ts';
+import type { BalancerTimes } from '../../domain/description.ts';
 import { servesApi } from './api-backends.ts';
 
 /** @returns undefined if no backend serves the Kubernetes API */

@@ -1,5 +1,5 @@
 // Reads what matters to clients of the API from an haproxy.cfg (HAProxy Configuration Manual, chapters 4 and 5).
-import type { Backend, Frontend, Server } from '../../model/balancer.ts';
+import type { Backend, Frontend, Server } from '../../domain/balancer.ts';
 import { healthCheckOf } from './haproxy-checks.ts';
 import { milliseconds, serversIn } from './haproxy-servers.ts';
 import { type CfgGap, type CfgSection, type CfgStatement, parseSections } from './haproxy-syntax.ts';

@@ -1,5 +1,5 @@
 // What the health checks of an HAProxy backend do (HAProxy Configuration Manual: "option httpchk", "http-check", "tcp-check").
-import { API_STATUSES, type CheckRequest, type HealthCheck } from '../../model/balancer.ts';
+import { API_STATUSES, type CheckRequest, type HealthCheck } from '../../domain/balancer.ts';
 import type { CfgStatement } from './haproxy-syntax.ts';
 
 type Words = readonly string[];

@@ -1,5 +1,5 @@
 // Reads an haproxy.cfg into the snapshot.
-import type { BalancerFile } from '../../model/balancer.ts';
+import type { BalancerFile } from '../../domain/balancer.ts';
 import { controlLineIn } from '../placeholders.ts';
 import { parseHaproxyCfg } from './haproxy-cfg.ts';
 import { reviewHaproxyCfg } from './haproxy-refusals.ts';

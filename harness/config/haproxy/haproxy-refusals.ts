@@ -1,5 +1,5 @@
 // The lines of an haproxy.cfg that HAProxy refuses. A word that may be newer than holdfast is listed as not checked, unless it looks like a typo.
-import type { BalancerFile, Refusal } from '../../model/balancer.ts';
+import type { BalancerFile, Refusal } from '../../domain/balancer.ts';
 import { nearestName } from '../../util/suggest.ts';
 import { isDisabled, type Proxy, setting } from './haproxy-cfg.ts';
 import {

@@ -1,5 +1,5 @@
 // The servers of an HAProxy backend (HAProxy Configuration Manual, section 5.2).
-import type { Server } from '../../model/balancer.ts';
+import type { Server } from '../../domain/balancer.ts';
 import type { CfgStatement } from './haproxy-syntax.ts';
 
 type Options = Map<string, string>;

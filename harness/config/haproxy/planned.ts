@@ -1,7 +1,7 @@
 // The haproxy.cfg of a topology's balancer. Labs run it, and predictions read their times from it.
-import type { HostPlan } from '../../model/description.ts';
-import { API_PORT } from '../../model/ports.ts';
-import type { HaproxyPlan } from '../../model/topology/topology.ts';
+import type { HostPlan } from '../../domain/description.ts';
+import { API_PORT } from '../../domain/ports.ts';
+import type { HaproxyPlan } from '../../domain/topology/topology.ts';
 
 export function plannedHaproxyCfg(
   { port, intervalS, fall }: HaproxyPlan,

@@ -1,5 +1,5 @@
 // Reads what a vrrp_instance or vrrp_sync_group of keepalived.conf tracks.
-import type { IgnoredCheck, OtherCheck, TrackedCheck, TrackScript } from '../../model/vrrp.ts';
+import type { IgnoredCheck, OtherCheck, TrackedCheck, TrackScript } from '../../domain/vrrp.ts';
 import { type Remark, Settings, valueOf } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { UsageError } from '../../util/errors.ts';
 import { parseKeepalivedConf, readKeepalivedConf } from './keepalived-conf.ts';
 

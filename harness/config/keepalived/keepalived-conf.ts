@@ -1,7 +1,7 @@
 // Reads the VRRP part of a keepalived.conf as keepalived 2.2 does: instances with their checks and the defaults
 // (keepalived.conf(5); vrrp_complete_instance in keepalived's vrrp.c).
-import type { LintFinding } from '../../model/finding.ts';
-import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../model/vrrp.ts';
+import type { LintFinding } from '../../domain/finding.ts';
+import { PRIORITY_OF_OWNER, type VrrpInstance } from '../../domain/vrrp.ts';
 import { readChecks } from './keepalived-checks.ts';
 import { remarkOnKeywords } from './keepalived-keywords.ts';
 import type { ReadInclude } from './keepalived-lines.ts';

@@ -1,6 +1,6 @@
 // Reads the keepalived.conf files of several hosts into the sections of a snapshot.
-import type { Snapshot } from '../../model/snapshot.ts';
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { Snapshot } from '../../domain/snapshot.ts';
+import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { type ConfSource, readKeepalivedConf } from './keepalived-conf.ts';
 
 export interface ConfFile extends ConfSource {

@@ -1,5 +1,5 @@
 // Reads single settings of keepalived.conf. Where keepalived logs an error and goes on, so does this, and makes a finding of it.
-import type { LintFinding, Severity } from '../../model/finding.ts';
+import type { LintFinding, Severity } from '../../domain/finding.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { ConfPlace } from './keepalived-lines.ts';
 import type { ConfNode } from './keepalived-syntax.ts';

@@ -1,5 +1,5 @@
 // The vrrp_sync_group blocks of keepalived.conf: all instances of a group change their state together.
-import type { TrackedCheck, VrrpInstance } from '../../model/vrrp.ts';
+import type { TrackedCheck, VrrpInstance } from '../../domain/vrrp.ts';
 import { readChecks } from './keepalived-checks.ts';
 import { type Remark, Settings, valueOf } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';

@@ -1,6 +1,6 @@
 // Values in a vrrp_instance of keepalived.conf that are more than a word or a number.
 import ipaddr from 'ipaddr.js';
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { VrrpInstance } from '../../domain/vrrp.ts';
 import type { Settings } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 

@@ -1,6 +1,6 @@
 // The load balancer in keepalived.conf: virtual_server, and the checks of each real_server.
-import { API_PORT } from '../../model/ports.ts';
-import { isOfK0s } from '../../model/vrrp.ts';
+import { API_PORT } from '../../domain/ports.ts';
+import { isOfK0s } from '../../domain/vrrp.ts';
 import { type Remark, Settings } from './keepalived-settings.ts';
 import type { ConfNode } from './keepalived-syntax.ts';
 

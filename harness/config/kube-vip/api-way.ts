@@ -1,7 +1,7 @@
 // Through which apiserver kube-vip renews its lease (kube-vip, pkg/manager/manager.go). Only that of its own host is right.
-import type { DistributionName } from '../../model/description.ts';
-import { ADMIN_CONF, distributionNamedIn } from '../../model/distributions.ts';
-import { isKubeVipFrom, type KubeVipManifest, kubeVipVersion } from '../../model/kube-vip.ts';
+import type { DistributionName } from '../../domain/description.ts';
+import { ADMIN_CONF, distributionNamedIn } from '../../domain/distributions.ts';
+import { isKubeVipFrom, type KubeVipManifest, kubeVipVersion } from '../../domain/kube-vip.ts';
 import { OWN_HOST } from './manifests.ts';
 import { isOn, type KubeVipSettings, vipIn } from './settings.ts';
 

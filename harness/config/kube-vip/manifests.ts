@@ -1,8 +1,8 @@
 // Finds kube-vip wherever people keep it: in pods and their templates, lists, values of its Helm chart, and in files that other files
 // contain, as in Cluster API.
 import { posix } from 'node:path';
-import { ADMIN_CONF } from '../../model/distributions.ts';
-import type { KubeVipManifest } from '../../model/kube-vip.ts';
+import { ADMIN_CONF } from '../../domain/distributions.ts';
+import type { KubeVipManifest } from '../../domain/kube-vip.ts';
 import { type LocatedYaml, valueAt } from '../located-yaml.ts';
 import { unknownValue } from '../placeholders.ts';
 import { isMapping } from '../yaml-documents.ts';

@@ -1,7 +1,7 @@
 // The settings of kube-vip, as it reads them from its flags and variables (kube-vip, cmd/kube-vip.go and pkg/kubevip). The same for a
 // manifest and for a running process.
-import type { KubeVipLease } from '../../model/description.ts';
-import { KUBE_VIP_LEASE, KUBE_VIP_TIMES, kubeVipDefaults, type KubeVipTimes } from '../../model/kube-vip.ts';
+import type { KubeVipLease } from '../../domain/description.ts';
+import { KUBE_VIP_LEASE, KUBE_VIP_TIMES, kubeVipDefaults, type KubeVipTimes } from '../../domain/kube-vip.ts';
 import { isUnknown } from '../placeholders.ts';
 
 /** By the name of the variable. */

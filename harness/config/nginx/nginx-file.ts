@@ -1,5 +1,5 @@
 // Reads the part of an nginx.conf that passes TCP connections on (ngx_stream_proxy_module and ngx_stream_upstream_module).
-import type { Backend, BalancerFile, Frontend, Server } from '../../model/balancer.ts';
+import type { Backend, BalancerFile, Frontend, Server } from '../../domain/balancer.ts';
 import { controlLineIn, withMarkedPlaceholders } from '../placeholders.ts';
 import { reviewNginx } from './nginx-refusals.ts';
 import { type Directive, named, parse } from './nginx-syntax.ts';

@@ -1,5 +1,5 @@
 // The directives that nginx refuses. One that a module may add is listed as not checked, unless it looks like a typo.
-import type { BalancerFile, Refusal } from '../../model/balancer.ts';
+import type { BalancerFile, Refusal } from '../../domain/balancer.ts';
 import { nearestName } from '../../util/suggest.ts';
 import { type Directive, named } from './nginx-syntax.ts';
 

@@ -1,5 +1,5 @@
 // Splits an nginx.conf into its directives.
-import type { Refusal } from '../../model/balancer.ts';
+import type { Refusal } from '../../domain/balancer.ts';
 import { tooLarge } from '../user-file.ts';
 
 export interface Directive {

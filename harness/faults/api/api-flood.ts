@@ -3,8 +3,8 @@
 //
 // It uses the API as a service account, because administrators can be exempt from that. kubectl passes the requests on over one
 // connection. It does less while its host has no free CPU time: in a lab, that host shares its cores with the whole cluster.
-import { hostsWithRole } from '../../model/description.ts';
-import { kubectlOf, releaseOf } from '../../model/facts.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { kubectlOf, releaseOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { type FaultCall, type FaultPlan, firstReason, impaired, onEachTarget } from '../fault.ts';

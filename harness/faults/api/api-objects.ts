@@ -1,7 +1,7 @@
 // Objects that a fault creates in the API with the credentials of a control-plane node, and deletes when it is undone.
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../../model/facts.ts';
-import { FAULT_LABEL, FAULT_OBJECTS } from '../../model/fault-objects.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../../domain/facts.ts';
+import { FAULT_LABEL, FAULT_OBJECTS } from '../../domain/fault-objects.ts';
 import type { FaultCall } from '../fault.ts';
 
 /** kubectl itself takes seconds to start on a busy machine. */

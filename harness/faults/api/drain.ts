@@ -1,6 +1,6 @@
 // Drains a node, as before maintenance: no new pods start there, and its pods move to other nodes.
-import { clusterMembers, type Description, hostsWithRole } from '../../model/description.ts';
-import { kubeconfigOf, kubectlOf, kubectlProgram, releaseOf } from '../../model/facts.ts';
+import { clusterMembers, type Description, hostsWithRole } from '../../domain/description.ts';
+import { kubeconfigOf, kubectlOf, kubectlProgram, releaseOf } from '../../domain/facts.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { firstReason, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';

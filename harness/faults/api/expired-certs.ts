@@ -4,7 +4,7 @@
 // The apiserver serves a changed certificate without a restart, and connections that are open stay open. The others read theirs
 // when they start.
 import { restartStaticPods } from '../../config/static-pods.ts';
-import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
+import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
 import type { Evidence } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';

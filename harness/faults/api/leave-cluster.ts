@@ -1,6 +1,6 @@
 // Makes a host leave the Kubernetes cluster: kubelet is stopped and its credentials are moved away. The undo puts them back,
 // unless the host has joined again.
-import { hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import { firstReason, onEachTarget } from '../fault.ts';
 import { startUnit } from '../process/processes.ts';
 import { onHosts } from '../undo/on-host.ts';

@@ -2,7 +2,7 @@
 //
 // Its server is a port of the target at which nothing listens and every packet is dropped, as behind a lost host. The API asks no webhook
 // about webhook configurations (kubernetes.io, "Dynamic Admission Control"), so this one can always be deleted.
-import { inUrl } from '../../model/facts.ts';
+import { inUrl } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, onEachTarget } from '../fault.ts';
 import { checkDropCounters, refusalOf } from '../network/network-evidence.ts';

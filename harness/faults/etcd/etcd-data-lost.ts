@@ -11,10 +11,10 @@
 // everything.
 //
 // The data and units of the other members are never touched.
-import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
-import { missingRequirement } from '../../model/facts.ts';
-import { ETCD_PEER_PORT } from '../../model/ports.ts';
-import { toleratedFailures } from '../../model/quorum.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { missingRequirement } from '../../domain/facts.ts';
+import { ETCD_PEER_PORT } from '../../domain/ports.ts';
+import { toleratedFailures } from '../../domain/quorum.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, type HostAction, onEachTarget } from '../fault.ts';
 import { pidsOf, startUnit } from '../process/processes.ts';

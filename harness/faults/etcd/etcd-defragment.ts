@@ -1,6 +1,6 @@
 // Defragments etcd members, as scheduled jobs do. A member does not answer meanwhile, which takes about ten seconds for each gigabyte.
 import { askEtcd } from '../../kube/etcd.ts';
-import { etcdCurl } from '../../model/etcd-shell.ts';
+import { etcdCurl } from '../../domain/etcd-shell.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
 import { checkHog, startHog, stopHog } from '../machine/resources.ts';

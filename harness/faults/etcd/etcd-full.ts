@@ -4,7 +4,7 @@
 // "Space quota"). This fault raises the same alarm through the API. It neither writes data nor changes the quota, so disarming is the
 // whole way back.
 import { alarmsOn, askEtcd } from '../../kube/etcd.ts';
-import { etcdShell } from '../../model/etcd-shell.ts';
+import { etcdShell } from '../../domain/etcd-shell.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';

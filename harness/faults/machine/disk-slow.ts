@@ -1,7 +1,7 @@
 // Slows down the disk for etcd alone. Every entry of etcd's log waits for a write (etcd.io, "What does the etcd warning 'failed
 // to send out heartbeat on time' mean?").
-import { etcdCurl } from '../../model/etcd-shell.ts';
-import { supervisorOf } from '../../model/facts.ts';
+import { etcdCurl } from '../../domain/etcd-shell.ts';
+import { supervisorOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import {
   type FaultCall,

@@ -1,7 +1,7 @@
 // Freezes a host. No process runs, but the kernel of a container still answers pings and accepts connections, on which no reply
 // ever comes. A virtual machine freezes together with its kernel and does not answer at all.
-import type { Description, HostRole } from '../../model/description.ts';
-import { etcdUrl, releaseOf } from '../../model/facts.ts';
+import type { Description, HostRole } from '../../domain/description.ts';
+import { etcdUrl, releaseOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type Fault, type FaultCall, onEachTarget } from '../fault.ts';
 import {

@@ -1,5 +1,5 @@
 // Reboots a host. The fault is healed once the host has booted.
-import { rowOf } from '../../model/facts.ts';
+import { rowOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';

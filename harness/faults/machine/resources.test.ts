@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { workbench } from '../../../test/support/hosts/stubbed-programs.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import { etcdDataLost } from '../etcd/etcd-data-lost.ts';
 import { etcdDefragment } from '../etcd/etcd-defragment.ts';
 import { etcdFull } from '../etcd/etcd-full.ts';

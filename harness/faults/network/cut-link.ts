@@ -1,6 +1,6 @@
 // Cuts the links between two groups of hosts, or only some TCP ports on them: for example control-plane nodes from etcd.
-import { inUrl } from '../../model/facts.ts';
-import { hostsMeant } from '../../model/topology/hosts-meant.ts';
+import { inUrl } from '../../domain/facts.ts';
+import { hostsMeant } from '../../domain/topology/hosts-meant.ts';
 import type { Evidence } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { type FaultCall, type FaultPlan, impaired } from '../fault.ts';

@@ -1,5 +1,5 @@
 // Drops only VRRP. Control-plane nodes that receive no adverts from each other all take the VIP.
-import { missingRequirement } from '../../model/facts.ts';
+import { missingRequirement } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { letTimePass } from '../../util/wait.ts';
 import { type FaultCall, type FaultPlan, onEachTarget } from '../fault.ts';

@@ -1,6 +1,6 @@
 // Takes a host's interface down. The host notices: the kernel also removes the routes through it.
-import { hostsWithRole } from '../../model/description.ts';
-import { hasVrrp } from '../../model/facts.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { hasVrrp } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';

@@ -1,6 +1,6 @@
 // Cuts links between hosts, one direction at a time. Packets are dropped where they arrive: there the sender is recognised by
 // its link address whatever IP address it uses, and its gratuitous ARP can be dropped, which no rule on the sender would stop.
-import { hasVipHolder } from '../../model/facts.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
 import type { Evidence, FaultEffect } from '../../record/events.ts';
 import type { Fault, FaultCall, FaultPlan, HostAction, Parameter } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';

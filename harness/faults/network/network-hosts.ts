@@ -1,5 +1,5 @@
 // The machines that network faults concern.
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { FaultPlan } from '../fault.ts';
 

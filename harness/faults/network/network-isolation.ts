@@ -1,5 +1,5 @@
 // Drops everything that passes a host's interface, in one direction or both. The host does not notice.
-import { hasVipHolder } from '../../model/facts.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
 import type { FaultPlan } from '../fault.ts';
 import { independently } from '../undo/own-undo.ts';
 import type { Rehearsal } from './network-evidence.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
-import { hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { FaultParams } from '../fault.ts';
 import { completeParams } from '../parameters.ts';

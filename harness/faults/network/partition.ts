@@ -1,5 +1,5 @@
 // Splits hosts into sides that cannot reach each other. Hosts on no side reach all others.
-import { hostsMeant } from '../../model/topology/hosts-meant.ts';
+import { hostsMeant } from '../../domain/topology/hosts-meant.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { FaultPlan } from '../fault.ts';
 import { type Cut, cutFault, cutsBetween, DIRECTION_PARAMETER } from './network-cuts.ts';

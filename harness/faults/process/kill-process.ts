@@ -1,5 +1,5 @@
 // Kills a process without a clean shutdown. Its supervisor restarts it, unless `stays` is set.
-import { releaseOf } from '../../model/facts.ts';
+import { releaseOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import type { FaultCall } from '../fault.ts';
 import { independently } from '../undo/own-undo.ts';

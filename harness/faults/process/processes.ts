@@ -1,7 +1,7 @@
 // Faults on one process of each target, and the shell to find, stop and start it.
 import { manifestOf, staticPodPids } from '../../config/static-pods.ts';
-import { type Description, PROCESSES, type ProcessName } from '../../model/description.ts';
-import { endingWith, missingRequirement, type Need, supervisorOf, unitOf } from '../../model/facts.ts';
+import { type Description, PROCESSES, type ProcessName } from '../../domain/description.ts';
+import { endingWith, missingRequirement, type Need, supervisorOf, unitOf } from '../../domain/facts.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { type Fault, type FaultPlan, type HostAction, impaired, type Parameter } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';

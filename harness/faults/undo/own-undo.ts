@@ -4,7 +4,7 @@
 // (harness/hosts/pod-access/stay.sh).
 
 import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
-import { PARENT_UNITS } from '../../model/distributions.ts';
+import { PARENT_UNITS } from '../../domain/distributions.ts';
 
 /** Also for what an undo needs: it survives a reboot. */
 export const UNDO_FOLDER = '/var/lib/holdfast/undo';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { SshSettings } from '../../model/description.ts';
+import type { SshSettings } from '../../domain/description.ts';
 import { requireSameAccess } from './host-access.ts';
 
 interface Attached {

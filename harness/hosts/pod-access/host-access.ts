@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { SshSettings } from '../../model/description.ts';
-import { DISTRIBUTIONS } from '../../model/distributions.ts';
+import type { SshSettings } from '../../domain/description.ts';
+import { DISTRIBUTIONS } from '../../domain/distributions.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../util/errors.ts';
 import type { Host } from '../host.ts';
 

@@ -1,6 +1,6 @@
 // What `holdfast attach --context` creates on a cluster.
 import { readFile } from 'node:fs/promises';
-import { onlyOn } from '../../model/node-affinity.ts';
+import { onlyOn } from '../../domain/node-affinity.ts';
 import { shellQuote } from '../host.ts';
 import { ACCESS_PORT } from './host-access.ts';
 

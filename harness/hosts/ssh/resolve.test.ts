@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
-import type { SshSettings } from '../../model/description.ts';
+import type { SshSettings } from '../../domain/description.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { hostsOfConfig } from './openssh.ts';
 import { resolveTarget } from './resolve.ts';

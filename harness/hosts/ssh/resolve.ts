@@ -1,7 +1,7 @@
 // Resolves the SSH settings of a host: the topology takes precedence over ssh_config(5), which OpenSSH itself reads.
 import { userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import type { SshSettings } from '../../model/description.ts';
+import type { SshSettings } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
 import { askOpenSsh, type SshAnswers } from './openssh.ts';
 import { expandedPath, type HostKeyPolicy, type SshTarget, withTokens } from './target.ts';

@@ -1,5 +1,5 @@
 // Everything that happened to the pods and leases of workloads, whatever the cause.
-import { hostnameOfHolder } from '../../model/heartbeats.ts';
+import { hostnameOfHolder } from '../../domain/heartbeats.ts';
 import type { JournalEvent, PodState } from '../../record/events.ts';
 import type { LeaseHeld } from '../../record/workloads.ts';
 import { groupedBy } from '../../util/grouped.ts';

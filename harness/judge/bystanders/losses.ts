@@ -1,5 +1,5 @@
 // What each workload lost, also on the hosts that were broken or drained: time without a ready pod, and time with too few.
-import { isPerNode } from '../../model/pods.ts';
+import { isPerNode } from '../../domain/pods.ts';
 import type { PodState, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { readableTime } from '../../util/text.ts';

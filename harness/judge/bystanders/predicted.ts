@@ -1,5 +1,5 @@
 // What the model predicted for the workloads that lost pods, from the pods that were recorded before.
-import { type ClusterPods, CORDONED, type PodNode, type WorkloadFacts } from '../../model/pods.ts';
+import { type ClusterPods, CORDONED, type PodNode, type WorkloadFacts } from '../../domain/pods.ts';
 import type { FaultEffect, PodState, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { impactOnWorkloads } from '../expectations/impact.ts';

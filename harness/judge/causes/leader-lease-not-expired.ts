@@ -2,8 +2,8 @@
 //
 // Another candidate may take a lease only when it has not seen a renewal for the lease's duration (client-go, tools/leaderelection;
 // kube-controller-manager --leader-elect-lease-duration).
-import type { ClusterTimers, Description } from '../../model/description.ts';
-import { timerOf } from '../../model/facts.ts';
+import type { ClusterTimers, Description } from '../../domain/description.ts';
+import { timerOf } from '../../domain/facts.ts';
 import type { DemandMade, LeaseSeen, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { formatDuration } from '../../util/text.ts';

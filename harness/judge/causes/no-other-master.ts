@@ -1,5 +1,5 @@
 // A cluster with one control-plane node loses the API with it. No setting changes that.
-import { hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import { injectedFaults } from '../scenario-view.ts';
 import {
   type Cause,

@@ -2,9 +2,9 @@
 //
 // Nodes of RKE2, k3s, k0s, MicroK8s and kubespray reach the API through a load balancer of their own. RKE2's did not check its servers before
 // v1.28.9 (k3s, pull request 9757), and kept the connections to one that no longer worked.
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { endpointUrl } from '../../model/facts.ts';
-import { compareVersions } from '../../model/versions.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { endpointUrl } from '../../domain/facts.ts';
+import { compareVersions } from '../../domain/versions.ts';
 import { formatDuration } from '../../util/text.ts';
 import { otherNodesLost } from '../expectations/other-nodes.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';

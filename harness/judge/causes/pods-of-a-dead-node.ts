@@ -2,7 +2,7 @@
 //
 // kube-controller-manager waits for --node-monitor-grace-period before it marks the node and its pods as not ready (kubernetes.io, "Nodes", Node
 // controller). kubelet renews its lease every 10 s, so much shorter periods would lose nodes that are well.
-import { timerOf } from '../../model/facts.ts';
+import { timerOf } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { damageBy } from '../expectations/damage.ts';

@@ -2,7 +2,7 @@
 //
 // A certificate must be valid at this time and for the address that clients use (RFC 5280, section 6.1.3; RFC 9110, section 4.3.4). Each host
 // has its own, so the fault shows only when clients get there (kubernetes-sigs/kubespray#9098).
-import { isServedByHolder } from '../../model/facts.ts';
+import { isServedByHolder } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { injectedFaults, mastersOf } from '../scenario-view.ts';

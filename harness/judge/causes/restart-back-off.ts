@@ -2,7 +2,7 @@
 //
 // 10 s after the first exit, then 20 s, 40 s … up to 5 min, until the container has run for 10 min (kubernetes.io, "Pod Lifecycle", Container
 // restarts). KEP-5593 makes the maximum configurable.
-import { PROCESSES, type ProcessName } from '../../model/description.ts';
+import { PROCESSES, type ProcessName } from '../../domain/description.ts';
 import type { LogLine, ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { damageBy } from '../expectations/damage.ts';

@@ -1,5 +1,5 @@
 // Judges what clients saw by the limits that the user set.
-import { FULL_PACE } from '../../model/pace.ts';
+import { FULL_PACE } from '../../domain/pace.ts';
 import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { WATCH_STOPPED } from '../../record/workloads.ts';

@@ -1,5 +1,5 @@
 // Judges whether the cluster recovers after the fault is healed.
-import { clusterMembers } from '../../model/description.ts';
+import { clusterMembers } from '../../domain/description.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, ms } from '../../util/text.ts';
 import { type Breach, type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';

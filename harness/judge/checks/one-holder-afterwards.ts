@@ -1,5 +1,5 @@
 // Judges whether exactly one host holds the VIP when the scenario ends.
-import { hasVrrp } from '../../model/facts.ts';
+import { hasVrrp } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { ms } from '../../util/text.ts';
 import { type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';

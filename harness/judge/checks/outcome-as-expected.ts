@@ -1,5 +1,5 @@
 // Compares every measured capability with what the design promises, from the baseline to the end of the record.
-import { missingRequirement } from '../../model/facts.ts';
+import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, sentences } from '../../util/text.ts';
 import { type Breach, type Check, inconclusive, invalid } from '../check.ts';

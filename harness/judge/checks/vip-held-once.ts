@@ -1,6 +1,6 @@
 // Detects a split: two hosts that hold the VIP for longer than VRRP needs to resolve it. With kube-vip, they never do.
-import { holderLease } from '../../model/facts.ts';
-import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
+import { holderLease } from '../../domain/facts.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
 import { type Breach, type Check, inconclusive, pass } from '../check.ts';

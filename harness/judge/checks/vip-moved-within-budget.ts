@@ -1,5 +1,5 @@
 // Judges which host took over the VIP after each fault, and whether the time matches the VRRP timers, or the lease of kube-vip.
-import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { FaultInjected, ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { bounds, count, ms } from '../../util/text.ts';
 import { type Breach, type Check, fail, inconclusive, invalid, type Judgement } from '../check.ts';

@@ -1,13 +1,13 @@
 // What becomes of each capability that a run measures, in one state of the control plane. The behaviour of the programs is modelled in
 // quorum.ts, election.ts and timers.ts.
-import { type Description, type HostRole, hostsWithRole } from '../../model/description.ts';
+import { type Description, type HostRole, hostsWithRole } from '../../domain/description.ts';
 import {
   asksOwnMemberOnly,
   etcdMembersOf,
   hasVipHolder,
   holderLease,
   isServedByHolder,
-} from '../../model/facts.ts';
+} from '../../domain/facts.ts';
 import { slowest, term, type Terms } from './budget.ts';
 import {
   agreed,

@@ -3,7 +3,7 @@ import { isBetween } from '../../../test/fixtures/runs/altered.ts';
 import { FOUND } from '../../../test/fixtures/runs/found-topology.ts';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
-import type { ClusterTimers } from '../../model/description.ts';
+import type { ClusterTimers } from '../../domain/description.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { compareScheduling, compareVip, type Comparison } from './comparison-of-states.ts';
 import type { FaultSpan } from './fault-spans.ts';

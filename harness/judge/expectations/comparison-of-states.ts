@@ -1,5 +1,5 @@
 // Compares expectations that no probe series measures: who holds the VIP, and whether leases are renewed.
-import { TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
 import { leaseTimes } from '../expectations/timers.ts';

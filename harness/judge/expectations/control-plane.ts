@@ -1,10 +1,10 @@
 // Predicts the state of the control plane under a fault: which apiservers serve, and which hosts hold the VIP. Answers are
 // true, false or undefined (uncertain).
 import { noticedWithinMs } from '../../config/haproxy/balancer.ts';
-import { type Description, type HostPlan, hostsWithRole } from '../../model/description.ts';
-import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf, rowOf } from '../../model/facts.ts';
-import type { Placement } from '../../model/snapshot.ts';
-import type { TrackScript, VrrpInstance } from '../../model/vrrp.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf, rowOf } from '../../domain/facts.ts';
+import type { Placement } from '../../domain/snapshot.ts';
+import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
 import { sumOf, type Terms } from './budget.ts';
 import type { Damage } from './damage.ts';
 import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';

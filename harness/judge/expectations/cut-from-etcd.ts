@@ -1,8 +1,8 @@
 // Which apiservers may lose etcd because a link is cut, although all programs keep running.
-import { hostsWithRole } from '../../model/description.ts';
-import { etcdMembersOf } from '../../model/facts.ts';
-import { ETCD_PEER_PORT, ETCD_PORT } from '../../model/ports.ts';
-import { type DescribedSnapshot, ifRead } from '../../model/snapshot.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { etcdMembersOf } from '../../domain/facts.ts';
+import { ETCD_PEER_PORT, ETCD_PORT } from '../../domain/ports.ts';
+import { type DescribedSnapshot, ifRead } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { type Damage, damageOf } from './damage.ts';
 import { presentDamage } from './present-damage.ts';

@@ -1,5 +1,5 @@
 // The combined effect of faults: which hosts and processes run, and which hosts can reach each other.
-import type { ProcessName } from '../../model/description.ts';
+import type { ProcessName } from '../../domain/description.ts';
 import type { FaultEffect } from '../../record/events.ts';
 
 type ProcessDown = NonNullable<FaultEffect['processesDown']>[number];

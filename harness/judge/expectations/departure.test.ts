@@ -8,7 +8,7 @@ import {
   TAKEOVER_ALLOWANCE_MS,
   type TrackScript,
   type VrrpInstance,
-} from '../../model/vrrp.ts';
+} from '../../domain/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { planeUnder } from './impact.ts';
 import {

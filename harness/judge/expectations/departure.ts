@@ -11,7 +11,7 @@
 //   a better advert, even with `state MASTER` (vrrp_init_state). If a script fails at first, the priority is restored one
 //   check after it succeeds.
 // - A new master adds the address, sends gratuitous ARP and then its first advert, without delay (vrrp_state_master_tx).
-import { GUARD_ROUNDS } from '../../model/guard-rounds.ts';
+import { GUARD_ROUNDS } from '../../domain/guard-rounds.ts';
 import {
   advertMs,
   asBackupOf,
@@ -22,7 +22,7 @@ import {
   skewMs,
   TAKEOVER_ALLOWANCE_MS,
   type VrrpInstance,
-} from '../../model/vrrp.ts';
+} from '../../domain/vrrp.ts';
 import type { Budget } from '../result.ts';
 import { budgetOf, type BudgetTerm, slowest, type Terms } from './budget.ts';
 import type { ControlPlane } from './control-plane.ts';

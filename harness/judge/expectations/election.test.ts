@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
-import { priorityWhile, type TrackScript, type VrrpInstance } from '../../model/vrrp.ts';
+import { priorityWhile, type TrackScript, type VrrpInstance } from '../../domain/vrrp.ts';
 import { damageOf, subsetsOf } from './damage.ts';
 import { type Candidate, electHolders, failsOnStatus, scriptSucceeds, vipOutcomes } from './election.ts';
 

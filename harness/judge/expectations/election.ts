@@ -7,7 +7,7 @@ import {
   speaksWith,
   type TrackScript,
   type VrrpInstance,
-} from '../../model/vrrp.ts';
+} from '../../domain/vrrp.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import type { Damage } from './damage.ts';
 

@@ -8,7 +8,7 @@ import {
   VRRP_INSTANCES,
 } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../../test/support/expectations.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { subsetsOf } from './damage.ts';
 import type { Prediction } from './prediction.ts';

@@ -1,6 +1,6 @@
 // Which restarts a fault explains: those of its targets, and known consequences on other hosts and processes.
-import { type Description, hostsWithRole, type ProcessName } from '../../model/description.ts';
-import { rowOf, supervisorOf, unitOf } from '../../model/facts.ts';
+import { type Description, hostsWithRole, type ProcessName } from '../../domain/description.ts';
+import { rowOf, supervisorOf, unitOf } from '../../domain/facts.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { BOOT } from '../../record/lives.ts';
 import { damageOf } from '../expectations/damage.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { changed } from '../../../test/fixtures/runs/altered.ts';
 import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
-import type { ProcessName } from '../../model/description.ts';
+import type { ProcessName } from '../../domain/description.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { expectationsFor, type FaultSpan, faultSpans } from './fault-spans.ts';
 import type { Prediction } from './prediction.ts';

@@ -1,5 +1,5 @@
 // Divides a scenario into spans with the same faults in force, each with its expectations.
-import { electMaster, type VrrpInstance } from '../../model/vrrp.ts';
+import { electMaster, type VrrpInstance } from '../../domain/vrrp.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
 import { type Starved, starvedTimes } from '../measurement/machine.ts';

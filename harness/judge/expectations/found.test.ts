@@ -8,8 +8,8 @@ import {
   STACKED_MASTERS,
 } from '../../../test/fixtures/runs/found-topology.ts';
 import { expectationsOf } from '../../../test/support/expectations.ts';
-import type { BalancerTimes, ClusterTimers, SourcedMs } from '../../model/description.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import type { BalancerTimes, ClusterTimers, SourcedMs } from '../../domain/description.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { subsetsOf } from './damage.ts';
 import { scriptSucceeds } from './election.ts';

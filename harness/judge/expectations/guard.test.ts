@@ -10,8 +10,8 @@ import {
   VRRP_INSTANCES,
 } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { expectationsOf } from '../../../test/support/expectations.ts';
-import type { Plan } from '../../model/topology/topology.ts';
-import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
+import { masterDownMs, skewMs, TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { planeUnder } from './impact.ts';
 import { damageOf } from './damage.ts';

@@ -1,7 +1,7 @@
 // Models the on-host guard (fixtures/guard), which follows the operating rules of the reference design: it stops keepalived
 // on a host whose kubelet is dead or that reaches no other host.
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { GUARD_ROUNDS } from '../../model/guard-rounds.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { GUARD_ROUNDS } from '../../domain/guard-rounds.ts';
 import type { Damage } from './damage.ts';
 
 /** Extra time for starting processes on a busy machine. */

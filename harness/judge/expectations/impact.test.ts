@@ -3,14 +3,14 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { designOf } from '../../advise/predict.ts';
 import { parseTopology } from '../../config/read-topology.ts';
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 import {
   type DescribedSnapshot,
   type EtcdMember,
   type Health,
   type Holder,
   ifRead,
-} from '../../model/snapshot.ts';
+} from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { impact } from './impact.ts';
 import { REDUNDANCIES } from './redundancy.ts';

@@ -1,6 +1,6 @@
 // What a failure costs a cluster as it is. lint, predict, the preview, the guard and the promises all get their answers here.
-import { type DescribedSnapshot, ifRead, isUnread } from '../../model/snapshot.ts';
-import { electMaster } from '../../model/vrrp.ts';
+import { type DescribedSnapshot, ifRead, isUnread } from '../../domain/snapshot.ts';
+import { electMaster } from '../../domain/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { measuredCapabilities } from './capabilities.ts';
 import { type ControlPlane, controlPlaneOf, type Outcome } from './control-plane.ts';

@@ -1,6 +1,6 @@
 // Models kube-vip in ARP mode: the control-plane node that holds its lease has the VIP. kube-vip uses the apiserver on its own host; if it
 // cannot renew the lease, it gives up the address and restarts (kube-vip, pkg/cluster; client-go, tools/leaderelection).
-import type { KubeVipLease } from '../../model/description.ts';
+import type { KubeVipLease } from '../../domain/description.ts';
 import type { Budget } from '../result.ts';
 import { budgetOf } from './budget.ts';
 import type { Damage } from './damage.ts';

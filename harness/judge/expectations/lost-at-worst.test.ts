@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { HOLDER, MASTERS, NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../test/fixtures/runs/good-run-plan.ts';
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { impact } from './impact.ts';
 import type { Prediction } from './prediction.ts';

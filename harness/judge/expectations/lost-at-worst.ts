@@ -1,7 +1,7 @@
 // The limit for clients under faults that the model cannot predict: a host that is slow, frozen, deaf, mute or half connected is at
 // worst lost.
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import type { DescribedSnapshot } from '../../model/snapshot.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
+import type { DescribedSnapshot } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { slowest, type Terms } from './budget.ts';
 import { membersCutFromLeader } from './cut-from-etcd.ts';

@@ -1,7 +1,7 @@
 // Nodes that no fault affects, and whether they stay Ready. Their kubelets may reach the API on another way than the clients that holdfast
 // measures, such as a load balancer on each node.
-import { clusterMembers } from '../../model/description.ts';
-import { timerOf } from '../../model/facts.ts';
+import { clusterMembers } from '../../domain/description.ts';
+import { timerOf } from '../../domain/facts.ts';
 import type { NodeCondition, ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, mastersOf, seriesOf } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';

@@ -1,5 +1,5 @@
 // Where pods and leaders were at one time of a record.
-import type { Placement } from '../../model/snapshot.ts';
+import type { Placement } from '../../domain/snapshot.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';

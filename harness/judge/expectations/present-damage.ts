@@ -1,7 +1,7 @@
 // What is broken already, as damage like that of a fault. What could not be read works in one reading, and is broken in the other.
-import { type Description, hostsWithRole, type ProcessName } from '../../model/description.ts';
-import { downHosts } from '../../model/down-hosts.ts';
-import type { ProgramFacts } from '../../model/inspection.ts';
+import { type Description, hostsWithRole, type ProcessName } from '../../domain/description.ts';
+import { downHosts } from '../../domain/down-hosts.ts';
+import type { ProgramFacts } from '../../domain/inspection.ts';
 import {
   type DescribedSnapshot,
   type EtcdMember,
@@ -10,7 +10,7 @@ import {
   isBroken,
   isUnread,
   problemOf,
-} from '../../model/snapshot.ts';
+} from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 
 export const CONTROLLERS = ['kube-controller-manager', 'kube-scheduler'] as const;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { quorumOf, toleratedFailures } from '../../model/quorum.ts';
+import { quorumOf, toleratedFailures } from '../../domain/quorum.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { damageOf, possibleDamages, subsetsOf } from './damage.ts';
 import { etcdQuorum, quorumInWords } from './quorum.ts';

@@ -1,6 +1,6 @@
 // Models etcd's quorum under a fault.
 // https://etcd.io/docs/v3.4/faq/ ("Why an odd number of cluster members?"); raft, section 5.2 and 5.3.
-import { quorumOf } from '../../model/quorum.ts';
+import { quorumOf } from '../../domain/quorum.ts';
 import type { Damage } from './damage.ts';
 
 export interface Quorum {

@@ -1,6 +1,6 @@
 // The cluster of a recorded scenario, as the model needs it.
-import { hostsWithRole } from '../../model/description.ts';
-import { type DescribedSnapshot, type EtcdMember, ifRead, isBroken } from '../../model/snapshot.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { type DescribedSnapshot, type EtcdMember, ifRead, isBroken } from '../../domain/snapshot.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType, type InjectedFault } from '../scenario-view.ts';
 import { planeUnder } from './impact.ts';

@@ -1,7 +1,7 @@
 // The capabilities that live on redundancy: whether a member, a program or a pod is left for them. They have no timers.
-import { type Description, hostsWithRole, vipHosts } from '../../model/description.ts';
-import { hasVipHolder } from '../../model/facts.ts';
-import type { Defect } from '../../model/finding.ts';
+import { type Description, hostsWithRole, vipHosts } from '../../domain/description.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
+import type { Defect } from '../../domain/finding.ts';
 import {
   type DescribedSnapshot,
   type Health,
@@ -10,7 +10,7 @@ import {
   isUnread,
   problemOf,
   type SectionName,
-} from '../../model/snapshot.ts';
+} from '../../domain/snapshot.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { named } from '../../util/text.ts';
 import { anyOf, type ControlPlane, type Outcome, outcome } from './control-plane.ts';

@@ -1,5 +1,5 @@
 // Models routers that spread clients over all control-plane nodes which announce the VIP to them (kube-vip in BGP mode).
-import { type Description, hostsWithRole } from '../../model/description.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
 import type { Damage } from './damage.ts';
 
 interface Plane {

@@ -1,6 +1,6 @@
 // Timers of Kubernetes and etcd that expectations depend on, with their sources. VRRP timers are in vrrp.ts.
-import type { ClusterTimers, Description } from '../../model/description.ts';
-import { timerOf } from '../../model/facts.ts';
+import type { ClusterTimers, Description } from '../../domain/description.ts';
+import { timerOf } from '../../domain/facts.ts';
 import { sumOf, term, type Terms } from './budget.ts';
 
 /** Infinity: unknown. The API then gets a generous limit (worst-case.ts), and nothing else is judged by it. */

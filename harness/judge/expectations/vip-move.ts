@@ -1,6 +1,6 @@
 // Predicts whether the VIP moves under a fault, where to, and how long that takes.
-import type { KubeVipLease } from '../../model/description.ts';
-import { hasVipHolder, holderLease } from '../../model/facts.ts';
+import type { KubeVipLease } from '../../domain/description.ts';
+import { hasVipHolder, holderLease } from '../../domain/facts.ts';
 import { term, type Terms } from './budget.ts';
 import { type ControlPlane, electionWithin } from './control-plane.ts';
 import { departureOf, latestTakeover, whenTakenOver } from './departure.ts';

@@ -1,7 +1,7 @@
 // Predicts the availability of services: the workload's and the cluster DNS. Every node forwards to the pods on all nodes, by
 // kernel rules that keep working without the API.
-import { hostsWithRole } from '../../model/description.ts';
-import { hasVipHolder, releaseOf } from '../../model/facts.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { hasVipHolder, releaseOf } from '../../domain/facts.ts';
 import { slowest, term, type Terms } from './budget.ts';
 import {
   agreed,

@@ -1,7 +1,7 @@
 // Limits for outcomes that the model cannot predict: what may fail, may not fail for any length of time.
-import { hostsWithRole } from '../../model/description.ts';
-import { hasVipHolder } from '../../model/facts.ts';
-import { advertMs, TAKEOVER_ALLOWANCE_MS, type VrrpInstance } from '../../model/vrrp.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
+import { advertMs, TAKEOVER_ALLOWANCE_MS, type VrrpInstance } from '../../domain/vrrp.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { slowest, sumOf, term, type Terms } from './budget.ts';
 import { answersOfHolders, type ControlPlane, electionWithin, type Outcome } from './control-plane.ts';

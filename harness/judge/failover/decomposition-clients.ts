@@ -1,5 +1,5 @@
 // Failover terms that clients notice: new connections, reused connections and writes.
-import { hasVrrp } from '../../model/facts.ts';
+import { hasVrrp } from '../../domain/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import { bounds } from '../../util/text.ts';

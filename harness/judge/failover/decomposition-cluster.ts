@@ -1,6 +1,6 @@
 // Failover terms inside the cluster: new leaders, NotReady nodes and rescheduled pods.
-import { clusterMembers, hostsWithRole, type ProcessName } from '../../model/description.ts';
-import { nodeGraceMs } from '../../model/facts.ts';
+import { clusterMembers, hostsWithRole, type ProcessName } from '../../domain/description.ts';
+import { nodeGraceMs } from '../../domain/facts.ts';
 import type { LeaseSeen, PodState } from '../../record/events.ts';
 import { count, formatDuration } from '../../util/text.ts';
 import { leaseTimes, NODE_MONITOR_MS, POD_START_MS, POD_TOLERATION_MS } from '../expectations/timers.ts';

@@ -1,5 +1,5 @@
 // Failover terms of the VIP: from the holder's last advert to the observer's ARP entry.
-import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../model/vrrp.ts';
+import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { VrrpAdvert } from '../../record/events.ts';
 import type { Stamp } from '../../util/clock.ts';
 import { bounds, ms } from '../../util/text.ts';

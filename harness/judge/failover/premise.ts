@@ -1,6 +1,6 @@
 // Which fault took the VIP from which host, and the time limit that the live configuration sets.
-import { vipHosts } from '../../model/description.ts';
-import { holderLease } from '../../model/facts.ts';
+import { vipHosts } from '../../domain/description.ts';
+import { holderLease } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { balancerMs, type ControlPlane, electionWithin } from '../expectations/control-plane.ts';
 import { type Departure, departureBudget, departureOf, firstInLine } from '../expectations/departure.ts';

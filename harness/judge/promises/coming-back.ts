@@ -1,5 +1,5 @@
 // By when something that a fault took away has to be back, once that fault is healed.
-import { hasVrrp } from '../../model/facts.ts';
+import { hasVrrp } from '../../domain/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 import { slowest, sumOf, term, type Terms } from '../expectations/budget.ts';

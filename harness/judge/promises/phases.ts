@@ -1,5 +1,5 @@
 // Divides a whole record into phases, without gaps: the baseline, each fault, and the return from each.
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { VrrpInstance } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import {
   effectsOf,

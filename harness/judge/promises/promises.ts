@@ -1,5 +1,5 @@
 // Makes a promise for every phase of a series, so that no moment of the record is without a limit or a reason.
-import { hasVipHolder } from '../../model/facts.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { slowest, sumOf, term, type Terms } from '../expectations/budget.ts';

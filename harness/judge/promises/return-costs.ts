@@ -1,5 +1,5 @@
 // What it may cost clients when a host comes back, and takes the VIP or serves again. Each is allowed only if the record shows that it happened.
-import { hasVrrp, isServedByHolder } from '../../model/facts.ts';
+import { hasVrrp, isServedByHolder } from '../../domain/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';

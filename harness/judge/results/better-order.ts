@@ -1,5 +1,5 @@
 // Finds steps of maintenance that cost a failover because their host held the VIP, and what a planned move of the VIP would cost instead.
-import { missingRequirement } from '../../model/facts.ts';
+import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { type FailoverPremise, failoverPremise } from '../failover/premise.ts';

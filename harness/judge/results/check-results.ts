@@ -1,5 +1,5 @@
 // Runs the checks of a scenario, and collects their violations.
-import { missingRequirement } from '../../model/facts.ts';
+import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { type Breach, invalid, type Judgement } from '../check.ts';

@@ -1,5 +1,5 @@
 // Was the cluster restored? The fingerprints before and after a scenario, compared part by part.
-import { CONTROL_PLANE_PODS } from '../../model/control-plane-pods.ts';
+import { CONTROL_PLANE_PODS } from '../../domain/control-plane-pods.ts';
 import type { FingerprintTaken, ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Cleanliness } from '../verdict.ts';

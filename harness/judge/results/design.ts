@@ -1,8 +1,8 @@
 // What the design promises for the loss of each single host, whichever scenarios ran.
-import { hostsWithRole } from '../../model/description.ts';
-import { hasVipHolder, hasVrrp } from '../../model/facts.ts';
-import type { DescribedSnapshot } from '../../model/snapshot.ts';
-import { electMaster, type VrrpInstance } from '../../model/vrrp.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { hasVipHolder, hasVrrp } from '../../domain/facts.ts';
+import type { DescribedSnapshot } from '../../domain/snapshot.ts';
+import { electMaster, type VrrpInstance } from '../../domain/vrrp.ts';
 import { impact } from '../expectations/impact.ts';
 import type { Designed } from '../result.ts';
 

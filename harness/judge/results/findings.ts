@@ -1,6 +1,6 @@
 // Findings about the design: weaknesses that the fault exposed, and those visible from the configuration alone.
-import { releaseOf } from '../../model/facts.ts';
-import { bySeverity } from '../../model/finding.ts';
+import { releaseOf } from '../../domain/facts.ts';
+import { bySeverity } from '../../domain/finding.ts';
 import { capabilityOf, type Prediction } from '../expectations/prediction.ts';
 import { lintTopology } from '../rules/cluster/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';

@@ -1,5 +1,5 @@
 // Computes the outages, disruptions and bad stretches of result.json.
-import { FULL_PACE } from '../../model/pace.ts';
+import { FULL_PACE } from '../../domain/pace.ts';
 import type { FailureKind, ScenarioRecord } from '../../record/events.ts';
 import { failureInWords } from '../../record/failures.ts';
 import { weightOf } from '../../record/folding.ts';

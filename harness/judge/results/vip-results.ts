@@ -1,5 +1,5 @@
 // The VIP section of result.json, from host addresses, captured adverts and a client's ARP entry.
-import { hasVipHolder } from '../../model/facts.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType, recordEndMs } from '../scenario-view.ts';

@@ -1,5 +1,5 @@
 // The registry of the rules of `holdfast lint`, and the one loop that applies them. A new rule goes into the set of its subject.
-import { type Gap, ifRead, type Snapshot } from '../../model/snapshot.ts';
+import { type Gap, ifRead, type Snapshot } from '../../domain/snapshot.ts';
 import { BACKEND_RULES } from './balancer/backends.ts';
 import { HEALTH_CHECK_RULES } from './balancer/health-checks.ts';
 import { NEIGHBOUR_RULES } from './balancer/neighbours.ts';

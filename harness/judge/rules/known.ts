@@ -1,7 +1,7 @@
 // What rules know about the cluster that a file belongs to, and remedies that depend on it.
-import type { Description, DistributionName } from '../../model/description.ts';
-import { isHealthSecret, timerOf } from '../../model/facts.ts';
-import type { Known, Snapshot } from '../../model/snapshot.ts';
+import type { Description, DistributionName } from '../../domain/description.ts';
+import { isHealthSecret, timerOf } from '../../domain/facts.ts';
+import type { Known, Snapshot } from '../../domain/snapshot.ts';
 
 /** Their apiservers run with --anonymous-auth=false, and their certificates contain 127.0.0.1. */
 const CLOSED: readonly DistributionName[] = ['RKE2', 'k3s', 'k0s', 'Talos'];

@@ -1,6 +1,6 @@
 // What a rule of `holdfast lint` is. The rules of a set share one check, because they often exclude each other.
-import type { Defect, LintFinding, Severity } from '../../model/finding.ts';
-import type { SectionName, Sections, Snapshot, Unread } from '../../model/snapshot.ts';
+import type { Defect, LintFinding, Severity } from '../../domain/finding.ts';
+import type { SectionName, Sections, Snapshot, Unread } from '../../domain/snapshot.ts';
 
 export interface RuleText {
   /** The highest that its findings have. */

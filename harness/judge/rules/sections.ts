@@ -1,5 +1,5 @@
 // Where each section of a snapshot comes from, and the rights that reading it through the API takes.
-import type { SectionName } from '../../model/snapshot.ts';
+import type { SectionName } from '../../domain/snapshot.ts';
 
 /** files: holdfast lint <files>. kubeconfig: --context. hosts: --cluster. */
 export type Source = 'files' | 'kubeconfig' | 'hosts';

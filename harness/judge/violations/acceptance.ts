@@ -1,5 +1,5 @@
 // Applies the known weaknesses that the user has accepted. They stay in the result, and no longer fail the scenario.
-import type { AcceptedWeakness } from '../../model/weakness.ts';
+import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { matchesWildcard } from '../../util/text.ts';
 import type { Breach } from '../check.ts';
 import type { ScenarioResult } from '../result.ts';

@@ -1,7 +1,7 @@
 // The user's application, read and checked before anything is created.
 import type Docker from 'dockerode';
 import { type Manifest, readManifests } from '../../config/manifests.ts';
-import type { ApplicationPlan } from '../../model/description.ts';
+import type { ApplicationPlan } from '../../domain/description.ts';
 import { findImages, type ImageSource } from './images.ts';
 
 export interface Application {

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
-import { isArchive } from '../../model/application.ts';
+import { isArchive } from '../../domain/application.ts';
 import { asError, UsageError } from '../../util/errors.ts';
 import { httpStatusOf } from '../../util/http-status.ts';
 import { unpacked } from '../images/archive/decompress.ts';

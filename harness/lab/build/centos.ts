@@ -1,5 +1,5 @@
 // Files for firewalld, NetworkManager and keepalived's RPM. A host gets each only if it has its folder.
-import type { Plan } from '../../model/topology/topology.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import { KEEPALIVED_OPTIONS } from './keepalived.ts';
 import { ROUTES_UNIT } from './pod-network.ts';
 

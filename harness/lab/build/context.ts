@@ -2,10 +2,10 @@
 import type { Readable } from 'node:stream';
 import type { Host, RunOptions, RunResult } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { type HostPlan, hostsWithRole } from '../../model/description.ts';
-import { ADMIN_CONF } from '../../model/distributions.ts';
-import { preferredHolder } from '../../model/facts.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { ADMIN_CONF } from '../../domain/distributions.ts';
+import { preferredHolder } from '../../domain/facts.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 import type { JoinSecrets } from './kubeadm.ts';
 

@@ -1,8 +1,8 @@
 // etcd configuration as in the design document (chapter 3.2): named members, plain HTTP on the lab network.
-import { type HostPlan, hostsWithRole } from '../../model/description.ts';
-import { etcdEndpoints } from '../../model/etcd-shell.ts';
-import { ETCD_PEER_PORT, ETCD_PORT } from '../../model/ports.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { etcdEndpoints } from '../../domain/etcd-shell.ts';
+import { ETCD_PEER_PORT, ETCD_PORT } from '../../domain/ports.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 
 /** The URLs that every apiserver uses (--etcd-servers). */
 export function etcdServers(topology: Plan): readonly string[] {

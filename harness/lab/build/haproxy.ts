@@ -1,8 +1,8 @@
 // HAProxy as a static pod on each master, as in kubeadm's guide: the holder of the VIP sends clients to any apiserver that is ready.
 import { stringify } from 'yaml';
 import { plannedHaproxyCfg } from '../../config/haproxy/planned.ts';
-import { hostsWithRole } from '../../model/description.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import { HAPROXY_IMAGE } from '../images/index.ts';
 
 const CONFIGURATION = '/etc/haproxy/haproxy.cfg';

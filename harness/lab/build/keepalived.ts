@@ -1,10 +1,10 @@
 // keepalived.conf as in the design document (chapter 3.3.10): one MASTER, the others BACKUP, and a health check that lowers
 // the priority.
 import type { ConfSource } from '../../config/keepalived/keepalived-conf.ts';
-import { type HostPlan, vipHosts } from '../../model/description.ts';
-import { endpointPort, preferredHolder } from '../../model/facts.ts';
-import type { KeepalivedPlan, Plan } from '../../model/topology/topology.ts';
-import { needsVersion3 } from '../../model/vrrp.ts';
+import { type HostPlan, vipHosts } from '../../domain/description.ts';
+import { endpointPort, preferredHolder } from '../../domain/facts.ts';
+import type { KeepalivedPlan, Plan } from '../../domain/topology/topology.ts';
+import { needsVersion3 } from '../../domain/vrrp.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 
 /** @param device the interface that carries the host's own address */

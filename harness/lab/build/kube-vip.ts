@@ -1,8 +1,8 @@
 // kube-vip as a static pod on the masters, in ARP mode: the holder of its lease has the VIP.
 import { stringify } from 'yaml';
-import { KUBE_VIP_LEASE } from '../../model/kube-vip.ts';
-import { API_PORT } from '../../model/ports.ts';
-import type { KubeVipPlan, Plan } from '../../model/topology/topology.ts';
+import { KUBE_VIP_LEASE } from '../../domain/kube-vip.ts';
+import { API_PORT } from '../../domain/ports.ts';
+import type { KubeVipPlan, Plan } from '../../domain/topology/topology.ts';
 
 export const KUBE_VIP_MANIFEST = '/etc/kubernetes/manifests/kube-vip.yaml';
 const CREDENTIALS = '/etc/kubernetes/admin.conf';

@@ -1,12 +1,12 @@
 // kubeadm configuration: external etcd, and the VIP as control-plane endpoint.
 import { randomBytes } from 'node:crypto';
 import { stringify } from 'yaml';
-import { CONTROL_PLANE } from '../../model/control-plane-pods.ts';
-import { type HostPlan, hostsWithRole } from '../../model/description.ts';
-import { endpointPort } from '../../model/facts.ts';
-import { API_PORT } from '../../model/ports.ts';
-import type { Plan } from '../../model/topology/topology.ts';
-import { ZONE_LABEL } from '../../model/zones.ts';
+import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
+import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
+import { endpointPort } from '../../domain/facts.ts';
+import { API_PORT } from '../../domain/ports.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
+import { ZONE_LABEL } from '../../domain/zones.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 import { etcdServers } from './etcd.ts';
 

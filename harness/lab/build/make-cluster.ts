@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { collectHostLogs } from '../../cluster/state/host-logs.ts';
 import type { ClusterNeeds, Testbed, Provider, ProvisionOptions } from '../../hosts/provider.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import type { StepTime } from '../../util/steps.ts';

@@ -1,8 +1,8 @@
 // The pod network: the standard CNI plugins `bridge` and `host-local` on every host, and static routes to the pods of the
 // other hosts. Being static, it works again after a power cycle without any other component.
 import ipaddr from 'ipaddr.js';
-import type { HostPlan } from '../../model/description.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import type { HostPlan } from '../../domain/description.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 
 export const ROUTES_UNIT = 'holdfast-pod-routes.service';
 const POD_SUBNET_PREFIX_LENGTH = 24;

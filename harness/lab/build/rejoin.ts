@@ -1,7 +1,7 @@
 // Removes nodes from the cluster and joins them again.
 import type { Cluster } from '../../cluster/cluster.ts';
-import { hostsWithRole } from '../../model/description.ts';
-import { planIn } from '../../model/topology/topology.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { planIn } from '../../domain/topology/topology.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import { letTimePass } from '../../util/wait.ts';
 import { profileNamed } from '../images/profiles/index.ts';

@@ -1,5 +1,5 @@
 // Chooses the Kubernetes release when the user does not: the one that holdfast is tested with, if this machine can get it.
-import { compareVersions } from '../../model/versions.ts';
+import { compareVersions } from '../../domain/versions.ts';
 import { DEFAULT_PROFILE, type Profile, releaseProfile } from './profiles/index.ts';
 import { arePackagesAvailable, availableReleases, type AvailableReleases } from './release/index.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { inPieces } from '../../../test/support/images/streams.ts';
-import { KUBE_VIP_TIMES } from '../../model/kube-vip.ts';
+import { KUBE_VIP_TIMES } from '../../domain/kube-vip.ts';
 import { readImageArchive } from './archive/image-archive.ts';
 import { kubeVipArchive } from './kube-vip-image.ts';
 

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
-import type { KubeVipPlan } from '../../model/topology/topology.ts';
+import type { KubeVipPlan } from '../../domain/topology/topology.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { packContext } from './context.ts';
 import { imageExists, pullImage } from './engine.ts';

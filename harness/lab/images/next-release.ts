@@ -1,5 +1,5 @@
 // The release to which a lab is upgraded: by default the newest of the next minor version.
-import { compareVersions, minorOf } from '../../model/versions.ts';
+import { compareVersions, minorOf } from '../../domain/versions.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { silentProgress } from '../../util/progress.ts';
 import { nextPackaged, packagedSource, UPGRADES_FROM_MINOR } from './profiles/packaged.ts';

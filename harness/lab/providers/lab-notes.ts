@@ -1,7 +1,7 @@
 // Records of labs on this machine, for providers that cannot list their labs otherwise.
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { TestbedDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../domain/description.ts';
 import { upgradedTestbed } from '../../record/upgrade.ts';
 import { asError } from '../../util/errors.ts';
 

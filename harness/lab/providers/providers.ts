@@ -1,6 +1,6 @@
 // All providers. To add one, add an entry here.
 import type { ImageTags, Provider } from '../../hosts/provider.ts';
-import type { Purpose } from '../../model/topology/rules.ts';
+import type { Purpose } from '../../domain/topology/rules.ts';
 import { unknownName } from '../../util/suggest.ts';
 import { ContainersProvider } from './containers/containers.ts';
 import { findEngine, noEngineError } from './engine/engine.ts';

@@ -1,6 +1,6 @@
 // The objects of the probe pods in the namespace of a watch.
 import type { V1DaemonSet, V1Job } from '@kubernetes/client-node';
-import { onlyOn } from '../../model/node-affinity.ts';
+import { onlyOn } from '../../domain/node-affinity.ts';
 
 export const NAME = 'holdfast-probes';
 /** ConfigMap with the prober. */

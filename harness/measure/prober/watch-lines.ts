@@ -1,6 +1,6 @@
 // Parses the stream of a Kubernetes watch: one JSON object per line, split into chunks at any position.
 
-import type { RenewedObject } from '../../model/heartbeats.ts';
+import type { RenewedObject } from '../../domain/heartbeats.ts';
 
 import type { Workload } from '../../record/workloads.ts';
 import { type ContainerStatus, workloadOf } from './cluster/workload-state.ts';

@@ -1,6 +1,6 @@
 // Finds the pace that a cluster carries, and applies it to series.
 import type { Host } from '../../hosts/host.ts';
-import { FULL_PACE, type Pace, paceInWords, type PaceRequest } from '../../model/pace.ts';
+import { FULL_PACE, type Pace, paceInWords, type PaceRequest } from '../../domain/pace.ts';
 import type { ProbeDefinition } from '../../record/observations.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import { RECORDS_PER_CHANGE } from './protocol.ts';

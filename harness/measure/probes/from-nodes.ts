@@ -1,6 +1,6 @@
 // The series that workers sample themselves: in a pod, or with curl (node-probes.ts) if their kubelets have a way of their own to the API.
-import { type Description, hostsWithRole, type KubeletAccess } from '../../model/description.ts';
-import { releaseOf } from '../../model/facts.ts';
+import { type Description, hostsWithRole, type KubeletAccess } from '../../domain/description.ts';
+import { releaseOf } from '../../domain/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 
 /** What a series requests; its name and cadence come from its probe and the selection. */

@@ -1,8 +1,8 @@
 // The probes of a topology, and how scenarios select them.
 import { describe, expect, it } from 'vitest';
 import { FOUND, STACKED } from '../../../test/fixtures/runs/found-topology.ts';
-import type { ClusterDescription } from '../../model/description.ts';
-import { describePlan } from '../../model/topology/topology.ts';
+import type { ClusterDescription } from '../../domain/description.ts';
+import { describePlan } from '../../domain/topology/topology.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { probes } from './index.ts';

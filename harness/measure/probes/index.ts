@@ -1,5 +1,5 @@
 // All probes. To add one, add an entry here.
-import { inUrl, releaseOf } from '../../model/facts.ts';
+import { inUrl, releaseOf } from '../../domain/facts.ts';
 import { PODS } from '../workload/new-pod.ts';
 import { fromNodes } from './from-nodes.ts';
 import { pathOf, type Probe } from './probe.ts';

@@ -1,5 +1,5 @@
 // What a probe is, what it is given, and how scenarios select it.
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 import type { ProbeDefinition } from '../../record/observations.ts';
 import type { SeriesRequest } from './from-nodes.ts';
 

@@ -1,6 +1,6 @@
 // Selects the probes for a scenario and their intervals.
-import type { Description } from '../../model/description.ts';
-import { FULL_PACE } from '../../model/pace.ts';
+import type { Description } from '../../domain/description.ts';
+import { FULL_PACE } from '../../domain/pace.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';

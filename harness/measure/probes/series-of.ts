@@ -1,8 +1,8 @@
 // The series of the probes: their addresses on a cluster.
 import { OF_RUNS } from '../../kube/namespace.ts';
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { endpointUrl, etcdUrl, inUrl, isHealthSecret, releaseOf, serverNameOf } from '../../model/facts.ts';
-import { LOGAPI_NODE_PORT } from '../../model/ports.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { endpointUrl, etcdUrl, inUrl, isHealthSecret, releaseOf, serverNameOf } from '../../domain/facts.ts';
+import { LOGAPI_NODE_PORT } from '../../domain/ports.ts';
 import type { ProbeDefinition } from '../../record/observations.ts';
 import { hostOf } from '../../util/host-of-url.ts';
 import { PROBE_OBJECT, recordsIn } from '../workload/ledger.ts';

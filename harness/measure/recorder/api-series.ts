@@ -4,11 +4,11 @@ import { call, isListable, areWatchable, listNodes, sendTo, StatusError } from '
 import type { Api } from '../../kube/client.ts';
 import type { ApiAccess } from '../../kube/login/access.ts';
 import type { ApiServer } from '../../kube/login/kubeconfig.ts';
-import type { Description, HostPlan } from '../../model/description.ts';
-import { inUrl, releaseOf } from '../../model/facts.ts';
-import { ALL_LEASES } from '../../model/heartbeats.ts';
-import { SCALED } from '../../model/owners.ts';
-import { type Pace, type PaceRequest } from '../../model/pace.ts';
+import type { Description, HostPlan } from '../../domain/description.ts';
+import { inUrl, releaseOf } from '../../domain/facts.ts';
+import { ALL_LEASES } from '../../domain/heartbeats.ts';
+import { SCALED } from '../../domain/owners.ts';
+import { type Pace, type PaceRequest } from '../../domain/pace.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { failureInWords } from '../../record/failures.ts';

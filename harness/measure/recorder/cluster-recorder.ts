@@ -3,8 +3,8 @@
 import { Cluster } from '../../cluster/cluster.ts';
 import { endConnectionsFromVip, forgetHalfOpenConnections } from '../../cluster/state/dead-connections.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { clusterMembers } from '../../model/description.ts';
-import { FULL_PACE, type Pace } from '../../model/pace.ts';
+import { clusterMembers } from '../../domain/description.ts';
+import { FULL_PACE, type Pace } from '../../domain/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import { LiveState } from '../../record/live-state.ts';
 import type { RunClock } from '../../util/clock.ts';

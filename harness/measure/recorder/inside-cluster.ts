@@ -3,7 +3,7 @@ import type { KubeClient } from '../../kube/client.ts';
 import type { ApiAccess } from '../../kube/login/access.ts';
 import { ofThisProcess, OwnNamespace } from '../../kube/namespace.ts';
 import { requireRights } from '../../kube/rights.ts';
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
 import { PodSamples } from '../in-pods/pod-samples.ts';

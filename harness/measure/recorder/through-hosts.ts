@@ -2,8 +2,8 @@
 import { readLinkAddresses } from '../../cluster/state/link-addresses.ts';
 import type { Host } from '../../hosts/host.ts';
 import { OF_RUNS, OwnNamespace } from '../../kube/namespace.ts';
-import type { Description } from '../../model/description.ts';
-import { hasVipHolder } from '../../model/facts.ts';
+import type { Description } from '../../domain/description.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
 import { asError } from '../../util/errors.ts';
 import { type HostClocks, MeasuredClocks, sharedClock } from '../clock/host-clocks.ts';
 import { type ArpMonitorOptions, startArpMonitor } from '../monitors/arp.ts';

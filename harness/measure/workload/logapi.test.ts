@@ -1,7 +1,7 @@
 // The workload driver with a store of one deployment and its pods, including object versions.
 import { describe, expect, it } from 'vitest';
 import type { Api } from '../../kube/client.ts';
-import { releaseFacts } from '../../model/release-facts.ts';
+import { releaseFacts } from '../../domain/release-facts.ts';
 import { Logapi, missingOf } from './logapi.ts';
 
 const CURRENT = releaseFacts('v1.20.2');

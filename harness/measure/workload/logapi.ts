@@ -3,7 +3,7 @@
 import type { V1Deployment, V1PodSpec } from '@kubernetes/client-node';
 import { call, listPods, sendTo, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
-import type { ReleaseFacts } from '../../model/release-facts.ts';
+import type { ReleaseFacts } from '../../domain/release-facts.ts';
 
 const namespace = 'default';
 const NODE_LOST = 'node.kubernetes.io/unreachable';

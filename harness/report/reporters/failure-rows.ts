@@ -2,7 +2,7 @@
 import { type Cost, type Failure, OUTCOMES } from '../../judge/failure-schema.ts';
 import { counts, type Designed, type ScenarioResult } from '../../judge/result.ts';
 import { byGravity } from '../../judge/violations/violations.ts';
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import type { ScenarioReport } from '../report.ts';
 import type { Night } from '../trend/measures.ts';

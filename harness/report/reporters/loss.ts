@@ -1,6 +1,6 @@
 // Labels a kind of failure: "Worker: power off", "VIP holder: apiserver hangs".
-import type { Description, HostPlan } from '../../model/description.ts';
-import { zoneTargets } from '../../model/zones.ts';
+import type { Description, HostPlan } from '../../domain/description.ts';
+import { zoneTargets } from '../../domain/zones.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { capitalized } from '../../util/text.ts';

@@ -1,6 +1,6 @@
 // diagrams/*.mmd: the topology, a Gantt chart of the run, and a sequence diagram per scenario.
 import type { RunResultFile } from '../../judge/result.ts';
-import type { Description, HostPlan } from '../../model/description.ts';
+import type { Description, HostPlan } from '../../domain/description.ts';
 import { escapeMermaid } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { nameOf, relativeTime } from './digest.ts';

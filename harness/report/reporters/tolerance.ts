@@ -6,7 +6,7 @@ import { eventsOfType, injectedFaults, seriesOf } from '../../judge/scenario-vie
 import { partialShare } from '../../judge/timelines/disruptions.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
-import { hasVipHolder } from '../../model/facts.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS, isServiceOfNode } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';

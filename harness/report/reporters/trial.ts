@@ -9,7 +9,7 @@ import { overlap, type Span } from '../../judge/timelines/span.ts';
 import { holdersAt } from '../../judge/timelines/vip-view.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
 import { timeOfViolation } from '../../judge/violations/violations.ts';
-import { hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import { type Capability, THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { isServiceOfNode } from '../../record/live-state.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { changed } from '../../../test/fixtures/runs/altered.ts';
 import { FOUND } from '../../../test/fixtures/runs/found-topology.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import type { VrrpInstance } from '../../model/vrrp.ts';
+import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { sinceLastTime } from './last-time.ts';
 import { type Night, nightOf } from './measures.ts';
 import { trendOf } from './trend.ts';

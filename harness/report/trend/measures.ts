@@ -1,7 +1,7 @@
 // The measures of a run that are compared with other runs: milliseconds per scenario, smaller is better.
 import { counts, type ProbeResult, type RunResultFile, type ScenarioResult } from '../../judge/result.ts';
 import { disruptionsIn } from '../../judge/results/outage-results.ts';
-import { currentName } from '../../model/former-names.ts';
+import { currentName } from '../../domain/former-names.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import { takeoverOf } from '../reporters/digest.ts';
 

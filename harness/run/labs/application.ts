@@ -3,8 +3,8 @@ import { type Application, readApplication } from '../../lab/application/applica
 import { installApplication } from '../../lab/application/install.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { ensureEngine } from '../../lab/providers/engine/engine.ts';
-import type { Description } from '../../model/description.ts';
-import { releaseOf } from '../../model/facts.ts';
+import type { Description } from '../../domain/description.ts';
+import { releaseOf } from '../../domain/facts.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { Phase } from '../../util/progress.ts';
 import { withCluster } from '../testbeds/find.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startHoldfast } from '../../../test/clusters/holdfast-command.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import type { TestbedDescriptor } from '../../model/description.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import type { TestbedDescriptor } from '../../domain/description.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import { EnvironmentError, explainError } from '../../util/errors.ts';
 import { type Machine, refuseBeyondCapacity } from './capacity.ts';
 

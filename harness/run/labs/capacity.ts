@@ -1,8 +1,8 @@
 // Whether this machine can run another lab.
 import { availableParallelism, freemem } from 'node:os';
 import { providerKind, type ProviderKind } from '../../lab/providers/providers.ts';
-import type { TestbedDescriptor } from '../../model/description.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import type { TestbedDescriptor } from '../../domain/description.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { idleSeconds } from '../../util/processes/cpu-time.ts';
 import { count } from '../../util/text.ts';

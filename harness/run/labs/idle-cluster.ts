@@ -2,9 +2,9 @@
 import { whoUses } from '../../cluster/lock/cluster-lock.ts';
 import type { Testbed, Provider } from '../../hosts/provider.ts';
 import { readMarker } from '../../lab/build/marker.ts';
-import type { TestbedDescriptor } from '../../model/description.ts';
-import { currentName } from '../../model/former-names.ts';
-import { type Plan, planIn } from '../../model/topology/topology.ts';
+import type { TestbedDescriptor } from '../../domain/description.ts';
+import { currentName } from '../../domain/former-names.ts';
+import { type Plan, planIn } from '../../domain/topology/topology.ts';
 import { isTestbedBusy } from '../testbeds/leases.ts';
 
 /** A complete cluster of the same topology and build that no other command uses. */

@@ -1,7 +1,7 @@
 // Probes of the user for Services in a lab. The observer is outside of the cluster, so they run in the probe pod of each worker.
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Testbed } from '../../hosts/provider.ts';
-import { hostsWithRole } from '../../model/description.ts';
+import { hostsWithRole } from '../../domain/description.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
 import { withCluster } from '../testbeds/find.ts';

@@ -7,7 +7,7 @@ import { CHOICES } from '../../lab/v1.4.5/plan/row.ts';
 import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
 import { loadFrom, MOST_OBJECTS } from '../../measure/load/levels.ts';
 import { type OwnProbe, parseOwnProbe } from '../../measure/probes/own-probes.ts';
-import { SETTING_NAMES } from '../../model/topology/settings.ts';
+import { SETTING_NAMES } from '../../domain/topology/settings.ts';
 import { parseAbortCondition } from '../../scenario/safety/abort-when.ts';
 import { DEFAULT_LOAD_LIMIT } from '../../scenario/safety/policy.ts';
 import { option, type RequestOf } from './request.ts';

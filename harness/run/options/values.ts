@@ -1,7 +1,7 @@
 // The kinds of values that options take: as data in the library, and as text on the command line.
 import { z } from 'zod';
 import type { FaultParams } from '../../faults/fault.ts';
-import type { AcceptedWeakness } from '../../model/weakness.ts';
+import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import type { Shard } from '../../record/events.ts';
 import { durationOf } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';

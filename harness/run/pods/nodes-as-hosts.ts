@@ -9,7 +9,7 @@ import { ACCESS_PORT } from '../../hosts/pod-access/host-access.ts';
 import { listNodes } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';
 import type { ApiAccess } from '../../kube/login/access.ts';
-import type { SshSettings } from '../../model/description.ts';
+import type { SshSettings } from '../../domain/description.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
 

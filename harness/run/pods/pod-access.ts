@@ -19,7 +19,7 @@ import type { KubeconfigChoice } from '../../kube/login/kubeconfig-choice.ts';
 import { OwnNamespace } from '../../kube/namespace.ts';
 import { requireRights, type Right } from '../../kube/rights.ts';
 import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
-import { clusterName } from '../../model/topology/schema.ts';
+import { clusterName } from '../../domain/topology/schema.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
 import { ABOUT } from '../../util/version.ts';
 import { isAttached } from '../testbeds/find.ts';

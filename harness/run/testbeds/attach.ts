@@ -11,7 +11,7 @@ import {
 } from '../../hosts/pod-access/host-access.ts';
 import { InventoryProvider } from '../../lab/providers/inventory/inventory.ts';
 import { connectAll, reach } from '../../lab/providers/inventory/reach.ts';
-import type { Defect } from '../../model/finding.ts';
+import type { Defect } from '../../domain/finding.ts';
 import { newRunId } from '../../record/run-folder.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { withDefects } from '../defects.ts';

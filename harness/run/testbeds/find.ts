@@ -4,8 +4,8 @@ import type { Testbed, Provider } from '../../hosts/provider.ts';
 import { findEngine } from '../../lab/providers/engine/engine.ts';
 import { InventoryProvider } from '../../lab/providers/inventory/inventory.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
-import type { TestbedDescriptor } from '../../model/description.ts';
-import { currentName } from '../../model/former-names.ts';
+import type { TestbedDescriptor } from '../../domain/description.ts';
+import { currentName } from '../../domain/former-names.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownName } from '../../util/suggest.ts';
 

@@ -3,7 +3,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { returnLease, takeLease, withLock } from '../../hosts/leases.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
-import type { TestbedDescriptor } from '../../model/description.ts';
+import type { TestbedDescriptor } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
 
 const CHOICE_TIMEOUT_MS = 120_000;

@@ -1,8 +1,8 @@
 // Plays the faults of a scenario on the model, each on the state that the earlier faults leave. Where an election, the timing or a random
 // target allows several courses, it follows all of them.
 import { hostsAway } from '../../judge/expectations/damage.ts';
-import { hasVipHolder } from '../../model/facts.ts';
-import type { DescribedSnapshot } from '../../model/snapshot.ts';
+import { hasVipHolder } from '../../domain/facts.ts';
+import type { DescribedSnapshot } from '../../domain/snapshot.ts';
 import { unknownName } from '../../util/suggest.ts';
 import type { DeclaredFault } from '../declared-faults.ts';
 import type { OrderedFaults, OrderStep } from '../order.ts';

@@ -3,9 +3,9 @@ import { sumOf } from '../../judge/expectations/budget.ts';
 import { impact, planeUnder } from '../../judge/expectations/impact.ts';
 import { etcdElectionMs, leaderTakeoverMs } from '../../judge/expectations/timers.ts';
 import { moveOf } from '../../judge/expectations/vip-move.ts';
-import { hostsWithRole } from '../../model/description.ts';
-import { hasVipHolder, holderLease } from '../../model/facts.ts';
-import { type DescribedSnapshot, ifRead } from '../../model/snapshot.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import { hasVipHolder, holderLease } from '../../domain/facts.ts';
+import { type DescribedSnapshot, ifRead } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 
 export type Elected = 'etcd' | 'kube-controller-manager' | 'kube-scheduler';

@@ -1,6 +1,6 @@
 // The conditions of --abort-when, checked against the live state of a scenario.
-import { clusterMembers, type Description } from '../../model/description.ts';
-import { missingRequirement } from '../../model/facts.ts';
+import { clusterMembers, type Description } from '../../domain/description.ts';
+import { missingRequirement } from '../../domain/facts.ts';
 import type { LiveState } from '../../record/live-state.ts';
 import { durationOf } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';

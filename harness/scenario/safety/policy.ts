@@ -1,7 +1,7 @@
 // What the user has allowed, and whether a cluster is a lab or attached. Plain JSON, because it is passed to the scenario
 // process.
-import type { TestbedDescriptor } from '../../model/description.ts';
-import { currentName } from '../../model/former-names.ts';
+import type { TestbedDescriptor } from '../../domain/description.ts';
+import { currentName } from '../../domain/former-names.ts';
 import { UsageError } from '../../util/errors.ts';
 
 /** From the flags of `holdfast run` and `holdfast inject`. */

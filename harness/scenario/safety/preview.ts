@@ -1,6 +1,6 @@
 // Describes what a fault would do on each host, for --dry-run.
 import type { Fault, FaultParams, FaultPlan, HostAction } from '../../faults/fault.ts';
-import { isUnread, type Section } from '../../model/snapshot.ts';
+import { isUnread, type Section } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
 import { plannedFault, type Refusal, refusalText } from './refusals.ts';

@@ -6,14 +6,14 @@ import type { FaultParams } from '../../faults/fault.ts';
 import { faultNamed } from '../../faults/index.ts';
 import { completeParams } from '../../faults/parameters.ts';
 import { restarting } from '../../maintenance/operation.ts';
-import type { Description } from '../../model/description.ts';
+import type { Description } from '../../domain/description.ts';
 import {
   type EtcdMember,
   type Health,
   type Holder,
   type ClusterState,
   unreadState,
-} from '../../model/snapshot.ts';
+} from '../../domain/snapshot.ts';
 import { type Circumstances, type PlannedFault, plannedFault, refusalsOf } from './refusals.ts';
 
 const MASTERS = ['a', 'b', 'c'];

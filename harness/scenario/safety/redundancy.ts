@@ -3,8 +3,8 @@ import { hitsEtcd, impact } from '../../judge/expectations/impact.ts';
 import type { Prediction } from '../../judge/expectations/prediction.ts';
 import { memberProblem } from '../../judge/expectations/present-damage.ts';
 import type { Redundancy } from '../../judge/expectations/redundancy.ts';
-import { type Description, hostsWithRole } from '../../model/description.ts';
-import { type ClusterState, type EtcdMember, isUnread } from '../../model/snapshot.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
+import { type ClusterState, type EtcdMember, isUnread } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';
 
 export interface Intent {

@@ -4,7 +4,7 @@ import { parseTopology } from '../../config/read-topology.ts';
 import type { FaultParams } from '../../faults/fault.ts';
 import { faultNamed, FAULTS } from '../../faults/index.ts';
 import { completeParams } from '../../faults/parameters.ts';
-import type { Plan } from '../../model/topology/topology.ts';
+import type { Plan } from '../../domain/topology/topology.ts';
 import { type Circumstances, type PlannedFault, refusalsOf } from './refusals.ts';
 
 /** Three control-plane nodes with stacked etcd, and two workers. */

@@ -1,8 +1,8 @@
 // Rules for faults that must not be injected. They are pure, so --dry-run gives the same answers as a run.
 import type { Fault, FaultCall, FaultPlan, HostAction } from '../../faults/fault.ts';
 import { restarts } from '../../judge/triggered-defects.ts';
-import { hostsWithRole } from '../../model/description.ts';
-import type { ClusterState } from '../../model/snapshot.ts';
+import { hostsWithRole } from '../../domain/description.ts';
+import type { ClusterState } from '../../domain/snapshot.ts';
 import type { Operation } from '../../maintenance/operation.ts';
 import type { FaultEffect } from '../../record/events.ts';
 import { hostLimit, needsConsent, type ClusterRecord, type SafetyPolicy } from './policy.ts';

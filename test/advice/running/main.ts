@@ -2,7 +2,7 @@
 // find nothing new, and the cluster has to pass a failover.
 import { runLabProgram } from '../../fixtures/lab-program.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
-import type { LintFinding } from '../../../harness/model/finding.ts';
+import type { LintFinding } from '../../../harness/domain/finding.ts';
 import { HoldfastError } from '../../../harness/util/errors.ts';
 import { makeForeignCluster } from '../../clusters/foreign-cluster.ts';
 import { awaitCalm, runScript } from '../../defects/trial.ts';

@@ -1,7 +1,7 @@
 // An in-memory lab for unit tests.
 import type { Power, PowerState } from '../../../harness/hosts/host.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
-import type { Plan } from '../../../harness/model/topology/topology.ts';
+import type { Plan } from '../../../harness/domain/topology/topology.ts';
 import { FakeHost } from './fake-host.ts';
 
 export interface FakeLab extends Testbed {

@@ -1,5 +1,5 @@
 // The smallest topology with hosts in both halves of the reference design's network.
-import { describePlan } from '../../../harness/model/topology/topology.ts';
+import { describePlan } from '../../../harness/domain/topology/topology.ts';
 
 export const TWO_HOSTS = describePlan({
   name: 'two-hosts',

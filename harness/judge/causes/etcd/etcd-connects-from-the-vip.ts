@@ -1,7 +1,7 @@
 // A member of etcd loses its leader when the VIP moves, because their connection used the VIP as its source.
 //
 // A VIP with a longer prefix than its network adds a more specific route, which new connections to the other masters take.
-import { ETCD_PEER_PORT } from '../../../model/ports.ts';
+import { ETCD_PEER_PORT } from '../../../domain/ports.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { eventsOfType, recordEndMs } from '../../scenario-view.ts';
 import {

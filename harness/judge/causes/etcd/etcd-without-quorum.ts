@@ -1,6 +1,6 @@
 // etcd loses its quorum, and writes fail until a member is back.
 // https://etcd.io/docs/v3.5/faq/ ("What is failure tolerance?")
-import { sizeThatTolerates } from '../../../model/quorum.ts';
+import { sizeThatTolerates } from '../../../domain/quorum.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { count, formatDuration } from '../../../util/text.ts';
 import { recordedQuorum } from '../../expectations/recorded-cluster.ts';

@@ -1,6 +1,6 @@
 // keepalived: a cut link takes etcd from the apiserver with the VIP, and clients wait for the health check
 // (test/fixtures/runs/cases/holder-cut-from-etcd-leader.jsonl.gz).
-import { etcdMembersOf, hasVrrp, isServedByHolder } from '../../../model/facts.ts';
+import { etcdMembersOf, hasVrrp, isServedByHolder } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { named } from '../../../util/text.ts';
 import { membersCutFrom, membersCutFromLeader } from '../../expectations/cut-from-etcd.ts';

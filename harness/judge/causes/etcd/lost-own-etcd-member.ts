@@ -1,8 +1,8 @@
 // Stacked etcd: the apiserver with the VIP loses its etcd member and uses no other.
 //
 // kubeadm configures each apiserver to use only the member on its own host (kubernetes.io, "Options for Highly Available Topology").
-import { type Description, hostsWithRole } from '../../../model/description.ts';
-import { asksOwnMemberOnly } from '../../../model/facts.ts';
+import { type Description, hostsWithRole } from '../../../domain/description.ts';
+import { asksOwnMemberOnly } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';

@@ -1,7 +1,7 @@
 // A member that was cut off disturbs the other apiservers when it returns.
 //
 // They can connect to it within a second. Its peers may need several more, and it holds their requests until it hears the leader.
-import { etcdMembersOf } from '../../../model/facts.ts';
+import { etcdMembersOf } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { healingOf } from '../../promises/coming-back.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';

@@ -2,7 +2,7 @@
 //
 // kubelet asks the apiserver of its own host (kubeadm, --control-plane), which uses only the etcd member that is to be started. Each request
 // lasts until the apiserver gives up, after 34 s.
-import { asksOwnMemberOnly } from '../../../model/facts.ts';
+import { asksOwnMemberOnly } from '../../../domain/facts.ts';
 import type { LogLine, ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';

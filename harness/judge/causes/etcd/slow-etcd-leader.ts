@@ -2,7 +2,7 @@
 //
 // Followers start an election only if heartbeats stay away, and a leader sends those without waiting for its disk
 // (test/fixtures/runs/cases/slow-etcd-leader.jsonl.gz).
-import { hostsWithRole } from '../../../model/description.ts';
+import { hostsWithRole } from '../../../domain/description.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';

@@ -1,6 +1,6 @@
 // A load balancer keeps sending new connections to an apiserver that does not serve. The kernel accepts connections for a program that
 // hangs, and an apiserver without etcd even answers, so a check that only connects notices neither.
-import { hasVipHolder } from '../../../model/facts.ts';
+import { hasVipHolder } from '../../../domain/facts.ts';
 import { THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample, ScenarioRecord } from '../../../record/events.ts';
 import { knownFrom, SLOW_CHECK_MS, withCondition } from '../../rules/known.ts';

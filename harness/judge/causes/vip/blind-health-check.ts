@@ -2,7 +2,7 @@
 //
 // curl succeeds for every answer unless it gets -f (curl(1), --fail). The check script in kubeadm's high-availability guide lacked it until
 // 2023.
-import { effectivePriority } from '../../../model/vrrp.ts';
+import { effectivePriority } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { knownFrom } from '../../rules/known.ts';

@@ -1,7 +1,7 @@
 // keepalived: a standby has the VIP for a moment, and its gratuitous ARP is the last one that clients get.
 //
 // The holder answers the standby's advert at once, and announces the VIP again only after garp_lower_prio_delay (keepalived.conf(5)).
-import { hasVrrp } from '../../../model/facts.ts';
+import { hasVrrp } from '../../../domain/facts.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { eventsOfType } from '../../scenario-view.ts';

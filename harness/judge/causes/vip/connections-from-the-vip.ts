@@ -2,7 +2,7 @@
 //
 // While a host has the VIP, connections to the VIP from the same host also come from that address (Linux chooses the destination as
 // the source of local connections). When the VIP moves, answers go to the new holder, and the client waits until its own timeout.
-import { endpointUrl } from '../../../model/facts.ts';
+import { endpointUrl } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { otherNodesLost, RENEWAL_MS } from '../../expectations/other-nodes.ts';

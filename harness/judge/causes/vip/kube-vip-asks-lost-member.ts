@@ -2,7 +2,7 @@
 //
 // The apiserver sends its requests to all members in turn, and notices a silent one only after 40 s. kube-vip waits for such a request
 // until its renew deadline has passed. No election is needed for this.
-import { etcdMembersOf } from '../../../model/facts.ts';
+import { etcdMembersOf } from '../../../domain/facts.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { damageBy } from '../../expectations/damage.ts';
 import { ETCD_CLIENT_GIVES_UP_MS } from '../../expectations/timers.ts';

@@ -2,7 +2,7 @@
 //
 // Without a kubeconfig, kube-vip reaches the API through the Service "kubernetes" (kube-vip, pkg/manager), so any apiserver renews its lease.
 // In ARP mode it has no other check of the apiserver on its own host.
-import { asksOwnMemberOnly } from '../../../model/facts.ts';
+import { asksOwnMemberOnly } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';

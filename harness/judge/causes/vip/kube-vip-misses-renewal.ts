@@ -3,7 +3,7 @@
 // A write that was sent to the lost leader waits until etcd gives it up, after 5 s and two election timeouts (etcd, server/config:
 // ReqTimeout). If that takes as long as kube-vip may take to renew its lease, it stops leading (client-go, tools/leaderelection: renew).
 // With an election timeout of 2.5 s this happened in 3 of 3 runs, with 1 s in none, and never when the lost host did not lead etcd.
-import { etcdMembersOf, timerOf } from '../../../model/facts.ts';
+import { etcdMembersOf, timerOf } from '../../../domain/facts.ts';
 import type { EtcdMember, ScenarioRecord, VipAddress } from '../../../record/events.ts';
 import { etcdElectionMs, etcdRequestMs } from '../../expectations/timers.ts';
 import type { ScenarioResult } from '../../result.ts';

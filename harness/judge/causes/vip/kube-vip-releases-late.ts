@@ -4,7 +4,7 @@
 // again (tools/leaderelection: ReleaseOnCancel), and kube-vip removes the address only afterwards (pkg/cluster: OnStoppedLeading).
 // In many releases of client-go, a release that arrives late also clears the lease of the new holder. Yet another host then takes it
 // at once, and the new holder keeps the address until its own renew deadline.
-import { TAKEOVER_ALLOWANCE_MS } from '../../../model/vrrp.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { damageBy } from '../../expectations/damage.ts';

@@ -1,8 +1,8 @@
 // The lease of kube-vip, whose holder has the VIP: settings with which no cause of kube-vip occurs, and why a lease expired.
-import type { Description, KubeVipLease } from '../../../model/description.ts';
-import { timerOf } from '../../../model/facts.ts';
-import { type KubeVipTimes, releasedWithinS } from '../../../model/kube-vip.ts';
-import { API_PORT } from '../../../model/ports.ts';
+import type { Description, KubeVipLease } from '../../../domain/description.ts';
+import { timerOf } from '../../../domain/facts.ts';
+import { type KubeVipTimes, releasedWithinS } from '../../../domain/kube-vip.ts';
+import { API_PORT } from '../../../domain/ports.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { leaseTakeoverMs } from '../../expectations/lease-election.ts';

@@ -2,7 +2,7 @@
 //
 // After two hosts have held the VIP, the one that keeps it announces nothing, because nothing changed for it (keepalived,
 // vrrp_state_master_rx sends no gratuitous ARP when it has heard a lower advert). ARP entries still point to the other one.
-import { hasVrrp } from '../../../model/facts.ts';
+import { hasVrrp } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { eventsOfType, injectedFaults, latestInstances } from '../../scenario-view.ts';

@@ -2,15 +2,15 @@
 //
 // The health check must fail several times before it lowers the priority, and the next host then waits for three adverts
 // (keepalived.conf(5), vrrp_script; RFC 3768, section 6.4.2).
-import { hasVrrp } from '../../../model/facts.ts';
+import { hasVrrp } from '../../../domain/facts.ts';
 import {
   type Design,
   presentValues,
   reducedTo,
   valueText,
   withChanges,
-} from '../../../model/topology/settings.ts';
-import { effectivePriority } from '../../../model/vrrp.ts';
+} from '../../../domain/topology/settings.ts';
+import { effectivePriority } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord, VrrpAdvert } from '../../../record/events.ts';
 import { isApiClient } from '../../../record/live-state.ts';
 import { formatDuration } from '../../../util/text.ts';

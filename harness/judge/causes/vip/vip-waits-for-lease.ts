@@ -2,7 +2,7 @@
 //
 // Another host may take a lease only when it has not seen a renewal for the lease's duration (client-go, tools/leaderelection). A shorter
 // lease has other costs: see kube-vip-settings.ts.
-import { TAKEOVER_ALLOWANCE_MS } from '../../../model/vrrp.ts';
+import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { leaseTakeoverMs } from '../../expectations/lease-election.ts';
 import { type Cause, forbiddenOutages, hits, injection, VIP_USERS } from '../cause.ts';

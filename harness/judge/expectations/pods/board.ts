@@ -6,8 +6,8 @@ import {
   type Spread,
   tolerationOf,
   type Volume,
-} from '../../../model/pods.ts';
-import { accepts, matches } from '../../../model/selectors.ts';
+} from '../../../domain/pods.ts';
+import { accepts, matches } from '../../../domain/selectors.ts';
 
 export interface Resident {
   readonly spec: PodSpec;

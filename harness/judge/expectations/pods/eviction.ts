@@ -6,8 +6,8 @@ import {
   tolerationOf,
   UNREACHABLE,
   type WorkloadFacts,
-} from '../../../model/pods.ts';
-import { ZONE_LABEL } from '../../../model/zones.ts';
+} from '../../../domain/pods.ts';
+import { ZONE_LABEL } from '../../../domain/zones.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 
 /** Defaults of kube-controller-manager: --unhealthy-zone-threshold, --large-cluster-size-threshold and the two eviction rates. */

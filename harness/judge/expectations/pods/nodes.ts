@@ -1,8 +1,8 @@
 // Which nodes a failure takes from the workloads, and how soon the control plane reacts.
-import { hostsWithRole } from '../../../model/description.ts';
-import { downHosts } from '../../../model/down-hosts.ts';
-import { nodeGraceMs, releaseOf } from '../../../model/facts.ts';
-import { type DescribedSnapshot, ifRead } from '../../../model/snapshot.ts';
+import { hostsWithRole } from '../../../domain/description.ts';
+import { downHosts } from '../../../domain/down-hosts.ts';
+import { nodeGraceMs, releaseOf } from '../../../domain/facts.ts';
+import { type DescribedSnapshot, ifRead } from '../../../domain/snapshot.ts';
 import type { FaultEffect } from '../../../record/events.ts';
 import { durationOf } from '../../../util/duration.ts';
 import type { ControlPlane } from '../control-plane.ts';

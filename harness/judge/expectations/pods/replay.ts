@@ -10,9 +10,9 @@ import {
   UNREACHABLE,
   type Volume,
   type WorkloadFacts,
-} from '../../../model/pods.ts';
-import { matches } from '../../../model/selectors.ts';
-import { ifRead, isUnread } from '../../../model/snapshot.ts';
+} from '../../../domain/pods.ts';
+import { matches } from '../../../domain/selectors.ts';
+import { ifRead, isUnread } from '../../../domain/snapshot.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { POD_START_MS } from '../timers.ts';
 import { Board, type Newcomer, type Obstacle, type Relations, type Resident } from './board.ts';

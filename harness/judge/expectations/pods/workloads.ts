@@ -5,9 +5,9 @@ import {
   namespaceOf,
   type PodFacts,
   type WorkloadFacts,
-} from '../../../model/pods.ts';
-import { matches } from '../../../model/selectors.ts';
-import { ifRead } from '../../../model/snapshot.ts';
+} from '../../../domain/pods.ts';
+import { matches } from '../../../domain/selectors.ts';
+import { ifRead } from '../../../domain/snapshot.ts';
 import { agreed } from '../control-plane.ts';
 import { Relations } from './board.ts';
 import { type Chance, type Fate, type Loss, replay } from './replay.ts';

@@ -1,8 +1,8 @@
 // Finds weaknesses and mistakes in the backends of HAProxy and the upstreams of nginx that serve the API.
 import { apiBackendsIn, servesApi } from '../../../config/haproxy/api-backends.ts';
-import type { Backend, BalancerFile } from '../../../model/balancer.ts';
-import type { LintFinding } from '../../../model/finding.ts';
-import type { Known } from '../../../model/snapshot.ts';
+import type { Backend, BalancerFile } from '../../../domain/balancer.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { Known } from '../../../domain/snapshot.ts';
 import { count } from '../../../util/text.ts';
 import { knownIn, SLOW_CHECK_MS } from '../known.ts';
 import { fatal, joined, mistake, note, type Reading, ruleSet, weakness } from '../rule.ts';

@@ -1,8 +1,8 @@
 // Finds health checks of HAProxy that an apiserver refuses, or that prove little.
 import { apiBackendsIn } from '../../../config/haproxy/api-backends.ts';
-import type { Backend, CheckRequest } from '../../../model/balancer.ts';
-import type { LintFinding } from '../../../model/finding.ts';
-import type { Known } from '../../../model/snapshot.ts';
+import type { Backend, CheckRequest } from '../../../domain/balancer.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { Known } from '../../../domain/snapshot.ts';
 import { IS_HEALTH_PUBLIC, isPublicPath, knownIn, withCondition } from '../known.ts';
 import { fatal, joined, ruleSet, weakness } from '../rule.ts';
 

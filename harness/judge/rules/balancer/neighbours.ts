@@ -1,10 +1,10 @@
 // A balancer together with the other programs on its host: keepalived, and the apiserver.
 import { apiBackendsIn } from '../../../config/haproxy/api-backends.ts';
-import type { BalancerFile } from '../../../model/balancer.ts';
-import type { LintFinding } from '../../../model/finding.ts';
-import { API_PORT } from '../../../model/ports.ts';
-import { ifRead, type Known } from '../../../model/snapshot.ts';
-import type { TrackScript } from '../../../model/vrrp.ts';
+import type { BalancerFile } from '../../../domain/balancer.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import { API_PORT } from '../../../domain/ports.ts';
+import { ifRead, type Known } from '../../../domain/snapshot.ts';
+import type { TrackScript } from '../../../domain/vrrp.ts';
 import { requestsOf } from '../../expectations/election.ts';
 import { CURL_CERTIFICATE } from '../keepalived/requests.ts';
 import { knownIn, withCondition } from '../known.ts';

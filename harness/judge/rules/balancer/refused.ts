@@ -1,6 +1,6 @@
 // Lines with which HAProxy or nginx does not start, at least in recent versions.
-import type { BalancerFile, Refusal } from '../../../model/balancer.ts';
-import type { LintFinding } from '../../../model/finding.ts';
+import type { BalancerFile, Refusal } from '../../../domain/balancer.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
 import { fatal, note, ruleSet, weakness } from '../rule.ts';
 
 export const REFUSAL_RULES = ruleSet({

@@ -1,6 +1,6 @@
 // Finds workloads that would stop serving with one node.
-import { type ClusterPods, isPerNode, namespaceOf, type WorkloadFacts } from '../../../model/pods.ts';
-import { ifRead, type Snapshot } from '../../../model/snapshot.ts';
+import { type ClusterPods, isPerNode, namespaceOf, type WorkloadFacts } from '../../../domain/pods.ts';
+import { ifRead, type Snapshot } from '../../../domain/snapshot.ts';
 import { count } from '../../../util/text.ts';
 import { ruleSet, weakness } from '../rule.ts';
 

@@ -1,7 +1,7 @@
 // What has failed already. One cause is one finding: a host that is down stands for its member, its apiserver and its paths.
-import { downHosts } from '../../../model/down-hosts.ts';
-import type { Defect } from '../../../model/finding.ts';
-import { type EtcdMember, ifRead, isBroken, problemOf, type Snapshot } from '../../../model/snapshot.ts';
+import { downHosts } from '../../../domain/down-hosts.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import { type EtcdMember, ifRead, isBroken, problemOf, type Snapshot } from '../../../domain/snapshot.ts';
 import { named } from '../../../util/text.ts';
 import { type Finding, note, ruleSet, weakness } from '../rule.ts';
 

@@ -1,6 +1,6 @@
 // Finds certificates that have expired, or soon will.
-import type { LintFinding } from '../../../model/finding.ts';
-import type { UsedCertificate } from '../../../model/inspection.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { UsedCertificate } from '../../../domain/inspection.ts';
 import { count } from '../../../util/text.ts';
 import { mistake, ruleSet, weakness } from '../rule.ts';
 

@@ -1,7 +1,7 @@
 // The DNS of the cluster.
-import type { Defect } from '../../../model/finding.ts';
-import type { DnsPod } from '../../../model/inspection.ts';
-import { ifRead } from '../../../model/snapshot.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import type { DnsPod } from '../../../domain/inspection.ts';
+import { ifRead } from '../../../domain/snapshot.ts';
 import { count } from '../../../util/text.ts';
 import { mistake, ruleSet, weakness } from '../rule.ts';
 

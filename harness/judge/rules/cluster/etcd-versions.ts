@@ -1,7 +1,7 @@
 // Published defects of etcd that a crash, a pause or a restart brings out. The versions are those of its change logs.
-import { bySeverity, type LintFinding, type Severity } from '../../../model/finding.ts';
-import type { EtcdMemberState } from '../../../model/inspection.ts';
-import { ifRead } from '../../../model/snapshot.ts';
+import { bySeverity, type LintFinding, type Severity } from '../../../domain/finding.ts';
+import type { EtcdMemberState } from '../../../domain/inspection.ts';
+import { ifRead } from '../../../domain/snapshot.ts';
 import { ruleSet } from '../rule.ts';
 
 interface Defect {

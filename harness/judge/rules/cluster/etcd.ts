@@ -1,6 +1,6 @@
 // Finds problems of a running etcd from its own status.
-import type { LintFinding } from '../../../model/finding.ts';
-import type { EtcdMemberState, EtcdStatus } from '../../../model/inspection.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { EtcdMemberState, EtcdStatus } from '../../../domain/inspection.ts';
 import { count } from '../../../util/text.ts';
 import { mistake, ruleSet, weakness } from '../rule.ts';
 

@@ -1,7 +1,7 @@
 // Findings about running clusters, from what holdfast reads of them.
 import { describe, expect, test } from 'vitest';
-import type { EtcdStatus, RequiredWebhook } from '../../../model/inspection.ts';
-import type { EtcdMember } from '../../../model/snapshot.ts';
+import type { EtcdStatus, RequiredWebhook } from '../../../domain/inspection.ts';
+import type { EtcdMember } from '../../../domain/snapshot.ts';
 import { applyRules } from '../index.ts';
 import { lintCertificates } from './certificates.ts';
 import { lintEtcd } from './etcd.ts';

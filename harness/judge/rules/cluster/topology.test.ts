@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { NODES, TOPOLOGY, VRRP_INSTANCES } from '../../../../test/fixtures/runs/good-run-plan.ts';
 import { type ConfFile, readConfFiles } from '../../../config/keepalived/keepalived-files.ts';
-import { bySeverity, type LintFinding } from '../../../model/finding.ts';
+import { bySeverity, type LintFinding } from '../../../domain/finding.ts';
 import { applyRules } from '../index.ts';
 import { lintInstances } from '../keepalived/instances.ts';
 import { UsageError } from '../../../util/errors.ts';
-import type { HostPlan } from '../../../model/description.ts';
+import type { HostPlan } from '../../../domain/description.ts';
 import { lintTopology } from './topology.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
-import type { TrackScript, VrrpInstance } from '../../../model/vrrp.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
+import type { TrackScript, VrrpInstance } from '../../../domain/vrrp.ts';
 
 const lintConfFiles = (files: readonly ConfFile[]) => applyRules(readConfFiles(files)).findings;
 

@@ -1,8 +1,8 @@
 // Finds weaknesses of a design from its topology alone.
-import { toleratedFailures, weaknessOfSize } from '../../../model/quorum.ts';
-import { isUnread } from '../../../model/snapshot.ts';
-import { type Description, type HostRole, hostsWithRole } from '../../../model/description.ts';
-import type { LintFinding } from '../../../model/finding.ts';
+import { toleratedFailures, weaknessOfSize } from '../../../domain/quorum.ts';
+import { isUnread } from '../../../domain/snapshot.ts';
+import { type Description, type HostRole, hostsWithRole } from '../../../domain/description.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
 import { note, ruleSet, weakness } from '../rule.ts';
 
 export const TOPOLOGY_RULES = ruleSet({

@@ -1,7 +1,7 @@
 // Finds admission webhooks that can keep a cluster from recovering.
-import type { LintFinding } from '../../../model/finding.ts';
-import type { RequiredWebhook } from '../../../model/inspection.ts';
-import { ifRead } from '../../../model/snapshot.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { RequiredWebhook } from '../../../domain/inspection.ts';
+import { ifRead } from '../../../domain/snapshot.ts';
 import { count } from '../../../util/text.ts';
 import { mistake, ruleSet, weakness } from '../rule.ts';
 

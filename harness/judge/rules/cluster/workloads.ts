@@ -1,7 +1,7 @@
 // Finds workloads that a failover would restart, and those that would block a drain.
-import type { LintFinding } from '../../../model/finding.ts';
-import type { DisruptionBudget, HeldLease } from '../../../model/inspection.ts';
-import { ifRead, type Snapshot } from '../../../model/snapshot.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { DisruptionBudget, HeldLease } from '../../../domain/inspection.ts';
+import { ifRead, type Snapshot } from '../../../domain/snapshot.ts';
 import { count, readableTime } from '../../../util/text.ts';
 import { designResult } from '../../results/design.ts';
 import { ruleSet, weakness } from '../rule.ts';

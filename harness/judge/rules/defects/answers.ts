@@ -1,7 +1,7 @@
 // An apiserver that fails a question which another one answers has a defect. What fails everywhere has nothing to do with failover.
-import type { Defect } from '../../../model/finding.ts';
-import type { Answer, AskedApiserver, QuestionKind } from '../../../model/inspection.ts';
-import { ifRead, isBroken } from '../../../model/snapshot.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import type { Answer, AskedApiserver, QuestionKind } from '../../../domain/inspection.ts';
+import { ifRead, isBroken } from '../../../domain/snapshot.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { count, named } from '../../../util/text.ts';
 import { mistake, note, ruleSet, weakness } from '../rule.ts';

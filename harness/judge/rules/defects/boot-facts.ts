@@ -1,5 +1,5 @@
 // What the facts of inspection/host.sh and boot.sh mean for the next boot.
-import type { Defect } from '../../../model/finding.ts';
+import type { Defect } from '../../../domain/finding.ts';
 
 interface Meaning extends Pick<Defect, 'id' | 'what' | 'consequence' | 'proof' | 'remedy'> {
   /** Default: the host does not come back. */

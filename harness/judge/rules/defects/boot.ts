@@ -1,6 +1,6 @@
 // Would a host come back from a reboot as it is now?
-import type { Defect } from '../../../model/finding.ts';
-import type { HostFact, ProgramFacts } from '../../../model/inspection.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import type { HostFact, ProgramFacts } from '../../../domain/inspection.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { ruleSet, weakness } from '../rule.ts';
 import { MEANINGS } from './boot-facts.ts';

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { foundWithRoles } from '../../../../test/fixtures/runs/found-topology.ts';
 import { lintSnapshot } from '../../../advise/lint-report.ts';
 import { flagsOf } from '../../../cluster/survey/manifests.ts';
-import type { Answer, ApiUser, AskedApiserver, ProgramFacts } from '../../../model/inspection.ts';
-import type { DescribedSnapshot } from '../../../model/snapshot.ts';
+import type { Answer, ApiUser, AskedApiserver, ProgramFacts } from '../../../domain/inspection.ts';
+import type { DescribedSnapshot } from '../../../domain/snapshot.ts';
 import { applyRules } from '../index.ts';
 
 const HOSTS = ['a', 'b', 'c'];

@@ -1,8 +1,8 @@
 // Compares the programs of the control-plane nodes: their flags, the files that these name, and their versions.
-import { CONTROL_PLANE } from '../../../model/control-plane-pods.ts';
-import type { Defect } from '../../../model/finding.ts';
-import type { ProgramFacts } from '../../../model/inspection.ts';
-import { minorOf } from '../../../model/versions.ts';
+import { CONTROL_PLANE } from '../../../domain/control-plane-pods.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import type { ProgramFacts } from '../../../domain/inspection.ts';
+import { minorOf } from '../../../domain/versions.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { named } from '../../../util/text.ts';
 import type { Inspected } from './inspected.ts';

@@ -1,6 +1,6 @@
 // The snapshot of a running cluster as the rules for hidden defects need it: without what is down, whose failures are only symptoms.
-import { type Description, hostsWithRole } from '../../../model/description.ts';
-import { downHosts } from '../../../model/down-hosts.ts';
+import { type Description, hostsWithRole } from '../../../domain/description.ts';
+import { downHosts } from '../../../domain/down-hosts.ts';
 import type {
   Answer,
   ApiUser,
@@ -11,9 +11,9 @@ import type {
   NodeFacts,
   ProgramFacts,
   TiedWorkload,
-} from '../../../model/inspection.ts';
-import { ifRead, isBroken, type Snapshot } from '../../../model/snapshot.ts';
-import type { VrrpInstance } from '../../../model/vrrp.ts';
+} from '../../../domain/inspection.ts';
+import { ifRead, isBroken, type Snapshot } from '../../../domain/snapshot.ts';
+import type { VrrpInstance } from '../../../domain/vrrp.ts';
 import type { FaultEffect } from '../../../record/events.ts';
 import { quorumIfHealthy } from '../../expectations/impact.ts';
 import type { Quorum } from '../../expectations/quorum.ts';

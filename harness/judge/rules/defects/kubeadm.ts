@@ -1,6 +1,6 @@
 // Flags that were put into manifests by hand, and that kubeadm does not know.
-import type { Defect } from '../../../model/finding.ts';
-import { type LostFlag, lostFlagInWords } from '../../../model/kubeadm-flags.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import { type LostFlag, lostFlagInWords } from '../../../domain/kubeadm-flags.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { named } from '../../../util/text.ts';
 import { ruleSet, weakness } from '../rule.ts';

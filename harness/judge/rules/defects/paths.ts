@@ -1,6 +1,6 @@
 // Closed paths that only a failure uses.
-import type { Defect } from '../../../model/finding.ts';
-import type { NetworkPath } from '../../../model/inspection.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import type { NetworkPath } from '../../../domain/inspection.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { named } from '../../../util/text.ts';
 import { ruleSet, weakness } from '../rule.ts';

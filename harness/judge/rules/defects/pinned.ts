@@ -1,8 +1,8 @@
 // Clients that reach the API, etcd or other networks through one host.
-import type { Defect } from '../../../model/finding.ts';
-import type { ApiUser } from '../../../model/inspection.ts';
-import { inUrl } from '../../../model/facts.ts';
-import { ETCD_PORT } from '../../../model/ports.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import type { ApiUser } from '../../../domain/inspection.ts';
+import { inUrl } from '../../../domain/facts.ts';
+import { ETCD_PORT } from '../../../domain/ports.ts';
 import { hostOf } from '../../../util/host-of-url.ts';
 import { note, ruleSet, weakness } from '../rule.ts';
 import { factsOf, type Inspected, inspectedIn } from './inspected.ts';

@@ -1,5 +1,5 @@
 // What runs on one node or in one zone, and nodes that others reach by an address that moves.
-import type { Defect } from '../../../model/finding.ts';
+import type { Defect } from '../../../domain/finding.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { hostOf } from '../../../util/host-of-url.ts';
 import { named } from '../../../util/text.ts';

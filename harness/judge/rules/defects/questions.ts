@@ -1,5 +1,5 @@
 // What it means if an apiserver fails one of the questions that clients would ask it.
-import type { QuestionKind } from '../../../model/inspection.ts';
+import type { QuestionKind } from '../../../domain/inspection.ts';
 import { SHARE_ENCRYPTION_KEYS } from './differences.ts';
 
 interface Meaning {

@@ -1,9 +1,9 @@
 // Programs on standbys that could not take over.
-import { CONTROL_PLANE } from '../../../model/control-plane-pods.ts';
-import { vipHosts } from '../../../model/description.ts';
-import { hasVrrp } from '../../../model/facts.ts';
-import type { Defect } from '../../../model/finding.ts';
-import type { ProgramFacts } from '../../../model/inspection.ts';
+import { CONTROL_PLANE } from '../../../domain/control-plane-pods.ts';
+import { vipHosts } from '../../../domain/description.ts';
+import { hasVrrp } from '../../../domain/facts.ts';
+import type { Defect } from '../../../domain/finding.ts';
+import type { ProgramFacts } from '../../../domain/inspection.ts';
 import { named } from '../../../util/text.ts';
 import { mistake, ruleSet, weakness } from '../rule.ts';
 import { factsOf, type Inspected, inspectedIn } from './inspected.ts';

@@ -1,7 +1,7 @@
 // The settings of kubeadm, k3s, RKE2 and Talos that decide availability: the same defects as on a running cluster, before it is built.
-import type { LintFinding } from '../../../model/finding.ts';
-import type { InstallerFile } from '../../../model/installer.ts';
-import type { Known } from '../../../model/snapshot.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { InstallerFile } from '../../../domain/installer.ts';
+import type { Known } from '../../../domain/snapshot.ts';
 import { named } from '../../../util/text.ts';
 import { lintMemberCount } from '../cluster/topology.ts';
 import { knownIn } from '../known.ts';

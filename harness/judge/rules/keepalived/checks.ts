@@ -1,7 +1,7 @@
 // Finds weaknesses and mistakes in the checks of keepalived instances.
-import type { LintFinding } from '../../../model/finding.ts';
-import type { Known } from '../../../model/snapshot.ts';
-import { PRIORITY_OF_OWNER, type TrackScript, type VrrpInstance } from '../../../model/vrrp.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { Known } from '../../../domain/snapshot.ts';
+import { PRIORITY_OF_OWNER, type TrackScript, type VrrpInstance } from '../../../domain/vrrp.ts';
 import { requestsOf } from '../../expectations/election.ts';
 import { knownIn, SLOW_CHECK_MS, withCondition } from '../known.ts';
 import { fatal, mistake, note, ruleSet, weakness } from '../rule.ts';

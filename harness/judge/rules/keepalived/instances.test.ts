@@ -1,7 +1,7 @@
 // Configurations whose right findings follow from the behaviour of keepalived 2.2.7, most of them tried with it.
 import { describe, expect, test } from 'vitest';
 import { type ConfFile, readConfFiles } from '../../../config/keepalived/keepalived-files.ts';
-import { bySeverity } from '../../../model/finding.ts';
+import { bySeverity } from '../../../domain/finding.ts';
 import { applyRules } from '../index.ts';
 
 const lintConfFiles = (files: readonly ConfFile[]) => applyRules(readConfFiles(files)).findings;

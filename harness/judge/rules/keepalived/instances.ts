@@ -1,7 +1,7 @@
 // Finds weaknesses and mistakes in keepalived configurations.
-import type { LintFinding } from '../../../model/finding.ts';
-import type { Known } from '../../../model/snapshot.ts';
-import { isOfK0s, masterDownMs, PRIORITY_OF_OWNER, type VrrpInstance } from '../../../model/vrrp.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { Known } from '../../../domain/snapshot.ts';
+import { isOfK0s, masterDownMs, PRIORITY_OF_OWNER, type VrrpInstance } from '../../../domain/vrrp.ts';
 import { knownIn, SLOW_CHECK_MS, withCondition } from '../known.ts';
 import { fatal, mistake, note, ruleSet, weakness } from '../rule.ts';
 import { lintChecks } from './checks.ts';

@@ -1,7 +1,7 @@
 // Finds contradictions between the keepalived instances of different hosts.
 import ipaddr from 'ipaddr.js';
-import type { LintFinding } from '../../../model/finding.ts';
-import { effectivePriority, isIpv6, type VrrpInstance } from '../../../model/vrrp.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import { effectivePriority, isIpv6, type VrrpInstance } from '../../../domain/vrrp.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { fatal, mistake, note, ruleSet } from '../rule.ts';
 import { placesIn } from './places.ts';

@@ -1,7 +1,7 @@
 // Where findings about keepalived are located.
-import { keepalivedConf } from '../../../model/facts.ts';
-import type { Snapshot } from '../../../model/snapshot.ts';
-import type { TrackScript, VrrpInstance } from '../../../model/vrrp.ts';
+import { keepalivedConf } from '../../../domain/facts.ts';
+import type { Snapshot } from '../../../domain/snapshot.ts';
+import type { TrackScript, VrrpInstance } from '../../../domain/vrrp.ts';
 
 /** The place of an instance, or of a script that it tracks. */
 export type PlaceOf = (instance: VrrpInstance, script?: TrackScript) => string;

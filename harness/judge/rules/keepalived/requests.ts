@@ -1,7 +1,7 @@
 // Finds requests of keepalived's check scripts that ignore errors, or that an apiserver refuses.
-import type { LintFinding } from '../../../model/finding.ts';
-import type { Known } from '../../../model/snapshot.ts';
-import type { TrackScript, VrrpInstance } from '../../../model/vrrp.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import type { Known } from '../../../domain/snapshot.ts';
+import type { TrackScript, VrrpInstance } from '../../../domain/vrrp.ts';
 import { failsOnStatus, requestsOf } from '../../expectations/election.ts';
 import { isPublicPath, withCondition } from '../known.ts';
 

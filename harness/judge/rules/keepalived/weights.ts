@@ -1,12 +1,12 @@
 // Whether a check of keepalived that fails has the effect that it should have.
-import type { LintFinding } from '../../../model/finding.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
 import {
   electMaster,
   type IgnoredCheck,
   PRIORITY_OF_OWNER,
   priorityWith,
   type VrrpInstance,
-} from '../../../model/vrrp.ts';
+} from '../../../domain/vrrp.ts';
 import { type Candidate, electHolders } from '../../expectations/election.ts';
 import { virtualRouters } from './peers.ts';
 import type { PlaceOf } from './places.ts';

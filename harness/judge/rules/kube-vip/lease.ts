@@ -1,10 +1,10 @@
 // Finds settings of kube-vip's lease with which two hosts hold the VIP, none, or one whose apiserver has failed.
 import type { ApiWay } from '../../../config/kube-vip/api-way.ts';
 import { type KnownTimes, TIME_VARIABLES } from '../../../config/kube-vip/settings.ts';
-import type { Description } from '../../../model/description.ts';
-import type { LintFinding, Severity } from '../../../model/finding.ts';
-import { releasedWithinS, wrongTimeOf } from '../../../model/kube-vip.ts';
-import type { Known } from '../../../model/snapshot.ts';
+import type { Description } from '../../../domain/description.ts';
+import type { LintFinding, Severity } from '../../../domain/finding.ts';
+import { releasedWithinS, wrongTimeOf } from '../../../domain/kube-vip.ts';
+import type { Known } from '../../../domain/snapshot.ts';
 import { betterTimes, ELECTION_MS, ownApiserverSettings } from '../../causes/vip/kube-vip-settings.ts';
 import { etcdRequestMs } from '../../expectations/timers.ts';
 import { CLOSED_NAMES, knownFrom, LONG_ELECTION_MS } from '../known.ts';

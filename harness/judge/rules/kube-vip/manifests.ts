@@ -2,16 +2,16 @@
 import { apiWayOf, distributionAt, mountedFrom } from '../../../config/kube-vip/api-way.ts';
 import { isJudgedVariable, isOn, MODES, timesIn, vipIn } from '../../../config/kube-vip/settings.ts';
 import { isUnknown } from '../../../config/placeholders.ts';
-import type { Description } from '../../../model/description.ts';
-import type { LintFinding } from '../../../model/finding.ts';
+import type { Description } from '../../../domain/description.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
 import {
   isKubeVipFrom,
   type KubeVipManifest,
   kubeVipVersion,
   possibleKubeVipDefaults,
-} from '../../../model/kube-vip.ts';
-import type { Known } from '../../../model/snapshot.ts';
-import { API_PORT } from '../../../model/ports.ts';
+} from '../../../domain/kube-vip.ts';
+import type { Known } from '../../../domain/snapshot.ts';
+import { API_PORT } from '../../../domain/ports.ts';
 import { etcdRequestMs } from '../../expectations/timers.ts';
 import { CLOSED_NAMES, knownFrom, knownIn, knownOf, LONG_ELECTION_MS } from '../known.ts';
 import { fatal, joined, note, type Reading, ruleSet, weakness } from '../rule.ts';

@@ -2,8 +2,8 @@
 import { OWN_HOST } from '../../../config/kube-vip/manifests.ts';
 import { isOn, vipIn } from '../../../config/kube-vip/settings.ts';
 import { isUnknown } from '../../../config/placeholders.ts';
-import type { LintFinding } from '../../../model/finding.ts';
-import { KUBE_VIP_LEASE, type KubeVipManifest } from '../../../model/kube-vip.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import { KUBE_VIP_LEASE, type KubeVipManifest } from '../../../domain/kube-vip.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { fatal, ruleSet } from '../rule.ts';
 import { isDecided } from './start.ts';

@@ -1,8 +1,8 @@
 // Finds settings with which kube-vip does not start (kube-vip, cmd/kube-vip.go).
 import { isOn, MODES, unparsable, vipIn } from '../../../config/kube-vip/settings.ts';
 import { isUnknown } from '../../../config/placeholders.ts';
-import type { LintFinding } from '../../../model/finding.ts';
-import { isKubeVipFrom, type KubeVipManifest } from '../../../model/kube-vip.ts';
+import type { LintFinding } from '../../../domain/finding.ts';
+import { isKubeVipFrom, type KubeVipManifest } from '../../../domain/kube-vip.ts';
 
 type Refusal = readonly [what: string, remedy: string];
 

@@ -2,9 +2,9 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
-import { clusterMembers, type HostPlan, hostsWithRole } from '../../../model/description.ts';
-import { preferredHolder } from '../../../model/facts.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
+import { clusterMembers, type HostPlan, hostsWithRole } from '../../../domain/description.ts';
+import { preferredHolder } from '../../../domain/facts.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { stretched } from '../../../util/patience.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type ClusterContext, initMaster, kubectl, onEach, otherMasters, type Place } from '../context.ts';

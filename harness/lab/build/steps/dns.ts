@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import ipaddr from 'ipaddr.js';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { inProbePod } from '../../../cluster/probe-pods.ts';
-import { clusterMembers, type DnsVariant, hostsWithRole } from '../../../model/description.ts';
-import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import { clusterMembers, type DnsVariant, hostsWithRole } from '../../../domain/description.ts';
+import { type Plan, planIn } from '../../../domain/topology/topology.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { kubectl, onEach, type Place } from '../context.ts';
 

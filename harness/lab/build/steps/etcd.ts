@@ -1,6 +1,6 @@
 // Starts the external etcd and verifies it with `etcdctl member list` and a health check of each member.
-import { hostsWithRole } from '../../../model/description.ts';
-import { etcdEndpoints } from '../../../model/etcd-shell.ts';
+import { hostsWithRole } from '../../../domain/description.ts';
+import { etcdEndpoints } from '../../../domain/etcd-shell.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type ClusterContext, onEach } from '../context.ts';
 import { etcdMemberName } from '../etcd.ts';

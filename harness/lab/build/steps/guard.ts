@@ -1,9 +1,9 @@
 // Installs the guard on the masters, which applies the design document's operating rules automatically (fixtures/guard).
 import { readFile } from 'node:fs/promises';
-import { type HostPlan, hostsWithRole } from '../../../model/description.ts';
-import { GUARD_ROUNDS } from '../../../model/guard-rounds.ts';
-import { API_PORT } from '../../../model/ports.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
+import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
+import { GUARD_ROUNDS } from '../../../domain/guard-rounds.ts';
+import { API_PORT } from '../../../domain/ports.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { type ClusterContext, onEach } from '../context.ts';
 
 const FILES = new URL('../../../../fixtures/guard/', import.meta.url);

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import { type Host, shellQuote } from '../../../hosts/host.ts';
-import { type HostPlan, hostsWithRole } from '../../../model/description.ts';
+import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
 import { KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../../images/index.ts';
 import { applyingFiles, centosFiles } from '../centos.ts';
 import { type ClusterContext, importImage, onEach, type Place } from '../context.ts';

@@ -1,8 +1,8 @@
 // Starts kube-vip on the masters, if it has the VIP instead of keepalived.
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
-import type { HostPlan } from '../../../model/description.ts';
-import { preferredHolder } from '../../../model/facts.ts';
-import { KUBE_VIP_LEASE } from '../../../model/kube-vip.ts';
+import type { HostPlan } from '../../../domain/description.ts';
+import { preferredHolder } from '../../../domain/facts.ts';
+import { KUBE_VIP_LEASE } from '../../../domain/kube-vip.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type ClusterContext, kubectl, onEach, otherMasters } from '../context.ts';
 import { KUBE_VIP_MANIFEST, kubeVipManifest } from '../kube-vip.ts';

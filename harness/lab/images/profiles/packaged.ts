@@ -1,6 +1,6 @@
 // The releases that conda-forge packages, for machines that do not reach the official download site. One of every minor version since
 // v1.29; older packages have another format.
-import { minorOf } from '../../../model/versions.ts';
+import { minorOf } from '../../../domain/versions.ts';
 import type { PackagedSource } from './profile.ts';
 
 interface PackagedRelease {

@@ -4,7 +4,7 @@ import type Docker from 'dockerode';
 import { GuestPower, type PowerCommand } from '../../../hosts/guest-power.ts';
 import type { Host, PowerState } from '../../../hosts/host.ts';
 import { setOwnLimit } from '../../../hosts/own-limits.ts';
-import { API_PORT } from '../../../model/ports.ts';
+import { API_PORT } from '../../../domain/ports.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { httpStatusOf } from '../../../util/http-status.ts';
 

@@ -7,8 +7,8 @@ import type { ImageTags, Testbed, Provider, ProvisionOptions } from '../../../ho
 import { waitForSystemd } from '../../../hosts/systemd.ts';
 import { hostNamed, removeAfterFailure } from '../../../hosts/testbed-parts.ts';
 import { DetachedWatchdog, disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
-import type { TestbedDescriptor } from '../../../model/description.ts';
-import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import type { TestbedDescriptor } from '../../../domain/description.ts';
+import { type Plan, planIn } from '../../../domain/topology/topology.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
 import { missingCapabilities } from '../engine/capabilities.ts';

@@ -1,6 +1,6 @@
 // Containers that act as whole machines.
 import type { ContainerCreateOptions } from 'dockerode';
-import type { HostPlan, TestbedDescriptor } from '../../../model/description.ts';
+import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts';
 import { moduleBinds, privileges } from '../engine/capabilities.ts';
 import { containerName, networkName, runLabels } from './labels.ts';
 import { VAR_ON_VOLUME, VOLUME } from './var-disk.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TWO_HOSTS } from '../../../../test/support/hosts/two-hosts.ts';
-import { gatewayOf } from '../../../model/topology/addresses.ts';
+import { gatewayOf } from '../../../domain/topology/addresses.ts';
 import { instancesToTry, networksOverlap, shiftTopology } from './instances.ts';
 
 const topology = TWO_HOSTS;

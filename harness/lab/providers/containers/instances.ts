@@ -1,6 +1,6 @@
 // Addresses of labs on the same machine: instance n adds n to the second octet of every address.
 import ipaddr from 'ipaddr.js';
-import type { Plan } from '../../../model/topology/topology.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { UsageError } from '../../../util/errors.ts';
 
 /** A network that is already used on this machine. */

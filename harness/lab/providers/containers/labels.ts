@@ -1,6 +1,6 @@
 // Names and labels of a lab's containers and networks, by which other processes find them.
 import { createHash } from 'node:crypto';
-import type { TestbedDescriptor } from '../../../model/description.ts';
+import type { TestbedDescriptor } from '../../../domain/description.ts';
 import { upgradedTestbed } from '../../../record/upgrade.ts';
 
 export const LAB_LABEL = 'holdfast=lab';

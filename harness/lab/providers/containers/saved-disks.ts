@@ -1,8 +1,8 @@
 // Saves the disks of a finished cluster as images, from which the hosts of later clusters boot.
 import type Docker from 'dockerode';
 import type { Testbed } from '../../../hosts/provider.ts';
-import { hostsWithRole } from '../../../model/description.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
+import { hostsWithRole } from '../../../domain/description.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { containerName, imageLabels, NAME_LABEL } from './labels.ts';
 import { SAVED_VAR } from './var-disk.ts';
 

@@ -3,8 +3,8 @@
 import { readFile } from 'node:fs/promises';
 import { ANY_EXIT_CODE, type Host, shellQuote } from '../../../hosts/host.ts';
 import type { ClusterNeeds } from '../../../hosts/provider.ts';
-import type { HostPlan } from '../../../model/description.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
+import type { HostPlan } from '../../../domain/description.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import { DISPATCHER_SCRIPT, FIREWALLD_ZONE, KEEPALIVED_SYSCONFIG } from '../../build/centos.ts';
 

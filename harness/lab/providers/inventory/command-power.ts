@@ -2,7 +2,7 @@
 import type { Host, Power, PowerState, PowerTrial } from '../../../hosts/host.ts';
 import { runLocal } from '../../../hosts/local.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
-import type { PowerCommands } from '../../../model/description.ts';
+import type { PowerCommands } from '../../../domain/description.ts';
 import { asError, EnvironmentError, HoldfastError } from '../../../util/errors.ts';
 import { waitFor, type WaitOptions } from '../../../util/wait.ts';
 import { mistakeIn, tryWhileOn } from './power-trial.ts';

@@ -5,7 +5,7 @@ import { removeAccess } from '../../../hosts/pod-access/host-access.ts';
 import type { Testbed, Provider, ProvisionOptions } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import { disarmAll } from '../../../hosts/watchdog/detached-watchdog.ts';
-import type { TestbedDescriptor } from '../../../model/description.ts';
+import type { TestbedDescriptor } from '../../../domain/description.ts';
 import { asError, EnvironmentError, UsageError } from '../../../util/errors.ts';
 import { runSteps, type Step } from '../../../util/steps.ts';
 import { LabNotes } from '../lab-notes.ts';

@@ -1,5 +1,5 @@
 // Programs that hosts need. holdfast copies those that are missing, except for clusters of v1.4.5, which it installs itself.
-import type { HostPlan } from '../../../model/description.ts';
+import type { HostPlan } from '../../../domain/description.ts';
 
 /** Cluster creation and faults need these on every host. */
 const ON_EVERY_HOST = words('containerd ctr kubelet kubeadm kubectl iptables iptables-save conntrack curl');

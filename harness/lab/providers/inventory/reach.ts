@@ -8,7 +8,7 @@ import { SshHost } from '../../../hosts/ssh/ssh.ts';
 import type { SshTarget } from '../../../hosts/ssh/target.ts';
 import { hostNamed } from '../../../hosts/testbed-parts.ts';
 import { DetachedWatchdog } from '../../../hosts/watchdog/detached-watchdog.ts';
-import type { TestbedDescriptor, ObserverPlan, SshSettings } from '../../../model/description.ts';
+import type { TestbedDescriptor, ObserverPlan, SshSettings } from '../../../domain/description.ts';
 import { asError, EnvironmentError, explainError, UsageError } from '../../../util/errors.ts';
 
 interface ReachedHosts {

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Plan } from '../../../model/topology/topology.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { silentProgress } from '../../../util/progress.ts';
 import { LabNotes } from '../lab-notes.ts';

@@ -1,8 +1,8 @@
 // Measures how slow emulated machines are, and stretches the timers of their cluster.
 import type { Host } from '../../../hosts/host.ts';
 import { runLocal } from '../../../hosts/local.ts';
-import { DEFAULT_ETCD_TIMES } from '../../../model/facts.ts';
-import { type Plan, describePlan } from '../../../model/topology/topology.ts';
+import { DEFAULT_ETCD_TIMES } from '../../../domain/facts.ts';
+import { type Plan, describePlan } from '../../../domain/topology/topology.ts';
 
 /** Prints the nanoseconds for the starts of some programs. */
 const WORK = [

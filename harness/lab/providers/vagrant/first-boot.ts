@@ -1,7 +1,7 @@
 // What a new machine needs before anything is installed on it.
 import { type Host, shellQuote } from '../../../hosts/host.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import type { Step } from '../../../util/steps.ts';
 import { BOOT_TIMEOUT_MS } from './machine-power.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../../test/fixtures/runs/good-run-plan.ts';
 import { resolveTarget } from '../../../hosts/ssh/resolve.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { libvirt } from './libvirt.ts';
 import { machineLab, overSsh, SSH_CONFIG } from './machine-lab.ts';
 

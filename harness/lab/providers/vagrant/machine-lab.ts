@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import type { Host } from '../../../hosts/host.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
-import type { TestbedDescriptor, SshSettings } from '../../../model/description.ts';
-import { type Plan, planIn } from '../../../model/topology/topology.ts';
+import type { TestbedDescriptor, SshSettings } from '../../../domain/description.ts';
+import { type Plan, planIn } from '../../../domain/topology/topology.ts';
 import { stretchTimeouts } from '../../../util/patience.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { networkName } from '../containers/labels.ts';

@@ -1,7 +1,7 @@
 // The input of vagrant/Vagrantfile: all settings of the machines of a lab, as JSON.
 import ipaddr from 'ipaddr.js';
-import type { TestbedDescriptor } from '../../../model/description.ts';
-import { planIn } from '../../../model/topology/topology.ts';
+import type { TestbedDescriptor } from '../../../domain/description.ts';
+import { planIn } from '../../../domain/topology/topology.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import { networksOverlap } from '../containers/instances.ts';
 import { networkName } from '../containers/labels.ts';

@@ -1,7 +1,7 @@
 // Installs Kubernetes v1.4.5 as the design document does, by running its plan row by row.
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
-import { planIn } from '../../../model/topology/topology.ts';
+import { planIn } from '../../../domain/topology/topology.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { runSteps, type Step, type StepTime } from '../../../util/steps.ts';
 import {

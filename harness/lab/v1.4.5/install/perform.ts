@@ -1,6 +1,6 @@
 // Performs one action of the plan on one host.
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
-import { preferredHolder } from '../../../model/facts.ts';
+import { preferredHolder } from '../../../domain/facts.ts';
 import { HoldfastError, UsageError } from '../../../util/errors.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { edited } from '../plan/edits.ts';

@@ -1,6 +1,6 @@
 // Creates the plan for v1.4.5, with choices that depend on the bundle's files.
 import { readFile } from 'node:fs/promises';
-import type { Plan } from '../../../model/topology/topology.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { manifestOfThatAge } from '../plan/edits.ts';
 import { type PlanOptions, planSeed, type SeedPlan } from '../plan/plan.ts';
 import type { Choices } from '../plan/row.ts';

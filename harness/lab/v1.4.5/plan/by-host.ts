@@ -1,5 +1,5 @@
 // Groups the plan by host for `holdfast up --dry-run`, and lists what is not done and why.
-import type { Plan } from '../../../model/topology/topology.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import type { PlannedAction, SeedPlan } from './plan.ts';
 import type { Row } from './row.ts';
 import { ROWS } from './rows.ts';

@@ -1,7 +1,7 @@
 // Configuration files from the design document, with the topology's names. For topology `seed` they are identical to it.
-import { type HostPlan, hostsWithRole } from '../../../model/description.ts';
-import { preferredHolder } from '../../../model/facts.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
+import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
+import { preferredHolder } from '../../../domain/facts.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import type { SeedFile } from './row.ts';
 
 /** The hosts' network interface in the document. */

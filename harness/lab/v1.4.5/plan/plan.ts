@@ -1,7 +1,7 @@
 // Expands the rows of the design document to the actions for each host of a topology.
-import { clusterMembers, type HostPlan, hostsWithRole } from '../../../model/description.ts';
-import { preferredHolder } from '../../../model/facts.ts';
-import type { Plan } from '../../../model/topology/topology.ts';
+import { clusterMembers, type HostPlan, hostsWithRole } from '../../../domain/description.ts';
+import { preferredHolder } from '../../../domain/facts.ts';
+import type { Plan } from '../../../domain/topology/topology.ts';
 import { etcdServers } from '../../build/etcd.ts';
 import { INTERFACE, type Manifests, seedFile } from './files.ts';
 import { BUNDLE_FILES } from './names.ts';

@@ -1,7 +1,7 @@
 // Keeps the last known state of nodes, pods and leader elections, and finds changes.
 import { isDeepStrictEqual } from 'node:util';
-import { electionIn, isWorkloadLease } from '../../../model/heartbeats.ts';
-import { isOwnNamespace } from '../../../model/owners.ts';
+import { electionIn, isWorkloadLease } from '../../../domain/heartbeats.ts';
+import { isOwnNamespace } from '../../../domain/owners.ts';
 import type { PodState } from '../../../record/events.ts';
 import type { SeenEvent } from '../../probes/protocol.ts';
 import { isNewPod } from '../../workload/new-pod.ts';

@@ -1,9 +1,9 @@
 // holdfast's own watch on nodes, pods and leader-election leases. It connects directly to one apiserver, and to the next if
 // that one fails, but never through the VIP, which is under test.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ALL_LEASES } from '../../../model/heartbeats.ts';
-import { SCALED } from '../../../model/owners.ts';
-import { type List, type Page, readPages, withPage, withQuery } from '../../../model/pages.ts';
+import { ALL_LEASES } from '../../../domain/heartbeats.ts';
+import { SCALED } from '../../../domain/owners.ts';
+import { type List, type Page, readPages, withPage, withQuery } from '../../../domain/pages.ts';
 import { WATCH_STOPPED } from '../../../record/workloads.ts';
 import { type BackOff, backOffMs } from '../../../util/back-off.ts';
 import { asError } from '../../../util/errors.ts';

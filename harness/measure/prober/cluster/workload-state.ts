@@ -1,5 +1,5 @@
 // What a pod shows of its workload: the owner, and how its containers have ended.
-import { isApplication, type OwnedPod, ownerOf } from '../../../model/owners.ts';
+import { isApplication, type OwnedPod, ownerOf } from '../../../domain/owners.ts';
 import type { Workload } from '../../../record/workloads.ts';
 
 interface Ending {

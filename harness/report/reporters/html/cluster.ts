@@ -1,5 +1,5 @@
 // A small picture of the cluster: its address, the control plane, and the other hosts.
-import type { Description, HostPlan } from '../../../model/description.ts';
+import type { Description, HostPlan } from '../../../domain/description.ts';
 import { count } from '../../../util/text.ts';
 import { html, type Html } from './markup.ts';
 

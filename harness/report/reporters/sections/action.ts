@@ -2,7 +2,7 @@
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { lintTopology } from '../../../judge/rules/cluster/topology.ts';
 import { isAccepted } from '../../../judge/violations/violations.ts';
-import { bySeverity } from '../../../model/finding.ts';
+import { bySeverity } from '../../../domain/finding.ts';
 import { capitalized } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { nameOf, reasonIn, reproduceCommand } from '../digest.ts';

@@ -1,6 +1,6 @@
 // All sections of a report: its opening, one section per scenario, and details of the run.
 import { counts } from '../../../judge/result.ts';
-import { isFullPace, paceInWords } from '../../../model/pace.ts';
+import { isFullPace, paceInWords } from '../../../domain/pace.ts';
 import { memoize } from '../../../util/remembered.ts';
 import { count, minute } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { type Duplex, pipeline } from 'node:stream';
 import type { Host } from '../../../hosts/host.ts';
-import { type Description, hostsWithRole } from '../../../model/description.ts';
-import { endpointPort } from '../../../model/facts.ts';
+import { type Description, hostsWithRole } from '../../../domain/description.ts';
+import { endpointPort } from '../../../domain/facts.ts';
 
 export const LOOPBACK = '127.0.0.1';
 

@@ -8,8 +8,8 @@ import { identityOf, isAlive, type ProcessIdentity } from '../../../hosts/proces
 import type { Testbed } from '../../../hosts/provider.ts';
 import { stateDirectory } from '../../../hosts/state-directory.ts';
 import type { KubeCredentials } from '../../../kube/client.ts';
-import { type Description, hostsWithRole, type TestbedDescriptor } from '../../../model/description.ts';
-import { endpointUrl, serverNameOf } from '../../../model/facts.ts';
+import { type Description, hostsWithRole, type TestbedDescriptor } from '../../../domain/description.ts';
+import { endpointUrl, serverNameOf } from '../../../domain/facts.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { startOwnProcess } from '../../../util/processes/own-process.ts';
 import { waitFor, withTimeout } from '../../../util/wait.ts';

@@ -2,7 +2,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { providerKind } from '../../../lab/providers/providers.ts';
-import type { TestbedDescriptor } from '../../../model/description.ts';
+import type { TestbedDescriptor } from '../../../domain/description.ts';
 import { explainError } from '../../../util/errors.ts';
 import { letTimePass } from '../../../util/wait.ts';
 import { startApiProxy } from './api-proxy.ts';
