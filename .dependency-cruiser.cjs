@@ -1,15 +1,18 @@
 // Imports point one way (docs/architecture.md). Each folder lists what it may import of ours; all else is an error.
 const DATA = ['record', 'config', 'domain', 'util'];
+const JUDGING = ['judge', 'lint', 'model'];
 const ACCESS = ['kube', 'hosts', ...DATA];
 const CLUSTERS = ['lab', 'cluster', ...ACCESS];
-const PARTS = ['measure', 'maintenance', 'faults', 'judge', ...CLUSTERS];
+const PARTS = ['measure', 'maintenance', 'faults', ...JUDGING, ...CLUSTERS];
 const mayImport = {
   util: [],
   domain: ['util'],
   config: ['domain', 'util'],
   record: ['domain', 'util'],
-  judge: DATA,
-  report: ['judge', ...DATA],
+  model: DATA,
+  lint: ['model', ...DATA],
+  judge: ['lint', 'model', ...DATA],
+  report: [...JUDGING, ...DATA],
   hosts: ['domain', 'util'],
   kube: ['hosts', 'config', 'domain', 'util'],
   faults: ACCESS,
@@ -30,7 +33,7 @@ const oneWay = Object.entries(mayImport).map(([folder, allowed]) => ({
 }));
 
 // What judges and renders must give the same answer for the same record, whenever and wherever it runs.
-const pure = ['judge', 'report/reporters'].map((folder) => ({
+const pure = [...JUDGING, 'report/reporters'].map((folder) => ({
   name: `${folder.replace('/', '-')}-is-pure`,
   severity: 'error',
   from: { path: `^harness/${folder}/`, pathNot: '\\.test\\.ts$' },

@@ -49,11 +49,7 @@ export default tseslint.config(
   },
   {
     // Only the source is checked with types, as in tsconfig.source.json.
-    files: [
-      '**/*.test.ts',
-      '*.ts',
-      '{bench,test}/**/*.ts',
-    ],
+    files: ['**/*.test.ts', '*.ts', '{bench,test}/**/*.ts'],
     extends: [tseslint.configs.disableTypeChecked],
   },
   {

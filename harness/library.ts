@@ -74,7 +74,7 @@ export type { HealedLab } from './run/healing/heal.ts';
 export type { Injected } from './run/inject.ts';
 export type { MergeRequest } from './run/shards/merge.ts';
 export type { WithoutRequest } from './advise/without.ts';
-export type { WithoutReport } from './judge/without.ts';
+export type { WithoutReport } from './lint/without.ts';
 export type { RunPreview } from './advise/preview.ts';
 export type {
   ChangeRequest,

@@ -1,5 +1,5 @@
 // The times for which scenarios wait.
-import { leaderTakeoverMs as takeoverOf } from './judge/expectations/timers.ts';
+import { leaderTakeoverMs as takeoverOf } from './model/timers.ts';
 import { nodeGraceMs as graceOf } from './domain/facts.ts';
 import { describePartial, type PartialTopology } from './domain/topology/public-topology.ts';
 

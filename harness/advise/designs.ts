@@ -11,7 +11,7 @@ import { filesAround } from '../config/keepalived/keepalived-scripts.ts';
 import { apiWayOf } from '../config/kube-vip/api-way.ts';
 import { isOn, leaseIn } from '../config/kube-vip/settings.ts';
 import { loadTopology } from '../config/read-topology.ts';
-import { applyRules, RULES } from '../judge/rules/index.ts';
+import { applyRules, RULES } from '../lint/index.ts';
 import type { BalancerFile } from '../domain/balancer.ts';
 import { type HostPlan, hostsWithRole, vipHosts } from '../domain/description.ts';
 import { DISTRIBUTIONS } from '../domain/distributions.ts';

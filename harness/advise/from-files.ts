@@ -6,7 +6,7 @@ import { type ConfFile, readConfFiles } from '../config/keepalived/keepalived-fi
 import { filesAround } from '../config/keepalived/keepalived-scripts.ts';
 import { vipIn } from '../config/kube-vip/settings.ts';
 import { isUnknown } from '../config/placeholders.ts';
-import { knownOf } from '../judge/rules/known.ts';
+import { knownOf } from '../lint/known.ts';
 import { vipHosts } from '../domain/description.ts';
 import type { Known } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';

@@ -1,7 +1,7 @@
 // What lint says about a snapshot: its findings, which of them are accepted, and for a running cluster whether it would survive.
-import { type HostLoss, isExplained, type Survival, survivalOf } from '../judge/losses.ts';
-import { ON_ONE_NODE, onOneNode } from '../judge/rules/cluster/applications.ts';
-import { applyRules, RULES } from '../judge/rules/index.ts';
+import { type HostLoss, isExplained, type Survival, survivalOf } from '../lint/losses.ts';
+import { ON_ONE_NODE, onOneNode } from '../lint/cluster/applications.ts';
+import { applyRules, RULES } from '../lint/index.ts';
 import { downHosts } from '../domain/down-hosts.ts';
 import { type Acceptance, bySeverity, isAcceptedBy, type LintFinding } from '../domain/finding.ts';
 import type { ClusterPods } from '../domain/pods.ts';

@@ -1,7 +1,7 @@
 // What clients lose while the faults of a scenario are played on the model.
-import { holderOf, impact } from '../judge/expectations/impact.ts';
-import type { Prediction } from '../judge/expectations/prediction.ts';
-import { limitOf } from '../judge/expectations/worst-case.ts';
+import { holderOf, impact } from '../model/impact.ts';
+import type { Prediction } from '../model/prediction.ts';
+import { limitOf } from '../model/worst-case.ts';
 import type { DescribedSnapshot } from '../domain/snapshot.ts';
 import type { FaultEffect } from '../record/events.ts';
 import { rolesByDesign } from '../scenario/by-design.ts';

@@ -2,7 +2,6 @@
 import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
 import { readState } from '../cluster/snapshot/state.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
-import { betterTimes } from '../judge/causes/vip/kube-vip-settings.ts';
 import { COMPARED } from '../judge/results/design-change.ts';
 import { plannedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
@@ -18,6 +17,7 @@ import {
 } from '../domain/topology/settings.ts';
 import type { Plan } from '../domain/topology/topology.ts';
 import { zoneTargets } from '../domain/zones.ts';
+import { betterTimes } from '../model/kube-vip-settings.ts';
 import type { DesignChange } from '../record/design-change.ts';
 import { findTestbeds, pickCluster, withCluster, withTestbed } from '../run/testbeds/find.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';

@@ -1,7 +1,7 @@
 // holdfast lint --without: reads a running cluster, and waits for the heartbeats that the answer depends on. Changes nothing.
 import { listenForHeartbeats } from '../cluster/pods/heartbeats.ts';
-import { applyRules } from '../judge/rules/index.ts';
-import { answerWithout, awaitsHeartbeats, type WithoutReport } from '../judge/without.ts';
+import { applyRules } from '../lint/index.ts';
+import { answerWithout, awaitsHeartbeats, type WithoutReport } from '../lint/without.ts';
 import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
 import { zoneTargets } from '../domain/zones.ts';
 import { type Caller, withDefaults } from '../run/caller.ts';

@@ -11,7 +11,9 @@ import { readCatalogue } from './commands/list.ts';
 import { makeProgram } from './program.ts';
 import { comparisonJson, runJson } from './terminal/former-keys.ts';
 
-const offered = JSON.parse(readFileSync(new URL('../../test/fixtures/offered.json', import.meta.url), 'utf8')) as {
+const offered = JSON.parse(
+  readFileSync(new URL('../../test/fixtures/offered.json', import.meta.url), 'utf8'),
+) as {
   readonly flags: Readonly<Record<string, readonly string[]>>;
   readonly names: Readonly<Record<string, readonly string[]>>;
   /** The values of each parameter of each fault; none if it takes any text or number. */

@@ -1,8 +1,7 @@
 // What the result of a scenario has in addition if others changed the cluster while holdfast measured it (holdfast watch).
 import { z } from 'zod';
 import { CLUSTER_CHANGES } from '../record/cluster-changes.ts';
-
-const atMs = z.number();
+import { atMs } from '../util/schema.ts';
 
 const clusterChange = z
   .object({

@@ -2,7 +2,7 @@
 import type { ProcessName } from '../domain/description.ts';
 import type { Capability, ScenarioRecord } from '../record/events.ts';
 import { ms } from '../util/text.ts';
-import { damageBy } from './expectations/damage.ts';
+import { damageBy } from '../model/damage.ts';
 import { judgedPromises } from './promises/judged.ts';
 import { type InjectedFault, injectedFaults } from './scenario-view.ts';
 

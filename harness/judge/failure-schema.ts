@@ -1,8 +1,7 @@
 // Failures in result.json: what they cost, which the next run compares with, and what the design predicts.
 import { z } from 'zod';
+import { durationMs } from '../util/schema.ts';
 import { readingSchema } from './violations/schema.ts';
-
-const durationMs = z.number().nonnegative();
 
 const cost = z
   .object({
@@ -70,17 +69,6 @@ export const failures = z
   .readonly()
   .optional()
   .describe('one for each set of faults that were active together, in order of time');
-
-export const designedSchema = z
-  .object({
-    lost: z.enum(['host', 'apiserver']),
-    host: z.string(),
-    withinMs: durationMs
-      .optional()
-      .describe('milliseconds until writes succeed again; absent when they do not'),
-    reason: z.string(),
-  })
-  .readonly();
 
 export type Cost = z.infer<typeof cost>;
 export type Failure = z.infer<typeof failure>;

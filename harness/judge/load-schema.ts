@@ -1,8 +1,8 @@
 // What the result of a scenario has about the clients that ran beside it (holdfast run --load).
 import { z } from 'zod';
+import { durationMs } from '../util/schema.ts';
 
 const count = z.int().nonnegative();
-const durationMs = z.number().nonnegative().describe('milliseconds');
 
 export const latencySummary = z
   .object({ p50: durationMs, p95: durationMs, p99: durationMs, max: durationMs })

@@ -1,7 +1,6 @@
 // What the result of a scenario has about the order of maintenance.
 import { z } from 'zod';
-
-const durationMs = z.number().nonnegative();
+import { durationMs } from '../util/schema.ts';
 
 const betterOrder = z
   .object({

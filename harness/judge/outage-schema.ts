@@ -1,8 +1,6 @@
 // Outages, disruptions and bad stretches in result.json.
 import { z } from 'zod';
-
-const atMs = z.number().describe('milliseconds since the start of the run');
-const durationMs = z.number().nonnegative().describe('milliseconds');
+import { atMs, durationMs } from '../util/schema.ts';
 
 export const outageResultSchema = z
   .object({

@@ -1,14 +1,16 @@
 // The schema of result.json, version 1 (docs/reports.md). Scripts rely on it, so only compatible extensions are allowed.
 // docs/result.schema.json is generated from this file.
 import { z } from 'zod';
+import { budgetSchema, designedSchema, expectationSchema, stepTimeSchema } from '../model/schema.ts';
 import { CAPABILITIES } from '../record/capabilities.ts';
 import type { Evidence } from '../record/events.ts';
 import { EXIT_CODES, type ExitCode } from '../util/errors.ts';
+import { atMs, durationMs } from '../util/schema.ts';
 import { workloadResults } from './bystanders/schema.ts';
 import { failureCauses, scenarioCauses } from './causes/schema.ts';
 import { clusterChangesResult } from './cluster-changes-schema.ts';
 import { designChangeResult } from './design-change-schema.ts';
-import { designedSchema, failures } from './failure-schema.ts';
+import { failures } from './failure-schema.ts';
 import { latencySummary, loadResult } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { betterOrders } from './order-schema.ts';
@@ -26,13 +28,9 @@ const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
 
 const share = z.number().min(0).max(1);
 const count = z.int().nonnegative();
-const atMs = z.number().describe('milliseconds since the start of the run');
-const durationMs = z.number().nonnegative().describe('milliseconds');
 const timestamp = z.iso.datetime().describe('UTC');
 const verdict = z.enum(VERDICTS);
 const cleanliness = z.enum(['clean', 'dirty', 'unknown']);
-
-const stepTimeSchema = object({ name: z.string(), ms: durationMs });
 
 const evidenceSchema: z.ZodType<Evidence> = object({
   witness: z.string(),
@@ -138,10 +136,6 @@ const vipMoveSchema = object({
   atMs,
 });
 
-const budgetSchema = object({ terms: list(stepTimeSchema), totalMs: durationMs }).describe(
-  'time limit for the failover, term by term',
-);
-
 const boundsSchema = object({ lowerMs: durationMs, upperMs: durationMs.optional() });
 
 const termSchema = object({
@@ -159,13 +153,6 @@ const decompositionSchema = object({
   terms: list(termSchema),
   overrun: z.string().optional().describe('the term that exceeded its limit by the most'),
 }).describe('one failover step by step, from the fault to the last rescheduled pod');
-
-const expectationSchema = object({
-  capability: z.string(),
-  expected: z.enum(['must-fail', 'may-fail', 'must-not-fail']),
-  withinMs: durationMs.optional().describe('how long the capability may fail; it must work after that'),
-  reason: z.string(),
-});
 
 const writesSchema = object({
   acknowledged: count,
@@ -301,13 +288,10 @@ export type FaultResult = z.infer<typeof faultResultSchema>;
 export type ProbeResult = z.infer<typeof probeResultSchema>;
 export type OutageResult = z.infer<typeof outageResultSchema>;
 export type StretchResult = z.infer<typeof stretchSchema>;
-export type Designed = z.infer<typeof designedSchema>;
 export type ProbeWindow = z.infer<typeof probeWindowSchema>;
 export type Decomposition = z.infer<typeof decompositionSchema>;
-export type Expectation = z.infer<typeof expectationSchema>;
 export type WritesResult = z.infer<typeof writesSchema>;
 export type VipMove = z.infer<typeof vipMoveSchema>;
-export type Budget = z.infer<typeof budgetSchema>;
 export type NoiseSummary = z.infer<typeof noiseSummarySchema>;
 
 /** A failed cleanup prevents exit code 0, even if all scenarios passed. */

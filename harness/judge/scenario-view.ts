@@ -17,7 +17,7 @@ import type {
 import { isApiClient } from '../record/live-state.ts';
 import { groupedBy } from '../util/grouped.ts';
 import { memoize } from '../util/remembered.ts';
-import { sumOf, term, type Terms } from './expectations/budget.ts';
+import { sumOf, term, type Terms } from '../model/budget.ts';
 import { withoutDraining, withoutThrottling, withTravel } from './timelines/as-clients.ts';
 import { type Disruption, disruptionsOf } from './timelines/disruptions.ts';
 import { timedByEvidence } from './timelines/fault-time.ts';

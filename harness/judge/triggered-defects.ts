@@ -2,8 +2,8 @@
 import { PROCESSES } from '../domain/description.ts';
 import type { Defect, Trigger } from '../domain/finding.ts';
 import type { FaultEffect, ScenarioRecord } from '../record/events.ts';
-import { damageBy } from './expectations/damage.ts';
-import { isElected } from './expectations/redundancy.ts';
+import { damageBy } from '../model/damage.ts';
+import { isElected } from '../model/redundancy.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from './scenario-view.ts';
 import { holdersAt, vipTimelineOf } from './timelines/vip-view.ts';
 

@@ -3,7 +3,7 @@ import { Coverage } from '../cluster/inspection/coverage.ts';
 import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
 import { surveyHost } from '../cluster/survey/host-survey.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { applyRules } from '../judge/rules/index.ts';
+import { applyRules } from '../lint/index.ts';
 import type { Description } from '../domain/description.ts';
 import type { Defect } from '../domain/finding.ts';
 import { ifRead } from '../domain/snapshot.ts';

@@ -1,7 +1,7 @@
 // The load of --load: clients beside the scenarios of a run, in a namespace of their own.
 import { readEtcdStatus } from '../cluster/inspection/etcd-status.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { databaseSize, lintSize, mebibytes } from '../judge/rules/cluster/etcd.ts';
+import { databaseSize, lintSize, mebibytes } from '../lint/cluster/etcd.ts';
 import { ofThisProcess, OwnNamespace } from '../kube/namespace.ts';
 import { requireRights, type Right } from '../kube/rights.ts';
 import { type Load, LOAD_LEVELS, type LoadReport } from '../measure/load/levels.ts';

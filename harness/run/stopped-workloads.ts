@@ -1,7 +1,7 @@
 // The applications that faults would stop, for the preview.
-import { nodeLossOf } from '../judge/expectations/impact.ts';
-import { effectOnPods } from '../judge/expectations/pods/nodes.ts';
-import { exposedWorkloads } from '../judge/expectations/pods/workloads.ts';
+import { nodeLossOf } from '../model/impact.ts';
+import { effectOnPods } from '../model/pods/nodes.ts';
+import { exposedWorkloads } from '../model/pods/workloads.ts';
 import type { Description } from '../domain/description.ts';
 import type { ClusterPods } from '../domain/pods.ts';
 import { isUnread, type Section } from '../domain/snapshot.ts';

@@ -5,7 +5,7 @@ import type { Fault, FaultCall, FaultParams } from '../faults/fault.ts';
 import { faultNamed } from '../faults/index.ts';
 import { completeParams } from '../faults/parameters.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { hostsAway } from '../judge/expectations/damage.ts';
+import { hostsAway } from '../model/damage.ts';
 import type { Operation } from '../maintenance/operation.ts';
 import type { FaultEffect, FaultPrepared, JournalWriter } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';

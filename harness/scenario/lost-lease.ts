@@ -1,6 +1,6 @@
 // A controller-manager that was suspended notices only after its renew deadline that it has lost its lease, and then exits. In k3s and
 // MicroK8s, the apiserver ends with it. Until then the cluster only seems steady, and the next fault could cost etcd its quorum.
-import { leaseTimes } from '../judge/expectations/timers.ts';
+import { leaseTimes } from '../model/timers.ts';
 import type { Description } from '../domain/description.ts';
 import { endingWith } from '../domain/facts.ts';
 import type { FaultEffect } from '../record/events.ts';

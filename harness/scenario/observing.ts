@@ -1,13 +1,8 @@
 // How long scenarios let a fault last. Healing it before the cluster had time to react would prove nothing.
-import { impact } from '../judge/expectations/impact.ts';
-import { leaseTakeoverMs } from '../judge/expectations/lease-election.ts';
-import {
-  etcdElectionMs,
-  leaderTakeoverMs,
-  NODE_MONITOR_MS,
-  schedulingReturnsMs,
-} from '../judge/expectations/timers.ts';
-import { limitOf } from '../judge/expectations/worst-case.ts';
+import { impact } from '../model/impact.ts';
+import { leaseTakeoverMs } from '../model/lease-election.ts';
+import { etcdElectionMs, leaderTakeoverMs, NODE_MONITOR_MS, schedulingReturnsMs } from '../model/timers.ts';
+import { limitOf } from '../model/worst-case.ts';
 import { parseLimit } from '../judge/limits.ts';
 import { noticeMs } from '../judge/scenario-view.ts';
 import type { Description } from '../domain/description.ts';

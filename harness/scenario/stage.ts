@@ -1,6 +1,6 @@
 // The operations that the body of a scenario can use, and the end of its faults.
 import { type Cluster, publicCluster } from '../cluster/cluster.ts';
-import { hostsAway } from '../judge/expectations/damage.ts';
+import { hostsAway } from '../model/damage.ts';
 import type { LiveState } from '../record/live-state.ts';
 import { seededRandom, seedFor } from '../util/random.ts';
 import { letTimePass } from '../util/wait.ts';

@@ -4,7 +4,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { takeFingerprint } from '../cluster/state/fingerprint.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
 import { inspectSteadyState, steadyStateAttempts } from '../cluster/state/steady.ts';
-import { POD_START_MS, POD_TOLERATION_MS } from '../judge/expectations/timers.ts';
+import { POD_START_MS, POD_TOLERATION_MS } from '../model/timers.ts';
 import { Logapi } from '../measure/workload/logapi.ts';
 import { hostsWithRole } from '../domain/description.ts';
 import { releaseOf } from '../domain/facts.ts';

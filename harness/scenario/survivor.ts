@@ -10,7 +10,7 @@ import {
   secretQuestion,
   tokenQuestion,
 } from '../cluster/inspection/questions.ts';
-import { type Damage, damageBy } from '../judge/expectations/damage.ts';
+import { type Damage, damageBy } from '../model/damage.ts';
 import { listNodes } from '../kube/calls.ts';
 import { clientOn, type KubeClient } from '../kube/client.ts';
 import type { ProcessName } from '../domain/description.ts';

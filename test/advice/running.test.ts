@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { recorded, recordedWithLimit } from '../fixtures/runs/recorded/read.ts';
 import { CAUSES as RULES_OF_CAUSES } from '../../harness/judge/causes/index.ts';
 import { scenarioResult } from '../../harness/judge/results/judge.ts';
-import { RULES } from '../../harness/judge/rules/index.ts';
+import { RULES } from '../../harness/lint/index.ts';
 import { CATALOGUE } from '../defects/catalogue.ts';
 import { ROOT } from '../support/manual.ts';
 import { OF_HAPROXY, OF_KEEPALIVED } from './remedies.ts';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runResultSchema } from '../../harness/judge/result.ts';
-import type { WithoutReport } from '../../harness/judge/without.ts';
+import type { WithoutReport } from '../../harness/lint/without.ts';
 import { keptFolder } from '../support/kept-folder.ts';
 import { NO_RETRIES } from './expect-passed.ts';
 import { type Ended, startHoldfast } from './holdfast-command.ts';

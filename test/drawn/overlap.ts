@@ -1,5 +1,5 @@
 // Which second faults cannot be injected while the first is in force. A user would not ask for these.
-import { impact } from '../../harness/judge/expectations/impact.ts';
+import { impact } from '../../harness/model/impact.ts';
 import type { Description } from '../../harness/domain/description.ts';
 import type { FaultEffect } from '../../harness/record/events.ts';
 

@@ -1,6 +1,6 @@
 // What must hold for every record, whatever happened in it.
 import { expect } from 'vitest';
-import { sumOf } from '../../harness/judge/expectations/budget.ts';
+import { sumOf } from '../../harness/model/budget.ts';
 import { judgedPromises } from '../../harness/judge/promises/judged.ts';
 import type { ScenarioResult } from '../../harness/judge/result.ts';
 import { recordEndMs, seriesOf } from '../../harness/judge/scenario-view.ts';

@@ -1,6 +1,6 @@
 // What the model predicts for a healthy cluster.
-import { impact } from '../../harness/judge/expectations/impact.ts';
-import type { Prediction } from '../../harness/judge/expectations/prediction.ts';
+import { impact } from '../../harness/model/impact.ts';
+import type { Prediction } from '../../harness/model/prediction.ts';
 import type { Description } from '../../harness/domain/description.ts';
 import type { VrrpInstance } from '../../harness/domain/vrrp.ts';
 import type { FaultEffect } from '../../harness/record/events.ts';

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { expect, test } from 'vitest';
-import { applyRules, rightsOfRules, RULES } from '../../harness/judge/rules/index.ts';
-import type { Permission } from '../../harness/judge/rules/sections.ts';
+import { applyRules, rightsOfRules, RULES } from '../../harness/lint/index.ts';
+import type { Permission } from '../../harness/lint/sections.ts';
 import { groupedBy } from '../../harness/util/grouped.ts';
 import { ROOT } from '../support/manual.ts';
 

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseRun } from '../fixtures/runs/record-of.ts';
-import { asExpectation } from '../../harness/judge/expectations/prediction.ts';
+import { asExpectation } from '../../harness/model/prediction.ts';
 import { descriptorOf } from '../../harness/lab/providers/containers/labels.ts';
 import { InventoryProvider } from '../../harness/lab/providers/inventory/inventory.ts';
 import { type TestbedDescriptor, vipHosts } from '../../harness/domain/description.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { readLeasesAndBudgets } from '../../harness/cluster/inspection/workloads.ts';
-import { lintDisruptionBudgets, lintHeldLeases } from '../../harness/judge/rules/cluster/workloads.ts';
+import { lintDisruptionBudgets, lintHeldLeases } from '../../harness/lint/cluster/workloads.ts';
 import { longestOf } from '../../harness/judge/timelines/series.ts';
 import { sendTo } from '../../harness/kube/calls.ts';
 import { openAccess } from '../../harness/kube/login/access.ts';

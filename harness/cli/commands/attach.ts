@@ -9,7 +9,12 @@ import { limitsOf } from '../../cluster/survey/limits.ts';
 import { isThroughPods } from '../../hosts/pod-access/host-access.ts';
 import type { AccessPlan } from '../../hosts/pod-access/manifest.ts';
 import { PROBE_IMAGE } from '../../measure/in-pods/probe-pod-objects.ts';
-import { type Description, type HostPlan, hostsWithRole, type ProcessName } from '../../domain/description.ts';
+import {
+  type Description,
+  type HostPlan,
+  hostsWithRole,
+  type ProcessName,
+} from '../../domain/description.ts';
 import { inUrl, supervisorOf, unitOf } from '../../domain/facts.ts';
 import type { Defect } from '../../domain/finding.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';

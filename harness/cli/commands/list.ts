@@ -5,7 +5,7 @@ import { listTopologies, loadTopology } from '../../config/read-topology.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS } from '../../faults/index.ts';
 import { CHECKS } from '../../judge/checks/index.ts';
-import { type Rule, RULES } from '../../judge/rules/index.ts';
+import { type Rule, RULES } from '../../lint/index.ts';
 import { PROFILES, RELEASE } from '../../lab/images/profiles/index.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
 import { SEED_PROFILE } from '../../lab/v1.4.5/plan/index.ts';

@@ -1,6 +1,6 @@
 // The output of holdfast lint.
 import { isBrokenNow, isOpenLoss, type LintReport, type ReportedFinding } from '../../advise/lint-report.ts';
-import type { HostLoss } from '../../judge/losses.ts';
+import type { HostLoss } from '../../lint/losses.ts';
 import type { Acceptance, Defect } from '../../domain/finding.ts';
 import { type PlainCase, plainJunitXml } from '../../report/reporters/junit.ts';
 import { printable } from '../../util/escape.ts';

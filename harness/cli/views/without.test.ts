@@ -12,8 +12,8 @@ import {
   type WorkloadFacts,
 } from '../../domain/pods.ts';
 import type { DescribedSnapshot } from '../../domain/snapshot.ts';
-import { applyRules } from '../../judge/rules/index.ts';
-import { answerWithout, awaitsHeartbeats, type Question } from '../../judge/without.ts';
+import { applyRules } from '../../lint/index.ts';
+import { answerWithout, awaitsHeartbeats, type Question } from '../../lint/without.ts';
 
 const NAMES = ['cp-a', 'cp-b', 'cp-c', 'w-1', 'w-2', 'w-3'];
 const HOST = 'kubernetes.io/hostname';

@@ -1,6 +1,6 @@
 // The output of holdfast lint --without.
-import { adviceInWords, costInWords, reasonInWords } from '../../judge/expectations/pods/words.ts';
-import { isHarmed, type ReportedLoss, type WithoutReport } from '../../judge/without.ts';
+import { adviceInWords, costInWords, reasonInWords } from '../../model/pods/words.ts';
+import { isHarmed, type ReportedLoss, type WithoutReport } from '../../lint/without.ts';
 import { type PlainCase, plainJunitXml } from '../../report/reporters/junit.ts';
 import { printable } from '../../util/escape.ts';
 import { count, named } from '../../util/text.ts';

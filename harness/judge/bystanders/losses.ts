@@ -3,7 +3,7 @@ import { isPerNode } from '../../domain/pods.ts';
 import type { PodState, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { readableTime } from '../../util/text.ts';
-import { hostsAway } from '../expectations/damage.ts';
+import { hostsAway } from '../../model/damage.ts';
 import { type InjectedFault, injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { type Harm, type Life, livesIn, workloadName } from './harms.ts';
 import type { MeasuredLoss } from './schema.ts';

@@ -2,10 +2,10 @@
 import { type ClusterPods, CORDONED, type PodNode, type WorkloadFacts } from '../../domain/pods.ts';
 import type { FaultEffect, PodState, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import { impactOnWorkloads } from '../expectations/impact.ts';
-import { mayCostPods } from '../expectations/pods/nodes.ts';
-import { costInWords } from '../expectations/pods/words.ts';
-import type { WorkloadLoss } from '../expectations/pods/workloads.ts';
+import { impactOnWorkloads } from '../../model/impact.ts';
+import { mayCostPods } from '../../model/pods/nodes.ts';
+import { costInWords } from '../../model/pods/words.ts';
+import type { WorkloadLoss } from '../../model/pods/workloads.ts';
 import { eventsOfType, injectedFaults } from '../scenario-view.ts';
 import { workloadName } from './harms.ts';
 import type { Shortage } from './losses.ts';

@@ -3,7 +3,7 @@ import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, LogLine, Sample, ScenarioRecord, VipAddress } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
-import { damageBy } from '../expectations/damage.ts';
+import { damageBy } from '../../model/damage.ts';
 import { judgedPromises } from '../promises/judged.ts';
 import type { Phase } from '../promises/phases.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';

@@ -1,6 +1,6 @@
 // Decides which violations a proven cause explains: those about something that it can harm, at the time of its proof.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { schedulingReturnsMs } from '../expectations/timers.ts';
+import { schedulingReturnsMs } from '../../model/timers.ts';
 import type { ScenarioResult } from '../result.ts';
 import { injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { overlap, type Span } from '../timelines/span.ts';

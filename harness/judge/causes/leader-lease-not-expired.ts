@@ -7,7 +7,7 @@ import { timerOf } from '../../domain/facts.ts';
 import type { DemandMade, LeaseSeen, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { formatDuration } from '../../util/text.ts';
-import { leaderTakeoverMs } from '../expectations/timers.ts';
+import { leaderTakeoverMs } from '../../model/timers.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';

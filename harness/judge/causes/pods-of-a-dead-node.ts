@@ -5,8 +5,8 @@
 import { timerOf } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { damageBy } from '../expectations/damage.ts';
-import { endpointsRemoved } from '../expectations/timers.ts';
+import { damageBy } from '../../model/damage.ts';
+import { endpointsRemoved } from '../../model/timers.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults } from '../scenario-view.ts';
 import { type Cause, forbiddenOutages, injection, POD_USERS } from './cause.ts';

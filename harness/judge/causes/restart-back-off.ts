@@ -3,15 +3,15 @@
 // 10 s after the first exit, then 20 s, 40 s … up to 5 min, until the container has run for 10 min (kubernetes.io, "Pod Lifecycle", Container
 // restarts). KEP-5593 makes the maximum configurable.
 import { PROCESSES, type ProcessName } from '../../domain/description.ts';
+import { betterLease } from '../../model/kube-vip-settings.ts';
 import type { LogLine, ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { damageBy } from '../expectations/damage.ts';
+import { damageBy } from '../../model/damage.ts';
 import type { ScenarioResult } from '../result.ts';
 import { injectedFaults, mastersOf } from '../scenario-view.ts';
 import { lengthMs, overlap, type Span } from '../timelines/span.ts';
 import { certainVipTimelineOf } from '../timelines/vip-view.ts';
 import { type Cause, hasFailedDuring, hits, logged, VIP_USERS } from './cause.ts';
-import { betterLease } from './vip/kube-vip-settings.ts';
 
 export const restartBackOff: Cause = {
   name: 'restart-back-off',

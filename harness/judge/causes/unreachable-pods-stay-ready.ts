@@ -1,7 +1,7 @@
 // A node that other nodes cannot reach still reports to the API, so its pods stay in their Services.
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
 import { formatDuration } from '../../util/text.ts';
-import { damageBy } from '../expectations/damage.ts';
+import { damageBy } from '../../model/damage.ts';
 import { placementAt } from '../expectations/placement.ts';
 import type { ProbeResult } from '../result.ts';
 import { type InjectedFault, injectedFaults } from '../scenario-view.ts';

@@ -2,7 +2,7 @@
 import { groupedBy } from '../../util/grouped.ts';
 import { count, named, sentences } from '../../util/text.ts';
 import { type Check, pass } from '../check.ts';
-import { MEANINGS } from '../rules/defects/questions.ts';
+import { MEANINGS } from '../../lint/defects/questions.ts';
 import { triggeredDefects } from '../triggered-defects.ts';
 import { starvedTimes, unlessStarved } from '../measurement/machine.ts';
 import { eventsOfType } from '../scenario-view.ts';

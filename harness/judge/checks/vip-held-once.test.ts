@@ -1,7 +1,14 @@
 // Two VIP holders are a failure unless the fault keeps them from hearing each other.
 import { describe, expect, test } from 'vitest';
 import { inserted } from '../../../test/fixtures/runs/altered.ts';
-import { goodRun, HOLDER, MASTERS, MOMENTS, NODES, vipAddress } from '../../../test/fixtures/runs/good-run.ts';
+import {
+  goodRun,
+  HOLDER,
+  MASTERS,
+  MOMENTS,
+  NODES,
+  vipAddress,
+} from '../../../test/fixtures/runs/good-run.ts';
 import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import type { FaultEffect, JournalEvent } from '../../record/events.ts';
 import type { Judgement } from '../check.ts';

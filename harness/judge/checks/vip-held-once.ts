@@ -4,7 +4,7 @@ import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
 import { type Breach, type Check, inconclusive, pass } from '../check.ts';
-import { budgetOf, term } from '../expectations/budget.ts';
+import { budgetOf, term } from '../../model/budget.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { recordEndMs, vrrpInstancesAt } from '../scenario-view.ts';
 import { lengthMs, type Span } from '../timelines/span.ts';

@@ -7,7 +7,7 @@ import type { ClusterTimers } from '../../domain/description.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { compareScheduling, compareVip, type Comparison } from './comparison-of-states.ts';
 import type { FaultSpan } from './fault-spans.ts';
-import type { Prediction } from './prediction.ts';
+import type { Prediction } from '../../model/prediction.ts';
 
 const SPAN: FaultSpan = {
   fromMs: 64_310,

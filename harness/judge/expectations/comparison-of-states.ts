@@ -2,7 +2,7 @@
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { bounds, ms } from '../../util/text.ts';
-import { leaseTimes } from '../expectations/timers.ts';
+import { leaseTimes } from '../../model/timers.ts';
 import { unlessStarved } from '../measurement/machine.ts';
 import type { Moment } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
@@ -12,7 +12,7 @@ import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-vi
 import type { Verdict } from '../verdict.ts';
 import type { Reading } from '../violations/schema.ts';
 import type { FaultSpan } from './fault-spans.ts';
-import type { Prediction } from './prediction.ts';
+import type { Prediction } from '../../model/prediction.ts';
 
 export interface Comparison {
   /** undefined: the expectation was not tested. */

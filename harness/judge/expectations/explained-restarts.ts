@@ -3,8 +3,8 @@ import { type Description, hostsWithRole, type ProcessName } from '../../domain/
 import { rowOf, supervisorOf, unitOf } from '../../domain/facts.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { BOOT } from '../../record/lives.ts';
-import { damageOf } from '../expectations/damage.ts';
-import { guardStops } from '../expectations/guard.ts';
+import { damageOf } from '../../model/damage.ts';
+import { guardStops } from '../../model/guard.ts';
 import { faultCourses } from '../scenario-view.ts';
 
 /**

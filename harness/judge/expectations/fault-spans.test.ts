@@ -5,7 +5,7 @@ import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ProcessName } from '../../domain/description.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import { expectationsFor, type FaultSpan, faultSpans } from './fault-spans.ts';
-import type { Prediction } from './prediction.ts';
+import type { Prediction } from '../../model/prediction.ts';
 
 describe('the span of a fault', () => {
   test('ends when healing starts, which is estimated for older records', () => {

@@ -1,9 +1,9 @@
 // Divides a scenario into spans with the same faults in force, each with its expectations.
 import { electMaster, type VrrpInstance } from '../../domain/vrrp.ts';
+import type { Expectation } from '../../model/schema.ts';
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
 import { type Starved, starvedTimes } from '../measurement/machine.ts';
-import type { Expectation } from '../result.ts';
 import {
   beginningMs,
   eventsOfType,
@@ -16,13 +16,13 @@ import {
 } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
-import { slowest, sumOf } from './budget.ts';
-import { impact } from './impact.ts';
+import { slowest, sumOf } from '../../model/budget.ts';
+import { impact } from '../../model/impact.ts';
 import { etcdLeaderAt, placementAt } from './placement.ts';
-import { asExpectation, type Prediction } from './prediction.ts';
+import { asExpectation, type Prediction } from '../../model/prediction.ts';
 import { recordedCluster } from './recorded-cluster.ts';
-import { NEW_POD } from './workload.ts';
-import { limitOf, worstOfLosses } from './worst-case.ts';
+import { NEW_POD } from '../../model/workload.ts';
+import { limitOf, worstOfLosses } from '../../model/worst-case.ts';
 
 /**
  * From the injection of one fault until the next injection, or until healing of a fault in force starts. A scenario without

@@ -6,8 +6,8 @@ import type { NodeCondition, ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, mastersOf, seriesOf } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
 import type { Span } from '../timelines/span.ts';
-import { damageBy } from './damage.ts';
-import { NODE_MONITOR_MS } from './timers.ts';
+import { damageBy } from '../../model/damage.ts';
+import { NODE_MONITOR_MS } from '../../model/timers.ts';
 
 /** kubelet renews its lease every 10 s, and waits for up to 10 s for the answer (k8s.io/kubernetes, pkg/kubelet/kubelet.go). */
 export const RENEWAL_MS = 10_000 + 10_000;

@@ -3,7 +3,7 @@ import type { Placement } from '../../domain/snapshot.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
-import { CONTROLLERS } from './present-damage.ts';
+import { CONTROLLERS } from '../../model/present-damage.ts';
 
 const LOGAPI = /^default\/logapi-/;
 const DNS = /^kube-system\/(kube-dns|(rke2-)?coredns)-(?!.*autoscaler)/;

@@ -5,7 +5,7 @@ import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import { quorumLostBy } from '../causes/etcd/etcd-without-quorum.ts';
 import { failoverPremise } from '../failover/premise.ts';
 import { injectedFaults } from '../scenario-view.ts';
-import { impact } from './impact.ts';
+import { impact } from '../../model/impact.ts';
 import { recordedCluster } from './recorded-cluster.ts';
 
 /** Three control-plane nodes with an etcd member each. */

@@ -3,8 +3,8 @@ import { hostsWithRole } from '../../domain/description.ts';
 import { type DescribedSnapshot, type EtcdMember, ifRead, isBroken } from '../../domain/snapshot.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { eventsOfType, type InjectedFault } from '../scenario-view.ts';
-import { planeUnder } from './impact.ts';
-import type { Quorum } from './quorum.ts';
+import { planeUnder } from '../../model/impact.ts';
+import type { Quorum } from '../../model/quorum.ts';
 
 /**
  * With etcd's members as they were before the first fault. The steady state has shown that those of the topology are healthy, but it knows

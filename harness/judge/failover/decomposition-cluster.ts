@@ -3,7 +3,7 @@ import { clusterMembers, hostsWithRole, type ProcessName } from '../../domain/de
 import { nodeGraceMs } from '../../domain/facts.ts';
 import type { LeaseSeen, PodState } from '../../record/events.ts';
 import { count, formatDuration } from '../../util/text.ts';
-import { leaseTimes, NODE_MONITOR_MS, POD_START_MS, POD_TOLERATION_MS } from '../expectations/timers.ts';
+import { leaseTimes, NODE_MONITOR_MS, POD_START_MS, POD_TOLERATION_MS } from '../../model/timers.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
 import { notSeen, seenAt, stampedBy, type Term } from './decomposition-term.ts';

@@ -1,6 +1,6 @@
 // Terms after healing: the old holder's apiserver recovers, and the host takes the VIP back.
-import { giveBackBudget } from '../expectations/departure.ts';
-import { guardStops } from '../expectations/guard.ts';
+import { giveBackBudget } from '../../model/departure.ts';
+import { guardStops } from '../../model/guard.ts';
 import { eventsOfType, seriesOf, vrrpInstancesAt } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
 import { holdersAt } from '../timelines/vip-view.ts';

@@ -1,7 +1,7 @@
 // The data that a decomposition needs from a record: the fault, the observed time and the expected failover.
 import type { FaultInjected, ScenarioRecord } from '../../record/events.ts';
-import { type Damage, damageOf } from '../expectations/damage.ts';
-import type { Departure } from '../expectations/departure.ts';
+import { type Damage, damageOf } from '../../model/damage.ts';
+import type { Departure } from '../../model/departure.ts';
 import { eventsOfType, injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';
 import type { Moment } from '../result.ts';

@@ -3,7 +3,7 @@ import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { VrrpAdvert } from '../../record/events.ts';
 import type { Stamp } from '../../util/clock.ts';
 import { bounds, ms } from '../../util/text.ts';
-import { type Departure, latestTimerMs, firstInLine } from '../expectations/departure.ts';
+import { type Departure, latestTimerMs, firstInLine } from '../../model/departure.ts';
 import type { Moment } from '../result.ts';
 import { eventsOfType, mastersOf } from '../scenario-view.ts';
 import { inOrder } from '../timelines/series.ts';

@@ -1,6 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { without } from '../../../test/fixtures/runs/altered.ts';
-import { apiServedFrom, decomposed, delayed, failing, termOf } from '../../../test/fixtures/runs/failover-runs.ts';
+import {
+  apiServedFrom,
+  decomposed,
+  delayed,
+  failing,
+  termOf,
+} from '../../../test/fixtures/runs/failover-runs.ts';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import type { JournalEvent } from '../../record/events.ts';
 

@@ -1,13 +1,13 @@
 // Which fault took the VIP from which host, and the time limit that the live configuration sets.
 import { vipHosts } from '../../domain/description.ts';
 import { holderLease } from '../../domain/facts.ts';
+import type { Budget } from '../../model/schema.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { balancerMs, type ControlPlane, electionWithin } from '../expectations/control-plane.ts';
-import { type Departure, departureBudget, departureOf, firstInLine } from '../expectations/departure.ts';
-import { planeUnder } from '../expectations/impact.ts';
-import { leaseBudget, leaseTakers } from '../expectations/lease-election.ts';
+import { balancerMs, type ControlPlane, electionWithin } from '../../model/control-plane.ts';
+import { type Departure, departureBudget, departureOf, firstInLine } from '../../model/departure.ts';
+import { planeUnder } from '../../model/impact.ts';
+import { leaseBudget, leaseTakers } from '../../model/lease-election.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
-import type { Budget } from '../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
 import { holdersAt } from '../timelines/vip-view.ts';
 

@@ -1,6 +1,6 @@
 // The samplers of a scenario: one on the observer, others on nodes, each with its series and noise reports.
 import type { FaultEffect, ProberNoise, ProbesStopped, ScenarioRecord } from '../../record/events.ts';
-import { damageBy } from '../expectations/damage.ts';
+import { damageBy } from '../../model/damage.ts';
 import {
   eventsOfType,
   injectedFaults,

@@ -1,7 +1,6 @@
 // The part of result.json about the quality of the measurement.
 import { z } from 'zod';
-
-const durationMs = z.number().nonnegative().describe('milliseconds');
+import { durationMs } from '../../util/schema.ts';
 
 export const noiseSummarySchema = z
   .object({

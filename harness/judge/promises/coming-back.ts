@@ -2,7 +2,7 @@
 import { hasVrrp } from '../../domain/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
-import { slowest, sumOf, term, type Terms } from '../expectations/budget.ts';
+import { slowest, sumOf, term, type Terms } from '../../model/budget.ts';
 import { predictorAt } from '../expectations/fault-spans.ts';
 import {
   CONNECTION_GIVEN_UP,
@@ -11,8 +11,8 @@ import {
   ETCD_CLIENT_GIVES_UP_MS,
   leaderTakeoverMs,
   START_MS,
-} from '../expectations/timers.ts';
-import { GENEROUS, limitTermsOf } from '../expectations/worst-case.ts';
+} from '../../model/timers.ts';
+import { GENEROUS, limitTermsOf } from '../../model/worst-case.ts';
 import { eventsOfType, type InjectedFault, mastersOf, seriesOf } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { holdersAt } from '../timelines/vip-view.ts';

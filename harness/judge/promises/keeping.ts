@@ -2,7 +2,7 @@
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FailureKind, Sample } from '../../record/events.ts';
 import { bounds, count, ms } from '../../util/text.ts';
-import { termsText } from '../expectations/budget.ts';
+import { termsText } from '../../model/budget.ts';
 import type { Comparison } from '../expectations/comparison-of-states.ts';
 import { type Starved, unlessStarved } from '../measurement/machine.ts';
 import { disruptionsOf } from '../timelines/disruptions.ts';

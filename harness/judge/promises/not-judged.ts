@@ -4,7 +4,7 @@ import { ms } from '../../util/text.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { otherNodes, silenceShowsMs } from '../expectations/other-nodes.ts';
-import { capabilityOf } from '../expectations/prediction.ts';
+import { capabilityOf } from '../../model/prediction.ts';
 import { isAbout, parseLimit } from '../limits.ts';
 import type { CheckResult } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';

@@ -9,7 +9,7 @@ import {
   isRecovering,
   predictorAt,
 } from '../expectations/fault-spans.ts';
-import type { Prediction } from '../expectations/prediction.ts';
+import type { Prediction } from '../../model/prediction.ts';
 import {
   eventsOfType,
   type InjectedFault,

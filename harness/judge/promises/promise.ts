@@ -1,7 +1,7 @@
 // What the design promises the clients of one series in one phase.
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
-import { sumOf, type Terms } from '../expectations/budget.ts';
-import type { Prediction } from '../expectations/prediction.ts';
+import { sumOf, type Terms } from '../../model/budget.ts';
+import type { Prediction } from '../../model/prediction.ts';
 import { noticeTerms, type Series } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import type { Phase } from './phases.ts';

@@ -2,10 +2,10 @@
 import { hasVipHolder } from '../../domain/facts.ts';
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { slowest, sumOf, term, type Terms } from '../expectations/budget.ts';
-import { capabilityOf, type Prediction } from '../expectations/prediction.ts';
-import { ETCD_CHECK_MS } from '../expectations/timers.ts';
-import { GENEROUS } from '../expectations/worst-case.ts';
+import { slowest, sumOf, term, type Terms } from '../../model/budget.ts';
+import { capabilityOf, type Prediction } from '../../model/prediction.ts';
+import { ETCD_CHECK_MS } from '../../model/timers.ts';
+import { GENEROUS } from '../../model/worst-case.ts';
 import { noticeTerms, type Series, seriesOf } from '../scenario-view.ts';
 import { MERGE_GAP_MS } from '../timelines/series.ts';
 import { holdersAt } from '../timelines/vip-view.ts';

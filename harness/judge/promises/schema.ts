@@ -1,9 +1,7 @@
 // Promises in result.json.
 import { z } from 'zod';
+import { atMs, durationMs } from '../../util/schema.ts';
 import { VERDICTS } from '../verdict.ts';
-
-const durationMs = z.number().nonnegative().describe('milliseconds');
-const atMs = z.number().describe('milliseconds since the start of the run');
 
 export const termsSchema = z
   .array(z.object({ name: z.string().describe('what takes this time'), ms: durationMs }).readonly())

@@ -6,7 +6,10 @@ import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
 import type { Sample, ScenarioRecord } from '../../record/events.ts';
 import { outcomeAsExpected } from '../checks/outcome-as-expected.ts';
 
-const JOURNAL = new URL('../../../test/fixtures/runs/cases/serves-before-it-is-ready.jsonl.gz', import.meta.url);
+const JOURNAL = new URL(
+  '../../../test/fixtures/runs/cases/serves-before-it-is-ready.jsonl.gz',
+  import.meta.url,
+);
 const RECORD = parseRun(gunzipSync(readFileSync(JOURNAL)).toString()).scenarios[0] as ScenarioRecord;
 
 test.each<[string, string, (sample: Sample) => Partial<Sample> | false]>([

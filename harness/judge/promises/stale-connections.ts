@@ -3,9 +3,9 @@
 // The node that forwards them keeps each unanswered attempt in its connection tracking for two minutes, with the pod that it chose
 // (nf_conntrack_tcp_timeout_syn_sent), and kube-proxy removes such entries only for UDP. A client that uses the same source port again
 // meets that entry (test/fixtures/runs/cases/source-port-used-again.jsonl.gz).
-import { term } from '../expectations/budget.ts';
-import { hostsAway } from '../expectations/damage.ts';
-import { workloadNodes } from '../expectations/workload.ts';
+import { term } from '../../model/budget.ts';
+import { hostsAway } from '../../model/damage.ts';
+import { workloadNodes } from '../../model/workload.ts';
 import { injectedFaults } from '../scenario-view.ts';
 import type { Allowance, Subject } from './promise.ts';
 

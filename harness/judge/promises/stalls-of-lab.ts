@@ -2,8 +2,8 @@
 // the apiserver on another, which real hosts would not (test/fixtures/runs/cases/lab-without-free-cores.jsonl.gz).
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
-import { capabilityOf } from '../expectations/prediction.ts';
-import { limitOf } from '../expectations/worst-case.ts';
+import { capabilityOf } from '../../model/prediction.ts';
+import { limitOf } from '../../model/worst-case.ts';
 import { saturatedTimes, type Starved } from '../measurement/machine.ts';
 import { eventsOfType, seriesOf } from '../scenario-view.ts';
 import { hasElected } from '../timelines/elections.ts';

@@ -1,14 +1,14 @@
 // Findings about the design: weaknesses that the fault exposed, and those visible from the configuration alone.
 import { releaseOf } from '../../domain/facts.ts';
 import { bySeverity } from '../../domain/finding.ts';
-import { capabilityOf, type Prediction } from '../expectations/prediction.ts';
-import { lintTopology } from '../rules/cluster/topology.ts';
+import { capabilityOf, type Prediction } from '../../model/prediction.ts';
+import { lintTopology } from '../../lint/cluster/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { bounds, formatDuration, ms } from '../../util/text.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
-import { knownFrom } from '../rules/known.ts';
-import { lintInstances } from '../rules/keepalived/instances.ts';
+import { knownFrom } from '../../lint/known.ts';
+import { lintInstances } from '../../lint/keepalived/instances.ts';
 import { latestInstances, seriesOf } from '../scenario-view.ts';
 import { longestOf, type Outage } from '../timelines/series.ts';
 import { clipped, totalMs } from '../timelines/span.ts';

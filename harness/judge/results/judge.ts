@@ -31,7 +31,7 @@ import { compareFingerprints } from './cleanliness.ts';
 import { changesOf } from './cluster-changes.ts';
 import { conditionsOf } from './conditions.ts';
 import { designChangeResult } from './design-change.ts';
-import { designResult } from './design.ts';
+import { designResult } from '../../model/single-losses.ts';
 import { findingsOf } from './findings.ts';
 import { loadResult } from './load.ts';
 import { disruptionResults, outageResults, stretchResults } from './outage-results.ts';

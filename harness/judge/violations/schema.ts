@@ -1,9 +1,7 @@
 // Violations in result.json. A violation is one failed check or broken limit.
 import { z } from 'zod';
+import { atMs, durationMs } from '../../util/schema.ts';
 import { termsSchema } from '../promises/schema.ts';
-
-const durationMs = z.number().nonnegative();
-const atMs = z.number().describe('milliseconds since the start of the run');
 
 /** The gravest first. */
 export const HARMS = ['data', 'recovery', 'outage', 'other'] as const;

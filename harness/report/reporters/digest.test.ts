@@ -6,7 +6,9 @@ import { judgeRun } from '../../judge/results/judge.ts';
 import { takeoverOf } from './digest.ts';
 
 test('a takeover is counted from the last fault before it, with or without a limit', () => {
-  const journal = gunzipSync(readFileSync('test/fixtures/runs/recorded/v1.34.3-kube-vip.jsonl.gz')).toString();
+  const journal = gunzipSync(
+    readFileSync('test/fixtures/runs/recorded/v1.34.3-kube-vip.jsonl.gz'),
+  ).toString();
   const { scenarios } = judgeRun(parseRun(journal));
   const seconds = scenarios.map((scenario) => {
     const { ms = 0, allowedMs } = takeoverOf(scenario) ?? {};

@@ -1,8 +1,9 @@
 // The table of a run: one row for each kind of failure, from all scenarios that tried it. Failures with one cause are one row.
 import { type Cost, type Failure, OUTCOMES } from '../../judge/failure-schema.ts';
-import { counts, type Designed, type ScenarioResult } from '../../judge/result.ts';
+import { counts, type ScenarioResult } from '../../judge/result.ts';
 import { byGravity } from '../../judge/violations/violations.ts';
 import type { Description } from '../../domain/description.ts';
+import type { Designed } from '../../model/schema.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import type { ScenarioReport } from '../report.ts';
 import type { Night } from '../trend/measures.ts';

@@ -1,12 +1,13 @@
 // Rows of the tolerance matrix: the longest outage of each capability, and the expected one.
 import type { PromiseResult } from '../../judge/promises/schema.ts';
-import type { Expectation, ScenarioResult } from '../../judge/result.ts';
+import type { ScenarioResult } from '../../judge/result.ts';
 import { disruptionsIn } from '../../judge/results/outage-results.ts';
 import { eventsOfType, injectedFaults, seriesOf } from '../../judge/scenario-view.ts';
 import { partialShare } from '../../judge/timelines/disruptions.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
 import { hasVipHolder } from '../../domain/facts.ts';
+import type { Expectation } from '../../model/schema.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { API_CLIENTS, isServiceOfNode } from '../../record/live-state.ts';
 import { groupedBy } from '../../util/grouped.ts';

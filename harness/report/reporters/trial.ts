@@ -1,6 +1,6 @@
 // What clients saw while something was lost: faults that were active at the same time, usually one. The outcome follows from the
 // verdicts on the promises, so that it cannot contradict the verdict of the scenario.
-import { damageBy } from '../../judge/expectations/damage.ts';
+import { damageBy } from '../../model/damage.ts';
 import { recordedQuorum } from '../../judge/expectations/recorded-cluster.ts';
 import { judgedPromises } from '../../judge/promises/judged.ts';
 import type { ScenarioResult } from '../../judge/result.ts';

@@ -1,6 +1,6 @@
 // What the clients of one series lost to a set of faults, beside the limit that judged it.
-import { damageBy } from '../../judge/expectations/damage.ts';
-import { schedulingReturnsMs } from '../../judge/expectations/timers.ts';
+import { damageBy } from '../../model/damage.ts';
+import { schedulingReturnsMs } from '../../model/timers.ts';
 import type { Cost } from '../../judge/failure-schema.ts';
 import { outageLimitMs } from '../../judge/limits.ts';
 import type { JudgedPromise } from '../../judge/promises/judged.ts';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { CAUSE_NAMES } from '../../judge/causes/index.ts';
 import { DATA_CHECKS } from '../../judge/checks/index.ts';
-import { RULES } from '../../judge/rules/index.ts';
+import { RULES } from '../../lint/index.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { durationOf } from '../../util/duration.ts';
 import { nearestName } from '../../util/suggest.ts';

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { LocatedYaml } from '../../config/located-yaml.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
-import { RULES } from '../../judge/rules/index.ts';
+import { RULES } from '../../lint/index.ts';
 import type { Acceptance } from '../../domain/finding.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
 import { UsageError } from '../../util/errors.ts';

@@ -1,6 +1,6 @@
 // Plays the faults of a scenario on the model, each on the state that the earlier faults leave. Where an election, the timing or a random
 // target allows several courses, it follows all of them.
-import { hostsAway } from '../../judge/expectations/damage.ts';
+import { hostsAway } from '../../model/damage.ts';
 import { hasVipHolder } from '../../domain/facts.ts';
 import type { DescribedSnapshot } from '../../domain/snapshot.ts';
 import { unknownName } from '../../util/suggest.ts';

@@ -1,8 +1,8 @@
 // Predicts which hosts have the VIP and the leaderships after some faults. The most likely answer comes first.
-import { sumOf } from '../../judge/expectations/budget.ts';
-import { impact, planeUnder } from '../../judge/expectations/impact.ts';
-import { etcdElectionMs, leaderTakeoverMs } from '../../judge/expectations/timers.ts';
-import { moveOf } from '../../judge/expectations/vip-move.ts';
+import { sumOf } from '../../model/budget.ts';
+import { impact, planeUnder } from '../../model/impact.ts';
+import { etcdElectionMs, leaderTakeoverMs } from '../../model/timers.ts';
+import { moveOf } from '../../model/vip-move.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import { hasVipHolder, holderLease } from '../../domain/facts.ts';
 import { type DescribedSnapshot, ifRead } from '../../domain/snapshot.ts';

@@ -1,5 +1,5 @@
 // Faults that cannot be in force together, on any cluster and with any flag. The run and the preview both use these rules.
-import { hostsAway } from '../../judge/expectations/damage.ts';
+import { hostsAway } from '../../model/damage.ts';
 import type { PlannedFault } from './refusals.ts';
 
 /** @returns why the faults in force prevent the intended fault, as a clause */

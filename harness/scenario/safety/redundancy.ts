@@ -1,8 +1,8 @@
 // Asks the model what a fault would take from the cluster as it is now, and puts the answer as a reason to refuse it.
-import { hitsEtcd, impact } from '../../judge/expectations/impact.ts';
-import type { Prediction } from '../../judge/expectations/prediction.ts';
-import { memberProblem } from '../../judge/expectations/present-damage.ts';
-import type { Redundancy } from '../../judge/expectations/redundancy.ts';
+import { hitsEtcd, impact } from '../../model/impact.ts';
+import type { Prediction } from '../../model/prediction.ts';
+import { memberProblem } from '../../model/present-damage.ts';
+import type { Redundancy } from '../../model/redundancy.ts';
 import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { type ClusterState, type EtcdMember, isUnread } from '../../domain/snapshot.ts';
 import type { FaultEffect } from '../../record/events.ts';

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 import { readClusterFiles } from '../../../harness/config/cluster-files.ts';
 import { OWN_HOST } from '../../../harness/config/kube-vip/manifests.ts';
-import { SHORT_ELECTION } from '../../../harness/judge/causes/vip/kube-vip-settings.ts';
+import { SHORT_ELECTION } from '../../../harness/model/kube-vip-settings.ts';
 import { signalProcess } from '../../../harness/util/processes/own-process.ts';
 import { programPath } from '../../night/programs.ts';
 import { type Files, HOST, VIP, written } from '../files.ts';

@@ -1,8 +1,8 @@
 // Enough members of etcd are left for a quorum, but they elect no leader. Whatever fails afterwards follows from that.
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
+import { damageBy } from '../../../model/damage.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
-import { etcdElectionMs } from '../../expectations/timers.ts';
+import { etcdElectionMs } from '../../../model/timers.ts';
 import { judgedPromises } from '../../promises/judged.ts';
 import { eventsOfType } from '../../scenario-view.ts';
 import { ANY_AVAILABILITY, type Cause, injection } from '../cause.ts';

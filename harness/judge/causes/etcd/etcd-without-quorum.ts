@@ -4,7 +4,7 @@ import { sizeThatTolerates } from '../../../domain/quorum.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { count, formatDuration } from '../../../util/text.ts';
 import { recordedQuorum } from '../../expectations/recorded-cluster.ts';
-import { etcdElectionMs } from '../../expectations/timers.ts';
+import { etcdElectionMs } from '../../../model/timers.ts';
 import { type InjectedFault, injectedFaults, seriesOf } from '../../scenario-view.ts';
 import type { Outage } from '../../timelines/series.ts';
 import { API_USERS, type Cause, faultsDuring, hasFailed, injection } from '../cause.ts';

@@ -3,8 +3,8 @@
 import { etcdMembersOf, hasVrrp, isServedByHolder } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { named } from '../../../util/text.ts';
-import { membersCutFrom, membersCutFromLeader } from '../../expectations/cut-from-etcd.ts';
-import { damageBy } from '../../expectations/damage.ts';
+import { membersCutFrom, membersCutFromLeader } from '../../../model/cut-from-etcd.ts';
+import { damageBy } from '../../../model/damage.ts';
 import { effectsOf } from '../../expectations/fault-spans.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { recordedCluster } from '../../expectations/recorded-cluster.ts';

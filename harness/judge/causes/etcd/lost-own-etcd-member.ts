@@ -5,14 +5,14 @@ import { type Description, hostsWithRole } from '../../../domain/description.ts'
 import { asksOwnMemberOnly } from '../../../domain/facts.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
-import { impact } from '../../expectations/impact.ts';
+import { damageBy } from '../../../model/damage.ts';
+import { impact } from '../../../model/impact.ts';
 import { recordedCluster, recordedQuorum } from '../../expectations/recorded-cluster.ts';
 import type { OutageResult, ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, faultsDuring, forbiddenOutages, injection, VIP_USERS } from '../cause.ts';
-import { priceOfAllMembers } from '../vip/kube-vip-settings.ts';
+import { priceOfAllMembers } from '../vip/kube-vip-lease.ts';
 
 export const lostOwnEtcdMember: Cause = {
   name: 'lost-own-etcd-member',

@@ -5,11 +5,11 @@
 import { asksOwnMemberOnly } from '../../../domain/facts.ts';
 import type { LogLine, ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
+import { damageBy } from '../../../model/damage.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults } from '../../scenario-view.ts';
 import { API_USERS, type Cause, hasFailedDuring, injection, logged } from '../cause.ts';
-import { priceOfAllMembers } from '../vip/kube-vip-settings.ts';
+import { priceOfAllMembers } from '../vip/kube-vip-lease.ts';
 
 export const ownApiserverWithoutEtcd: Cause = {
   name: 'own-apiserver-without-etcd',

@@ -4,7 +4,7 @@
 // while /livez reported "etcd failed" after 2 s.
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { ETCD_CHECK_MS } from '../../expectations/timers.ts';
+import { ETCD_CHECK_MS } from '../../../model/timers.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, type Series, seriesOf } from '../../scenario-view.ts';
 import { lengthMs, type Span } from '../../timelines/span.ts';

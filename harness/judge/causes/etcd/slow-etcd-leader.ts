@@ -4,7 +4,7 @@
 // (test/fixtures/runs/cases/slow-etcd-leader.jsonl.gz).
 import { hostsWithRole } from '../../../domain/description.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
+import { damageBy } from '../../../model/damage.ts';
 import { etcdLeaderAt } from '../../expectations/placement.ts';
 import { lengthMs } from '../../timelines/span.ts';
 import { brokenPhases, type Cause, failedShare, injection, VIP_USERS } from '../cause.ts';

@@ -3,8 +3,8 @@
 import { hasVipHolder } from '../../../domain/facts.ts';
 import { THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { Sample, ScenarioRecord } from '../../../record/events.ts';
-import { knownFrom, SLOW_CHECK_MS, withCondition } from '../../rules/known.ts';
-import { HAPROXY_CERTIFICATE } from '../../rules/balancer/health-checks.ts';
+import { knownFrom, SLOW_CHECK_MS, withCondition } from '../../../lint/known.ts';
+import { HAPROXY_CERTIFICATE } from '../../../lint/balancer/health-checks.ts';
 import { type InjectedFault, injectedFaults, recordEndMs, seriesOf } from '../../scenario-view.ts';
 import { overlap } from '../../timelines/span.ts';
 import {

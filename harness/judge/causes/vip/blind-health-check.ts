@@ -5,8 +5,8 @@
 import { effectivePriority } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { knownFrom } from '../../rules/known.ts';
-import { lintRequests, withSuccess } from '../../rules/keepalived/requests.ts';
+import { knownFrom } from '../../../lint/known.ts';
+import { lintRequests, withSuccess } from '../../../lint/keepalived/requests.ts';
 import type { OutageResult } from '../../result.ts';
 import { eventsOfType, injectedFaults, vrrpInstancesAt } from '../../scenario-view.ts';
 import {

@@ -3,7 +3,7 @@
 // A VIP with a longer prefix than its network adds a more specific route, so a holder connects to the other control-plane nodes
 // from the VIP. Linux drops a packet from the network whose source is one of its own addresses.
 import { hostsInNetworkOfVip } from '../../../domain/topology/addresses.ts';
-import { lintVipMask } from '../../rules/cluster/topology.ts';
+import { lintVipMask } from '../../../lint/cluster/topology.ts';
 import { eventsOfType } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, faultsDuring, injection } from '../cause.ts';

@@ -1,6 +1,6 @@
 // A host that is slow or loses packets keeps the VIP, because its health check asks only the apiserver on the host itself.
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
+import { damageBy } from '../../../model/damage.ts';
 import { mastersOf } from '../../scenario-view.ts';
 import { lengthMs } from '../../timelines/span.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';

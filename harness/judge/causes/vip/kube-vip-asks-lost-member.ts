@@ -3,9 +3,10 @@
 // The apiserver sends its requests to all members in turn, and notices a silent one only after 40 s. kube-vip waits for such a request
 // until its renew deadline has passed. No election is needed for this.
 import { etcdMembersOf } from '../../../domain/facts.ts';
+import { RELEASE_MS } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord, VipAddress } from '../../../record/events.ts';
-import { damageBy } from '../../expectations/damage.ts';
-import { ETCD_CLIENT_GIVES_UP_MS } from '../../expectations/timers.ts';
+import { damageBy } from '../../../model/damage.ts';
+import { ETCD_CLIENT_GIVES_UP_MS } from '../../../model/timers.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import {
   type Cause,
@@ -17,7 +18,6 @@ import {
   VIP_USERS,
   vipReleases,
 } from '../cause.ts';
-import { RELEASE_MS } from './kube-vip-settings.ts';
 
 export const kubeVipAsksLostMember: Cause = {
   name: 'kube-vip-asks-lost-member',

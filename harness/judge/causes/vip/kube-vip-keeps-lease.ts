@@ -3,15 +3,15 @@
 // Without a kubeconfig, kube-vip reaches the API through the Service "kubernetes" (kube-vip, pkg/manager), so any apiserver renews its lease.
 // In ARP mode it has no other check of the apiserver on its own host.
 import { asksOwnMemberOnly } from '../../../domain/facts.ts';
+import { ownApiserverSettings, releasedWithinMs } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
+import { damageBy } from '../../../model/damage.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { lengthMs, type Span } from '../../timelines/span.ts';
 import { certainVipTimelineOf } from '../../timelines/vip-view.ts';
 import { type Cause, clientOutages, injection, VIP_USERS } from '../cause.ts';
-import { ownApiserverSettings, releasedWithinMs } from './kube-vip-settings.ts';
 
 export const kubeVipKeepsLease: Cause = {
   name: 'kube-vip-keeps-lease',

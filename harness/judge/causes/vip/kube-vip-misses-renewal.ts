@@ -4,8 +4,15 @@
 // ReqTimeout). If that takes as long as kube-vip may take to renew its lease, it stops leading (client-go, tools/leaderelection: renew).
 // With an election timeout of 2.5 s this happened in 3 of 3 runs, with 1 s in none, and never when the lost host did not lead etcd.
 import { etcdMembersOf, timerOf } from '../../../domain/facts.ts';
+import {
+  betterLease,
+  ELECTION_MS,
+  RELEASE_MS,
+  releasedWithinMs,
+  SHORT_ELECTION,
+} from '../../../model/kube-vip-settings.ts';
 import type { EtcdMember, ScenarioRecord, VipAddress } from '../../../record/events.ts';
-import { etcdElectionMs, etcdRequestMs } from '../../expectations/timers.ts';
+import { etcdElectionMs, etcdRequestMs } from '../../../model/timers.ts';
 import type { ScenarioResult } from '../../result.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, recordEndMs } from '../../scenario-view.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
@@ -18,13 +25,6 @@ import {
   VIP_USERS,
   vipReleases,
 } from '../cause.ts';
-import {
-  betterLease,
-  ELECTION_MS,
-  RELEASE_MS,
-  releasedWithinMs,
-  SHORT_ELECTION,
-} from './kube-vip-settings.ts';
 
 export const kubeVipMissesRenewal: Cause = {
   name: 'kube-vip-misses-renewal',

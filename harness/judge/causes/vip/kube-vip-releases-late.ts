@@ -5,14 +5,15 @@
 // In many releases of client-go, a release that arrives late also clears the lease of the new holder. Yet another host then takes it
 // at once, and the new holder keeps the address until its own renew deadline.
 import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
+import { betterLease } from '../../../model/kube-vip-settings.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
+import { damageBy } from '../../../model/damage.ts';
 import { injectedFaults } from '../../scenario-view.ts';
 import { lengthMs, type Span, totalMs } from '../../timelines/span.ts';
 import { certainVipTimelineOf } from '../../timelines/vip-view.ts';
 import { type Cause, hasFailed, injection } from '../cause.ts';
-import { betterLease, faultThatEndedLease } from './kube-vip-settings.ts';
+import { faultThatEndedLease } from './kube-vip-lease.ts';
 
 export const kubeVipReleasesLate: Cause = {
   name: 'kube-vip-releases-late',

@@ -3,7 +3,7 @@
 // A check with a weight only lowers keepalived's priority. A host that hears no adverts becomes master with any priority, whereas a failed check
 // without a weight puts it into the state FAULT (keepalived.conf(5), vrrp_script). A frozen host keeps the address, and its kernel answers ARP.
 import { formatDuration } from '../../../util/text.ts';
-import { damageBy } from '../../expectations/damage.ts';
+import { damageBy } from '../../../model/damage.ts';
 import { lengthMs } from '../../timelines/span.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { API_USERS, brokenPhases, type Cause, failedShare, injection, workingMaster } from '../cause.ts';

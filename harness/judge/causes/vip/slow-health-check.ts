@@ -14,7 +14,7 @@ import { effectivePriority } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord, VrrpAdvert } from '../../../record/events.ts';
 import { isApiClient } from '../../../record/live-state.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { impact } from '../../expectations/impact.ts';
+import { impact } from '../../../model/impact.ts';
 import type { OutageResult, ScenarioResult, VipMove } from '../../result.ts';
 import { eventsOfType, vrrpInstancesAt } from '../../scenario-view.ts';
 import { type Cause, damageDuring, hasFailedDuring, spanOf, VIP_USERS } from '../cause.ts';

@@ -1,7 +1,7 @@
 // keepalived: the VIP stays on a host that cannot serve clients, because of a setting that `holdfast lint` also finds.
 import { formatDuration } from '../../../util/text.ts';
-import { knownFrom } from '../../rules/known.ts';
-import { lintInstances } from '../../rules/keepalived/instances.ts';
+import { knownFrom } from '../../../lint/known.ts';
+import { lintInstances } from '../../../lint/keepalived/instances.ts';
 import { judgedPromises } from '../../promises/judged.ts';
 import { holdersAt } from '../../timelines/vip-view.ts';
 import { type Cause, injection, VIP_USERS } from '../cause.ts';

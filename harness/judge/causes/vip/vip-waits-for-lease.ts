@@ -4,9 +4,9 @@
 // lease has other costs: see kube-vip-settings.ts.
 import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
 import { formatDuration } from '../../../util/text.ts';
-import { leaseTakeoverMs } from '../../expectations/lease-election.ts';
+import { leaseTakeoverMs } from '../../../model/lease-election.ts';
 import { type Cause, forbiddenOutages, hits, injection, VIP_USERS } from '../cause.ts';
-import { faultThatEndedLease } from './kube-vip-settings.ts';
+import { faultThatEndedLease } from './kube-vip-lease.ts';
 
 /** keepalived with its defaults: three adverts of 1 s, and a skew time of less than 1 s. */
 const KEEPALIVED_MS = 3 * 1_000 + 1_000 + TAKEOVER_ALLOWANCE_MS;

@@ -1,6 +1,6 @@
 // The one thing that the reader of a report should do first.
 import type { ScenarioResult } from '../../../judge/result.ts';
-import { lintTopology } from '../../../judge/rules/cluster/topology.ts';
+import { lintTopology } from '../../../lint/cluster/topology.ts';
 import { isAccepted } from '../../../judge/violations/violations.ts';
 import { bySeverity } from '../../../domain/finding.ts';
 import { capitalized } from '../../../util/text.ts';

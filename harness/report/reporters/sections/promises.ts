@@ -1,5 +1,5 @@
 // What each fault and each healing cost API clients, beside the limit that judged it.
-import { exactSeconds, sumOf, termsText } from '../../../judge/expectations/budget.ts';
+import { exactSeconds, sumOf, termsText } from '../../../model/budget.ts';
 import type { PromiseResult } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { API_CLIENTS } from '../../../record/live-state.ts';

@@ -1,0 +1,21 @@
+// Helpers that the causes about kube-vip's lease share.
+import type { Description } from '../../../domain/description.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { type InjectedFault, injectedFaults } from '../../scenario-view.ts';
+
+/**
+ * Why another host could take the VIP at that time. The last renewal may have been one retry period before the fault.
+ */
+export function faultThatEndedLease(record: ScenarioRecord, takenMs: number): InjectedFault | undefined {
+  const { durationS = Infinity, retryPeriodS = 0 } = record.run.topology.cluster.vip.lease ?? {};
+  return injectedFaults(record).findLast(
+    ({ injected }) => takenMs - injected.fromMs >= 1000 * (durationS - retryPeriodS),
+  );
+}
+
+/** For the advice to list all members in --etcd-servers, which brings the cause kube-vip-asks-lost-member. */
+export function priceOfAllMembers(topology: Description): string {
+  return topology.cluster.vip.lease
+    ? ' In return, kube-vip can lose its lease when the host of another member goes silent.'
+    : ' In return, some requests hang for up to 40 s when the host of another member goes silent.';
+}

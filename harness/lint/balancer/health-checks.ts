@@ -1,0 +1,197 @@
+// Finds health checks of HAProxy that an apiserver refuses, or that prove little.
+import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
+import type { Backend, CheckRequest } from '../../domain/balancer.ts';
+import type { LintFinding } from '../../domain/finding.ts';
+import type { Known } from '../../domain/snapshot.ts';
+import { IS_HEALTH_PUBLIC, isPublicPath, knownIn, withCondition } from '../known.ts';
+import { fatal, joined, ruleSet, weakness } from '../rule.ts';
+
+export const HEALTH_CHECK_RULES = ruleSet({
+  subject: 'Health checks of HAProxy',
+  needs: ['balancers'],
+  rules: {
+    'balancer-without-check': weakness('A server has no health check.', 'Check /readyz on all servers.'),
+    'balancer-checks-port-only': weakness(
+      'The checks only open a connection, or accept errors.',
+      'Request /readyz over TLS.',
+    ),
+    'balancer-check-refused': fatal(
+      'An apiserver refuses the request of the checks.',
+      'Request GET /readyz, with a client certificate if the cluster needs one.',
+    ),
+    'balancer-check-without-tls': fatal('The checks send plain HTTP.', 'Add check-ssl verify none.'),
+    'balancer-check-without-request': fatal(
+      'The checks wait for an answer without sending a request.',
+      'Add option httpchk to the backend.',
+    ),
+    'balancer-check-encrypted-twice': fatal(
+      'The checks send a TLS hello inside TLS.',
+      'Replace ssl-hello-chk by httpchk.',
+    ),
+  },
+  check: (snapshot) => {
+    const known = knownIn(snapshot);
+    return joined(
+      apiBackendsIn(snapshot.balancers).map(({ backend, where }) => ({
+        findings: lintHealthCheck(backend, known).map((one) => ({ ...one, where })),
+        notChecked: gapsOf(backend, known),
+      })),
+    );
+  },
+});
+
+type Finding = Omit<LintFinding, 'where'>;
+
+const REMEDY =
+  'replace all lines of the check (httpchk, ssl-hello-chk, tcp-check, http-check) by option httpchk GET /readyz, and set check-ssl verify none on the servers';
+export const HAPROXY_CERTIFICATE = 'crt on the servers';
+
+function lintHealthCheck(backend: Backend, known: Known): Finding[] {
+  if (backend.check.kind !== 'passive' && !backend.servers.every(({ isChecked }) => isChecked))
+    return [unchecked(backend, known)];
+  const needs = hasCredentials(backend) ? { isHealthPublic: true } : known;
+  return flawsOf(backend, known).map((one) => ({
+    ...one,
+    remedy: withCondition(one.remedy, HAPROXY_CERTIFICATE, needs),
+  }));
+}
+
+function unchecked({ name, servers }: Backend, known: Known): Finding {
+  const names = servers.filter(({ isChecked }) => !isChecked).map((server) => server.name);
+  return {
+    id: 'balancer-without-check',
+    severity: 'weakness',
+    what: `${name} does not check ${names.some((one) => one.includes('{')) ? 'its servers' : names.join(', ')}`,
+    consequence: 'clients are still sent there when it is down',
+    remedy: withCondition(
+      'use option httpchk GET /readyz, and check check-ssl verify none on-marked-down shutdown-sessions on all servers',
+      HAPROXY_CERTIFICATE,
+      known,
+    ),
+  };
+}
+
+function gapsOf(backend: Backend, known: Known): readonly string[] {
+  const { name, check, servers } = backend;
+  if (check.kind === 'passive')
+    return [`what clients of ${name} lose to an apiserver that hangs: nginx has no health checks`];
+  if (check.kind === 'other' || servers.some((one) => one.isCheckedElsewhere))
+    return [`what the health checks of ${name} prove`];
+  return check.kind === 'http' && !hasCredentials(backend) && known.isHealthPublic === undefined
+    ? [IS_HEALTH_PUBLIC]
+    : [];
+}
+
+function hasCredentials({ check, servers }: Backend): boolean {
+  return (
+    check.request?.headers.includes('authorization') === true ||
+    servers.every((server) => server.hasCertificate)
+  );
+}
+
+function flawsOf(backend: Backend, known: Known): Finding[] {
+  const { name, check, servers } = backend;
+  const { kind, request, accepts, connect } = check;
+  // What answers on another port is unknown.
+  const isElsewhere = servers.some(({ port, isCheckedElsewhere }) =>
+    connect?.port === undefined ? isCheckedElsewhere : connect.port !== String(port),
+  );
+  if (kind === 'other' || kind === 'passive' || isElsewhere) return [];
+  const usesTls = connect?.tls ?? servers.every(({ checksTls }) => checksTls);
+  if (kind === 'hello' && usesTls) {
+    return [
+      alwaysFails(
+        'balancer-check-encrypted-twice',
+        `${name} has option ssl-hello-chk and servers with check-ssl or ssl`,
+        'the TLS hello is sent inside another TLS connection',
+        'replace option ssl-hello-chk by option httpchk GET /readyz',
+      ),
+    ];
+  }
+  if (kind !== 'http') {
+    const connection = kind === 'hello' || usesTls ? 'TLS connection' : 'connection';
+    return [provesLittle(`the checks of ${name} only open a ${connection}`)];
+  }
+  if (!request) {
+    return [
+      alwaysFails(
+        'balancer-check-without-request',
+        `the HTTP checks of ${name} send no request`,
+        'the http-check rules of a backend replace those of its defaults section, with the request of option httpchk',
+        `add option httpchk GET /readyz to ${name}, in front of its http-check lines`,
+      ),
+    ];
+  }
+  const refusal = usesTls ? refusalOf(request, hasCredentials(backend), known) : PLAIN_HTTP;
+  if (refusal && !accepts.includes(refusal.status)) {
+    return [
+      alwaysFails(refusal.id, `the HTTP checks of ${name} ${refusal.what}`, refusal.why, refusal.remedy),
+    ];
+  }
+  // An apiserver without anonymous access, such as that of k3s, answers 401 whatever its state.
+  const isRefusalWanted = !accepts.includes(200) && accepts.includes(401);
+  if (!refusal && !isRefusalWanted && !accepts.includes(500)) return [];
+  return [provesLittle(`the checks of ${name} accept errors as answers`)];
+}
+
+function provesLittle(what: string): Finding {
+  return {
+    id: 'balancer-checks-port-only',
+    severity: 'weakness',
+    what,
+    consequence: 'an apiserver that hangs or has lost etcd still gets clients',
+    remedy: REMEDY,
+  };
+}
+
+function alwaysFails(id: string, what: string, why: string, remedy: string): Finding {
+  return { id, severity: 'mistake', what, consequence: `${why}, so that no server is available`, remedy };
+}
+
+interface Refusal {
+  readonly status: number;
+  readonly id: string;
+  readonly what: string;
+  readonly why: string;
+  readonly remedy: string;
+}
+
+const PLAIN_HTTP: Refusal = {
+  status: 400,
+  id: 'balancer-check-without-tls',
+  what: 'do not use TLS',
+  why: 'an apiserver refuses them',
+  remedy:
+    'add check-ssl verify none to the servers (and ssl to any http-check connect), and request GET /readyz',
+};
+
+/** How an apiserver with default settings refuses this request. */
+function refusalOf(
+  { method, path, version, headers }: CheckRequest,
+  isKnownClient: boolean,
+  { isHealthPublic, distribution }: Known,
+): Refusal | undefined {
+  const id = 'balancer-check-refused';
+  if (/^HTTP\/1\.[1-9]/.test(version) && !headers.includes('host')) {
+    return {
+      status: 400,
+      id,
+      what: `use ${version} without a Host header`,
+      why: 'an apiserver answers 400',
+      remedy: `remove ${version}`,
+    };
+  }
+  if (isKnownClient) return undefined;
+  if (isHealthPublic === false) {
+    const why = `${distribution ?? 'this cluster'} answers 401, unless anonymous requests were enabled`;
+    return { status: 401, id, what: 'have no credentials', why, remedy: 'request GET /readyz' };
+  }
+  if (method === 'GET' && isPublicPath(path)) return undefined;
+  return {
+    status: 403,
+    id,
+    what: `send ${method} ${path}`,
+    why: 'an apiserver answers 403 to clients without credentials',
+    remedy: 'request GET /readyz: option httpchk GET /readyz',
+  };
+}

@@ -1,0 +1,118 @@
+// A balancer together with the other programs on its host: keepalived, and the apiserver.
+import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
+import type { BalancerFile } from '../../domain/balancer.ts';
+import type { LintFinding } from '../../domain/finding.ts';
+import { API_PORT } from '../../domain/ports.ts';
+import { ifRead, type Known } from '../../domain/snapshot.ts';
+import type { TrackScript } from '../../domain/vrrp.ts';
+import { requestsOf } from '../../model/election.ts';
+import { CURL_CERTIFICATE } from '../keepalived/requests.ts';
+import { knownIn, withCondition } from '../known.ts';
+import { fatal, ruleSet, weakness } from '../rule.ts';
+
+export const NEIGHBOUR_RULES = ruleSet({
+  subject: 'HAProxy and nginx',
+  needs: ['balancers'],
+  uses: ['vrrp'],
+  rules: {
+    'check-ignores-balancer': weakness(
+      'No check of keepalived notices that the balancer is down.',
+      'Let a check request /readyz through the balancer.',
+    ),
+    'check-finds-no-listener': fatal(
+      'keepalived checks an address on which the balancer does not listen.',
+      'Let the balancer listen on 127.0.0.1 too.',
+    ),
+    'balancer-port-taken': fatal(
+      'The balancer and the apiserver need the same port of one host.',
+      'Give the balancer another port.',
+    ),
+  },
+  check: (snapshot) => {
+    const scripts = (ifRead(snapshot.vrrp) ?? []).flatMap(({ trackScripts }) => trackScripts);
+    const known = knownIn(snapshot);
+    return snapshot.balancers.flatMap((one) => [
+      ...lintIgnored(one, scripts, known),
+      ...lintListeners(one, scripts, known),
+    ]);
+  },
+});
+
+/** keepalived must also notice when the balancer itself is down. */
+function lintIgnored(balancer: BalancerFile, scripts: readonly TrackScript[], known: Known): LintFinding[] {
+  const { file, program } = balancer;
+  const serving = apiBackendsIn([balancer]);
+  const ignores = scripts.filter(
+    ({ command, content }) => !content?.includes('$') && ignoresBalancer(content ?? command, balancer),
+  );
+  if (serving.length === 0 || scripts.length === 0 || ignores.length < scripts.length) return [];
+  const [port = 8443] = serving.flatMap(({ backend }) => backend.frontends.flatMap(({ ports }) => ports));
+  return [
+    {
+      id: 'check-ignores-balancer',
+      severity: 'weakness',
+      where: file,
+      what: `no check script of keepalived looks at ${program}`,
+      consequence: `the VIP stays on a host whose ${program} is down, and no client reaches the API`,
+      remedy: withCondition(
+        `if ${program} listens on 127.0.0.1, let a vrrp_script request https://127.0.0.1:${port}/readyz`,
+        CURL_CERTIFICATE,
+        known,
+      ),
+    },
+  ];
+}
+
+/** Only commands that name what they look at can be judged. A variable in a script may stand for the port. */
+function ignoresBalancer(command: string, { program, ports }: BalancerFile): boolean {
+  if (
+    command.toLowerCase().includes(program.toLowerCase()) ||
+    ports.some((port) => new RegExp(`\\b${port}\\b`).test(command))
+  )
+    return false;
+  const programs = command.split(/[\s"';&|]+/).map((word) => word.split('/').at(-1) ?? '');
+  return programs.some((name) => /^(curl|wget|nc|ncat|killall|pidof|pgrep|pkill|systemctl)$/.test(name));
+}
+
+function lintListeners(balancer: BalancerFile, scripts: readonly TrackScript[], known: Known): LintFinding[] {
+  const { program } = balancer;
+  const requests = scripts.flatMap(requestsOf);
+  return apiBackendsIn([balancer]).flatMap(({ backend: { servers, frontends }, where }) => {
+    const binds = frontends.flatMap((frontend) => frontend.binds);
+    const own = servers.filter(({ address }) => known.holderAddresses?.includes(address));
+    const taken = binds.find(
+      ({ address, port }) => address === '' && own.some((one) => (one.port ?? port) === port),
+    );
+    const isLocal = ({ address }: (typeof binds)[number]): boolean =>
+      /^(127\.|localhost|$)|[{$«<]/.test(address);
+    const missed = binds.find(
+      ({ port }) =>
+        port !== (known.apiPort ?? API_PORT) &&
+        !binds.some((bind) => bind.port === port && isLocal(bind)) &&
+        requests.some((request) => new RegExp(`//(127\\.0\\.0\\.1|localhost):${port}\\b`).test(request)),
+    );
+    const findings: LintFinding[] = [];
+    if (taken) {
+      findings.push({
+        id: 'balancer-port-taken',
+        severity: 'mistake',
+        where,
+        what: `${program} and the apiserver both listen on port ${taken.port} of the same host`,
+        consequence: 'the one that starts second fails',
+        remedy: `let ${program} listen on another port, such as 8443, and use that in the address of the API`,
+        seenIn: ['https://github.com/kubernetes/kubeadm/issues/2472'],
+      });
+    }
+    if (missed) {
+      findings.push({
+        id: 'check-finds-no-listener',
+        severity: 'mistake',
+        where,
+        what: `keepalived checks port ${missed.port} on the loopback, but ${program} listens only on ${missed.address}`,
+        consequence: 'the check fails on every host',
+        remedy: `let ${program} listen on 127.0.0.1:${missed.port} too`,
+      });
+    }
+    return findings;
+  });
+}

@@ -1,0 +1,50 @@
+// Lines with which HAProxy or nginx does not start, at least in recent versions.
+import type { BalancerFile, Refusal } from '../../domain/balancer.ts';
+import type { LintFinding } from '../../domain/finding.ts';
+import { fatal, note, ruleSet, weakness } from '../rule.ts';
+
+export const REFUSAL_RULES = ruleSet({
+  subject: 'HAProxy and nginx',
+  needs: ['balancers'],
+  rules: {
+    'balancer-does-not-start': fatal(
+      'HAProxy or nginx refuses the file.',
+      'Correct the line. haproxy -c and nginx -t confirm the result.',
+    ),
+    'balancer-outdated': weakness('HAProxy 2.6 and newer refuse a line.', 'Change it before an upgrade.'),
+    'balancer-file-unfinished': note(
+      'The file does not end with a line break.',
+      'Add a line break at the end.',
+    ),
+  },
+  check: ({ balancers }) =>
+    balancers.flatMap((one) => one.refusals.map((refusal) => findingOf(one, refusal))),
+});
+
+function findingOf({ file, program }: BalancerFile, { line, what, remedy, kind }: Refusal): LintFinding {
+  const found = { where: `${file}:${line}`, what, remedy };
+  switch (kind) {
+    case 'outdated':
+      return {
+        id: 'balancer-outdated',
+        severity: 'weakness',
+        ...found,
+        consequence: 'HAProxy 2.6 and newer reject the file and do not start',
+      };
+    case 'unfinished':
+      // Only a note, because a copy often loses what the original has.
+      return {
+        id: 'balancer-file-unfinished',
+        severity: 'note',
+        ...found,
+        consequence: 'HAProxy 2.3 and newer take the file for truncated, and do not start',
+      };
+    default:
+      return {
+        id: 'balancer-does-not-start',
+        severity: 'mistake',
+        ...found,
+        consequence: `${program} rejects the file and does not start`,
+      };
+  }
+}

@@ -1,0 +1,66 @@
+// Finds workloads that would stop serving with one node.
+import { type ClusterPods, isPerNode, namespaceOf, type WorkloadFacts } from '../../domain/pods.ts';
+import { ifRead, type Snapshot } from '../../domain/snapshot.ts';
+import { count } from '../../util/text.ts';
+import { ruleSet, weakness } from '../rule.ts';
+
+export const ON_ONE_NODE = 'workload-on-one-node';
+
+export const APPLICATION_RULES = ruleSet({
+  subject: 'Workloads',
+  needs: ['pods'],
+  rules: {
+    [ON_ONE_NODE]: weakness(
+      'A workload has several ready pods, but all on one node. With lint --without, use this id in holdfast.yaml to accept any workload that would stop.',
+      'Spread its pods with an anti-affinity or a spread constraint, and restart them.',
+    ),
+  },
+  check: (snapshot) => {
+    const { pods } = snapshot;
+    const replicated = pods.nodes.length < 2 ? [] : onOneNode(pods).filter(({ ready }) => ready > 1);
+    return {
+      findings: replicated
+        .filter(({ workload }) => !hasOtherRule(workload, snapshot))
+        .map(({ workload: { kind, name }, node, ready }) => ({
+          id: ON_ONE_NODE,
+          severity: 'weakness',
+          where: name,
+          what: `all ${ready} ready pods of the ${kind} ${name} run on ${node}`,
+          consequence: `it stops serving with that node; holdfast lint --without ${node} tells for how long`,
+          remedy: 'add a podAntiAffinity or a spread constraint for kubernetes.io/hostname, and restart them',
+        })),
+      checked: [
+        `the pods of ${count(pods.workloads.filter(({ isIgnored }) => !isIgnored).length, 'workload')}`,
+      ],
+    };
+  },
+});
+
+interface OnOneNode {
+  readonly workload: WorkloadFacts;
+  readonly node: string;
+  readonly ready: number;
+}
+
+/** The workloads whose ready pods are all on one node. */
+export function onOneNode({ workloads }: ClusterPods): readonly OnOneNode[] {
+  return workloads.flatMap((workload) => {
+    const nodes = workload.pods.flatMap(
+      ({ node, isReady, isEnding }) => (isReady && !isEnding && node) || [],
+    );
+    const [node, other] = new Set(nodes);
+    const counts = !workload.isIgnored && !isPerNode(workload.kind);
+    return counts && node !== undefined && other === undefined ? { workload, node, ready: nodes.length } : [];
+  });
+}
+
+/** DNS, webhooks and workloads that only one node may run have rules of their own. holdfast spreads logapi before each scenario. */
+function hasOtherRule({ kind, name, pods }: WorkloadFacts, snapshot: Snapshot): boolean {
+  const backends = (ifRead(ifRead(snapshot.pods)?.webhooks) ?? []).flatMap((one) => one.backends ?? []);
+  return (
+    /^kube-system\/(kube-dns|(rke2-)*coredns(-rke2-coredns)?)$/.test(name) ||
+    (name === 'default/logapi' && snapshot.design?.cluster.hasWorkload === true) ||
+    pods.some((pod) => backends.includes(`${namespaceOf(name)}/${pod.name}`)) ||
+    (ifRead(snapshot.clients)?.tied ?? []).some(({ where }) => where === `${kind} ${name}`)
+  );
+}

@@ -1,0 +1,110 @@
+// What has failed already. One cause is one finding: a host that is down stands for its member, its apiserver and its paths.
+import { downHosts } from '../../domain/down-hosts.ts';
+import type { Defect } from '../../domain/finding.ts';
+import { type EtcdMember, ifRead, isBroken, problemOf, type Snapshot } from '../../domain/snapshot.ts';
+import { named } from '../../util/text.ts';
+import { type Finding, note, ruleSet, weakness } from '../rule.ts';
+
+export const BROKEN_RULES = ruleSet({
+  subject: 'Broken now',
+  needs: [],
+  uses: ['nodes', 'etcd', 'apiservers'],
+  rules: {
+    'host-down': weakness(
+      'A host of the control plane or of etcd is down.',
+      'Start it, or remove its etcd member and replace it.',
+      { isBrokenNow: true },
+    ),
+    'node-not-ready': note('A node is not Ready.', 'Check the host and its kubelet.', { isBrokenNow: true }),
+    'etcd-member-missing': weakness(
+      'An etcd member is down, was never started, or is a learner.',
+      'Start, promote or remove it.',
+      { isBrokenNow: true, followsFrom: ['host-down'] },
+    ),
+    'apiserver-not-ready': weakness('An apiserver is not ready.', 'Read the log of that apiserver.', {
+      isBrokenNow: true,
+      followsFrom: ['host-down', 'etcd-member-missing', 'secrets-unreadable'],
+    }),
+  },
+  check: (snapshot) => [
+    ...lintHosts(snapshot),
+    ...lintMembers(ifRead(snapshot.etcd) ?? []),
+    ...lintApiservers(snapshot),
+  ],
+});
+
+function lintHosts(snapshot: Snapshot): readonly Finding[] {
+  const { design, unreachable = [] } = snapshot;
+  const important = (design?.hosts ?? []).filter(({ roles }) => roles.some((role) => role !== 'node'));
+  const down = downHosts(snapshot).filter((host) => important.some(({ name }) => name === host));
+  const notReady = (ifRead(snapshot.nodes) ?? []).flatMap(({ name, isReady }) => (isReady ? [] : name));
+  const others = notReady.filter((name) => !down.includes(name));
+  const ofNodes: Finding = {
+    id: 'node-not-ready',
+    severity: 'note',
+    where: others.join(', '),
+    what: `${named(others)} ${others.length === 1 ? 'is' : 'are'} not Ready`,
+    consequence: 'pods there do not count',
+    remedy: 'check the host and its kubelet, or delete the node if it is gone for good',
+  };
+  return [
+    ...down.map((host): Defect => ({
+      id: 'host-down',
+      severity: 'weakness',
+      where: host,
+      what: `${host} is down`,
+      consequence: 'the control plane tolerates one failure fewer',
+      proof: `${unreachable.includes(host) ? 'no command can be run there' : 'its node is not Ready'}, and nothing on it answers`,
+      remedy: `start ${host}; if it is gone for good, remove its etcd member and replace it`,
+    })),
+    ...(others.length > 0 ? [ofNodes] : []),
+  ];
+}
+
+function lintMembers(members: readonly EtcdMember[]): readonly Defect[] {
+  // Without a quorum or with an alarm, the members that run fail their health checks too.
+  const isShared = members.every(({ health }) => health !== 'healthy');
+  return members.flatMap(({ name, host, isVoter, health }) => {
+    const found = (where: string, what: string, remedy: string): Defect => ({
+      id: 'etcd-member-missing',
+      severity: 'weakness',
+      where,
+      what,
+      consequence: 'etcd tolerates fewer failures than its number of members suggests',
+      proof: problemOf(`the member ${name}`, health) ?? `etcd lists ${name} as a learner`,
+      remedy,
+    });
+    if (isBroken(health) && health.broken.includes('never started'))
+      return found(
+        name,
+        'an etcd member was added, but never started',
+        'start it, or remove it with etcdctl member remove',
+      );
+    if (!isVoter)
+      return found(
+        name,
+        'an etcd member is a learner, which does not vote',
+        'promote it with etcdctl member promote',
+      );
+    if (!isBroken(health) || (isShared && health.broken.startsWith('is not healthy'))) return [];
+    return found(host ?? name, `the etcd member ${health.broken}`, 'start it, or replace it');
+  });
+}
+
+/** Those that could be asked have a finding from their answers. */
+function lintApiservers({ apiservers, answers }: Snapshot): readonly Defect[] {
+  const asked = (ifRead(answers) ?? []).filter((one) => one.answers.length > 0).map(({ host }) => host);
+  return (ifRead(apiservers) ?? []).flatMap(({ host, health }) =>
+    isBroken(health) && !asked.includes(host)
+      ? {
+          id: 'apiserver-not-ready',
+          severity: 'weakness',
+          where: host,
+          what: `${host} has no apiserver that is ready`,
+          consequence: 'one apiserver fewer can take over',
+          proof: `its apiserver ${health.broken}`,
+          remedy: `read the log of the apiserver on ${host}, and check that clients can reach its port`,
+        }
+      : [],
+  );
+}

@@ -1,0 +1,79 @@
+// Finds certificates that have expired, or soon will.
+import type { LintFinding } from '../../domain/finding.ts';
+import type { UsedCertificate } from '../../domain/inspection.ts';
+import { count } from '../../util/text.ts';
+import { mistake, ruleSet, weakness } from '../rule.ts';
+
+export const CERTIFICATE_RULES = ruleSet({
+  subject: 'Certificates',
+  needs: ['certificates'],
+  rules: {
+    'certificate-expired': mistake(
+      'A certificate in use has expired.',
+      'Renew it, and restart the programs that use it.',
+      { isBrokenNow: true },
+    ),
+    'certificate-expires': weakness(
+      'A certificate expires within 30 days, or a CA certificate within 180 days.',
+      'Renew the certificate, or rotate the CA step by step.',
+    ),
+  },
+  check: ({ certificates, takenAtMs = 0 }) => {
+    const first = certificates.toSorted((one, other) => one.untilMs - other.untilMs).slice(0, 1);
+    return {
+      findings: lintCertificates(certificates, takenAtMs),
+      checked: first.map(
+        ({ where, untilMs }) =>
+          `${count(certificates.length, 'certificate')}; first to expire: ${where} on ${dayOf(untilMs)}`,
+      ),
+    };
+  },
+});
+
+const DAY_MS = 86_400_000;
+/** Certificates that are renewed automatically are younger than nine tenths of their lifetime. */
+const LAST_SHARE = 0.1;
+const SOON_DAYS = 30;
+/** Programs have to trust the next authority before its certificates are used. */
+const SOON_DAYS_OF_CA = 180;
+
+const SEEN_IN = [
+  'https://github.com/kubernetes/apiserver/issues/102',
+  'https://www.syseleven-status.net/incident/487',
+];
+
+export function lintCertificates(
+  certificates: readonly UsedCertificate[],
+  nowMs: number,
+): readonly LintFinding[] {
+  return certificates.flatMap((certificate): readonly LintFinding[] => {
+    const { where, isCa, fromMs, untilMs } = certificate;
+    const leftMs = untilMs - nowMs;
+    const soonMs = (isCa ? SOON_DAYS_OF_CA : SOON_DAYS) * DAY_MS;
+    if (leftMs > Math.min(soonMs, LAST_SHARE * (untilMs - fromMs))) return [];
+    const what = isCa ? 'the certificate of an authority' : 'a certificate';
+    const isExpired = leftMs <= 0;
+    return [
+      {
+        id: isExpired ? 'certificate-expired' : 'certificate-expires',
+        severity: isExpired ? 'mistake' : 'weakness',
+        where,
+        what: isExpired
+          ? `${what} expired on ${dayOf(untilMs)}`
+          : `${what} expires on ${dayOf(untilMs)}, in ${count(Math.floor(leftMs / DAY_MS), 'day')}`,
+        consequence: isCa
+          ? 'from then on, no certificate that it signed is valid, so that the parts of the control plane reject each other'
+          : 'from then on, connections with it fail, of all control-plane nodes at once if they were installed together',
+        remedy: isCa
+          ? 'replace the authority step by step (kubernetes.io: "Manual Rotation of CA Certificates")'
+          : 'renew it and restart the programs that use it; with kubeadm: kubeadm certs renew all',
+        seenIn: SEEN_IN,
+      },
+    ];
+  });
+}
+
+/** "2027-10-02" */
+function dayOf(epochMs: number): string {
+  return new Date(epochMs).toISOString().slice(0, 10);
+}

@@ -1,0 +1,128 @@
+// Published defects of etcd that a crash, a pause or a restart brings out. The versions are those of its change logs.
+import { bySeverity, type LintFinding, type Severity } from '../../domain/finding.ts';
+import type { EtcdMemberState } from '../../domain/inspection.ts';
+import { ifRead } from '../../domain/snapshot.ts';
+import { ruleSet } from '../rule.ts';
+
+interface Defect {
+  readonly id: string;
+  readonly severity: Severity;
+  /** By minor release: the first patch that has it, and the first that does not. */
+  readonly patches: Readonly<Record<string, readonly [from: number, fixed: number]>>;
+  readonly consequence: string;
+  readonly seenIn: readonly string[];
+  readonly onlyAlone?: true;
+}
+
+const report = (number: number): string => `https://github.com/etcd-io/etcd/issues/${number}`;
+
+const DEFECTS: readonly Defect[] = [
+  {
+    id: 'etcd-loses-consistency',
+    severity: 'mistake',
+    patches: { '3.5': [0, 3] },
+    consequence: 'if it is killed under load, its data can differ from that of the other members',
+    seenIn: [report(13766)],
+  },
+  {
+    id: 'etcd-corrupts-on-restart',
+    severity: 'mistake',
+    patches: { '3.4': [0, 8] },
+    consequence: 'after a restart, its data can be corrupt, or its log and snapshot do not match',
+    seenIn: [report(11652), report(11888)],
+  },
+  {
+    id: 'etcd-loses-write',
+    severity: 'weakness',
+    patches: { '3.4': [0, 21], '3.5': [0, 5] },
+    consequence: 'a single member can lose an acknowledged write when it crashes',
+    seenIn: [report(14370)],
+    onlyAlone: true,
+  },
+  {
+    id: 'etcd-crash-in-defragmentation',
+    severity: 'weakness',
+    patches: { '3.5': [0, 6] },
+    consequence:
+      'after a crash during a defragmentation, its revision can differ from that of the other members',
+    seenIn: [report(14685)],
+  },
+  {
+    id: 'etcd-crash-in-compaction',
+    severity: 'note',
+    patches: { '3.4': [0, 32], '3.5': [0, 14] },
+    consequence: 'after a crash during a compaction, its revision can go back',
+    seenIn: [report(17780)],
+  },
+  {
+    id: 'etcd-watch-misses-delete',
+    severity: 'note',
+    patches: { '3.4': [0, 36], '3.5': [0, 18] },
+    consequence: 'a watch that is opened at the revision of a compaction can miss a deletion',
+    seenIn: [report(19179)],
+  },
+  {
+    id: 'etcd-snapshot-in-defragmentation',
+    severity: 'note',
+    patches: { '3.4': [0, 38], '3.5': [0, 23], '3.6': [0, 5] },
+    consequence: 'a member that catches up from a snapshot during a defragmentation can corrupt its data',
+    seenIn: [report(20650)],
+  },
+  {
+    id: 'etcd-stale-after-pause',
+    severity: 'note',
+    patches: { '3.4': [20, 42], '3.5': [0, 28], '3.6': [0, 9] },
+    consequence: 'after its process was paused, a consistent read can return old data',
+    seenIn: [report(20418)],
+  },
+  {
+    id: 'etcd-start-after-promotion',
+    severity: 'weakness',
+    patches: { '3.6': [0, 4] },
+    consequence: 'a member can fail to start while it replays the promotion of a learner',
+    seenIn: [report(20387)],
+  },
+  {
+    id: 'etcd-before-3.6',
+    severity: 'note',
+    patches: { '3.5': [0, 26] },
+    consequence:
+      'an upgrade to 3.6, which comes with Kubernetes v1.34, can bring back members that were removed long ago, and cost the quorum',
+    seenIn: [report(20967), 'https://github.com/k3s-io/k3s/issues/13485'],
+  },
+];
+
+export const ETCD_VERSION_RULES = ruleSet({
+  subject: 'etcd',
+  needs: ['etcdStatus'],
+  rules: Object.fromEntries(
+    DEFECTS.map(({ id, severity, consequence }) => [
+      id,
+      {
+        severity,
+        summary: `This version of etcd has a published defect: ${consequence}.`,
+        remedy: 'Upgrade to the latest patch release.',
+      },
+    ]),
+  ),
+  check: ({ etcdStatus: { members }, etcd }) =>
+    members.flatMap((member) => lintVersion(member, (ifRead(etcd) ?? members).length === 1)),
+});
+
+/** Only the most severe ones, because all have the same remedy. @param isAlone etcd has one member */
+export function lintVersion(
+  { host: where, version }: EtcdMemberState,
+  isAlone: boolean,
+): readonly LintFinding[] {
+  const [, minor = '', patch] = /^(\d+\.\d+)\.(\d+)/.exec(version) ?? [];
+  const sound = Math.max(...DEFECTS.map(({ patches }) => patches[minor]?.[1] ?? 0));
+  const remedy = `upgrade to ${minor}.${sound} or a later ${minor}, one member at a time and after a snapshot`;
+  const found = bySeverity(
+    DEFECTS.flatMap(({ patches, onlyAlone, ...defect }) => {
+      const [from, fixed] = patches[minor] ?? [0, 0];
+      const applies = Number(patch) >= from && Number(patch) < fixed && (isAlone || !onlyAlone);
+      return applies ? [{ ...defect, where, what: `etcd has version ${version}`, remedy }] : [];
+    }),
+  );
+  return found.filter(({ severity }) => severity === found[0]?.severity);
+}

@@ -1,0 +1,141 @@
+// Finds weaknesses of a design from its topology alone.
+import { toleratedFailures, weaknessOfSize } from '../../domain/quorum.ts';
+import { isUnread } from '../../domain/snapshot.ts';
+import { type Description, type HostRole, hostsWithRole } from '../../domain/description.ts';
+import type { LintFinding } from '../../domain/finding.ts';
+import { note, ruleSet, weakness } from '../rule.ts';
+
+export const TOPOLOGY_RULES = ruleSet({
+  subject: 'Hosts and their roles',
+  needs: ['design'],
+  rules: {
+    'etcd-tolerates-nothing': weakness(
+      'etcd has one or two members.',
+      'Run three members, on hosts that fail independently.',
+    ),
+    'etcd-even': note('etcd has an even number of members.', 'Add a member.'),
+    'etcd-on-nodes': weakness(
+      'etcd shares hosts with the workload.',
+      'Move it to hosts of its own, or to the control-plane nodes.',
+    ),
+    'etcd-on-masters': note(
+      'etcd shares hosts with the control plane.',
+      'Plan for the loss of a member with each control-plane node.',
+    ),
+    'one-master': weakness('There is one control-plane node.', 'Add two control-plane nodes.'),
+    'two-masters': note('There are two control-plane nodes.', 'Add a third control-plane node.'),
+    'one-node': weakness('There is one worker.', 'Add a second worker.'),
+    'vip-mask': weakness(
+      'The VIP has a longer prefix than its network, but not /32.',
+      'Configure it as /32.',
+    ),
+  },
+  check: ({ design, etcd, apiservers, access }) => {
+    if (access !== 'kubeconfig') return lintTopology(design);
+    // The API shows neither which nodes may run applications nor the hosts of an external etcd.
+    const counted = apiservers && !isUnread(apiservers) ? ['one-master', 'two-masters'] : [];
+    const ofEtcd = etcd && !isUnread(etcd) ? ['etcd-tolerates-nothing', 'etcd-even'] : [];
+    return lintTopology(design).filter(({ id }) => [...counted, ...ofEtcd].includes(id));
+  },
+});
+
+export function lintTopology(topology: Description): LintFinding[] {
+  const { hosts } = topology;
+  const findings = lintMemberCount(hostsWithRole(topology, 'etcd').length);
+  const withRoles = (...roles: readonly HostRole[]): string[] =>
+    hosts.filter((host) => roles.every((role) => host.roles.includes(role))).map(({ name }) => name);
+  const [masters, nodes] = [withRoles('master'), withRoles('node')];
+  const onNodes = withRoles('node', 'etcd').join(', ');
+  const onMasters = withRoles('master', 'etcd').join(', ');
+  if (onNodes) {
+    findings.push({
+      id: 'etcd-on-nodes',
+      severity: 'weakness',
+      where: 'hosts',
+      what: `etcd shares ${onNodes} with the workload`,
+      consequence: 'a node that fails, runs out of disk space or is overloaded takes an etcd member with it',
+      remedy: 'move etcd to dedicated hosts or to the control-plane nodes',
+    });
+  }
+  if (onMasters) {
+    findings.push({
+      id: 'etcd-on-masters',
+      severity: 'note',
+      where: 'hosts',
+      what: `etcd shares ${onMasters} with the control plane`,
+      consequence: 'a control-plane node that fails takes an etcd member with it',
+      remedy: 'plan for the loss of an etcd member with every control-plane node',
+    });
+  }
+  if (masters.length === 1) {
+    findings.push({
+      id: 'one-master',
+      severity: 'weakness',
+      where: 'hosts',
+      what: 'there is only one control-plane node',
+      consequence: 'no other host can take over the VIP',
+      remedy: 'add two control-plane nodes',
+    });
+  }
+  if (masters.length === 2) {
+    findings.push({
+      id: 'two-masters',
+      severity: 'note',
+      where: 'hosts',
+      what: 'there are only two control-plane nodes',
+      consequence: 'while one is down or under maintenance, no host can take over from the other',
+      remedy: 'add a third control-plane node',
+    });
+  }
+  if (nodes.length === 1) {
+    findings.push({
+      id: 'one-node',
+      severity: 'weakness',
+      where: 'hosts',
+      what: `there is only one worker, ${nodes.join()}`,
+      consequence: 'if it fails, no pod of the workload can run',
+      remedy: 'add a second worker',
+    });
+  }
+  return [...findings, ...lintVipMask(topology)];
+}
+
+/** Without members, etcd is elsewhere, or the database is another one. */
+export function lintMemberCount(members: number): LintFinding[] {
+  const what = weaknessOfSize(members);
+  if (what === undefined) return [];
+  const isFragile = toleratedFailures(members) === 0;
+  return [
+    {
+      id: isFragile ? 'etcd-tolerates-nothing' : 'etcd-even',
+      severity: isFragile ? 'weakness' : 'note',
+      where: 'hosts',
+      what,
+      consequence: isFragile
+        ? 'if any member fails, the API serves no writes and no consistent reads'
+        : 'the extra member can fail but does not make etcd more fault-tolerant',
+      remedy: `run ${members < 3 ? 3 : members + 1} members, on hosts that fail independently`,
+    },
+  ];
+}
+
+/** Linux adds a route for the network of every address, except for /32. */
+export function lintVipMask({ vip, network }: Description): LintFinding[] {
+  if (network === undefined) return [];
+  const hostsPrefix = Number(network.split('/')[1]);
+  if (vip.prefixLength <= hostsPrefix || vip.prefixLength === 32) return [];
+  return [
+    {
+      id: 'vip-mask',
+      severity: 'weakness',
+      where: 'vip',
+      what: `the VIP is a /${vip.prefixLength} on a /${hostsPrefix} network`,
+      consequence: `the holder gets a more specific route and uses the VIP as its source address in that /${vip.prefixLength}, so its own connections break when the VIP moves`,
+      remedy: `configure the VIP as ${vip.address}/32, or with the hosts' prefix length /${hostsPrefix}`,
+      seenIn: [
+        'https://github.com/openshift-metal3/dev-scripts/pull/377',
+        'https://github.com/kube-vip/kube-vip/issues/1198',
+      ],
+    },
+  ];
+}

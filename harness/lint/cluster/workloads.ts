@@ -1,0 +1,81 @@
+// Finds workloads that a failover would restart, and those that would block a drain.
+import type { LintFinding } from '../../domain/finding.ts';
+import type { DisruptionBudget, HeldLease } from '../../domain/inspection.ts';
+import { ifRead, type Snapshot } from '../../domain/snapshot.ts';
+import { count, readableTime } from '../../util/text.ts';
+import { designResult } from '../../model/single-losses.ts';
+import { ruleSet, weakness } from '../rule.ts';
+
+export const WORKLOAD_RULES = ruleSet({
+  subject: 'Workloads',
+  needs: ['workloads'],
+  rules: {
+    'lease-shorter-than-failover': weakness(
+      'A workload gives up its lease before a failover of the API has ended.',
+      'Raise its renew deadline and its lease.',
+    ),
+    'budget-blocks-drain': weakness(
+      'A disruption budget allows no eviction.',
+      'Allow one unavailable pod, and run two replicas or more.',
+    ),
+  },
+  check: (snapshot) => {
+    const { leases, budgets } = snapshot.workloads;
+    return {
+      findings: [...lintHeldLeases(leases, failoverMsOf(snapshot)), ...lintDisruptionBudgets(budgets)],
+      checked: [
+        `${count(leases.length, 'lease')} and ${count(budgets.length, 'disruption budget')} of workloads`,
+      ],
+    };
+  },
+});
+
+/** The API does not show the renew deadline. client-go's default is 10 s of 15 s. */
+const RENEWAL_SHARE = 2 / 3;
+/** Without the hosts, nothing predicts the failover. keepalived takes about so long, kube-vip longer. */
+const USUAL_FAILOVER_MS = 5_000;
+
+export function lintHeldLeases(
+  leases: readonly HeldLease[],
+  failoverMs: number | undefined,
+): readonly LintFinding[] {
+  const awayMs = failoverMs ?? USUAL_FAILOVER_MS;
+  const failover = `${failoverMs === undefined ? 'a usual failover takes' : 'a failover may take'} ${readableTime(awayMs)}`;
+  return leases
+    .filter(({ durationS }) => RENEWAL_SHARE * durationS * 1000 < awayMs)
+    .map(({ name, durationS }) => ({
+      id: 'lease-shorter-than-failover',
+      severity: durationS * 1000 < awayMs ? 'weakness' : 'note',
+      where: `Lease ${name}`,
+      what: `a lease lasts ${durationS} s, and ${failover}`,
+      consequence: `its holder gives up after about ${Math.round(RENEWAL_SHARE * durationS)} s without the API, and most holders then exit`,
+      remedy: `raise the holder's renew deadline to ${Math.ceil(awayMs / 500)} s and its lease to ${Math.ceil((3 * awayMs) / 1000)} s, if its standby may wait that long`,
+      seenIn: ['https://github.com/kubernetes-sigs/cluster-api/issues/2653'],
+    }));
+}
+
+export function lintDisruptionBudgets(budgets: readonly DisruptionBudget[]): readonly LintFinding[] {
+  return budgets
+    .filter(({ currentHealthy, desiredHealthy }) => currentHealthy > 0 && currentHealthy <= desiredHealthy)
+    .map(({ name, expectedPods, desiredHealthy, currentHealthy, operator }) => {
+      const isAlways = desiredHealthy >= expectedPods;
+      return {
+        id: 'budget-blocks-drain',
+        severity: isAlways && operator === undefined ? 'weakness' : 'note',
+        where: `PodDisruptionBudget ${name}`,
+        what: `a disruption budget needs ${desiredHealthy} of ${count(expectedPods, 'pod')}${isAlways ? '' : `, and has only ${currentHealthy} Ready`}`,
+        consequence: operator
+          ? `a drain of their nodes waits until ${operator} has moved them`
+          : 'a drain of their nodes does not end, so an upgrade stops there',
+        remedy: isAlways
+          ? 'set maxUnavailable: 1 and run at least two replicas, unless an operator moves these pods before a drain'
+          : 'repair the other pods before the next drain',
+      };
+    });
+}
+
+/** The longest of all single losses that the cluster survives. The API alone does not show its timers. */
+function failoverMsOf({ access, design, vrrp }: Snapshot): number | undefined {
+  const losses = (access === 'hosts' && design && designResult({ design }, ifRead(vrrp) ?? [])) || [];
+  return Math.max(0, ...losses.map(({ withinMs = 0 }) => withinMs)) || undefined;
+}

@@ -1,0 +1,234 @@
+// An apiserver that fails a question which another one answers has a defect. What fails everywhere has nothing to do with failover.
+import type { Defect } from '../../domain/finding.ts';
+import type { Answer, AskedApiserver, QuestionKind } from '../../domain/inspection.ts';
+import { ifRead, isBroken } from '../../domain/snapshot.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { count, named } from '../../util/text.ts';
+import { mistake, note, ruleSet, weakness } from '../rule.ts';
+import {
+  type Difference,
+  differenceDefects,
+  differenceOn,
+  differencesIn,
+  SHARE_ENCRYPTION_KEYS,
+  valuesInWords,
+} from './differences.ts';
+import { type Inspected, inspectedIn } from './inspected.ts';
+import { MEANINGS } from './questions.ts';
+
+export const APISERVER_RULES = ruleSet({
+  subject: 'Apiservers',
+  needs: [],
+  uses: ['answers', 'programs'],
+  rules: {
+    'certificate-not-for-clients': weakness(
+      'The certificate of an apiserver lacks the name or address that clients use.',
+      'Issue a new certificate with that name.',
+    ),
+    'certificate-not-for-pods': weakness(
+      'The certificate of an apiserver lacks the name or address of the Service kubernetes.',
+      'Issue a new certificate with that name.',
+    ),
+    'login-rejected': weakness(
+      'One apiserver rejects a login that the others accept.',
+      'Give all apiservers the same authentication flags and files.',
+    ),
+    'tokens-rejected': weakness(
+      'One apiserver rejects the tokens of pods that the others issue.',
+      'Give all apiservers the same service account keys, issuer and audiences.',
+    ),
+    'secrets-unreadable': weakness(
+      'One apiserver cannot decrypt Secrets.',
+      'Give every apiserver all encryption keys.',
+    ),
+    'apiserver-would-not-start': weakness(
+      'An apiserver that cannot read Secrets would not become ready after a restart.',
+      'Give every apiserver all encryption keys.',
+    ),
+    'kubelet-out-of-reach': weakness(
+      'One apiserver cannot reach a kubelet, so logs and exec fail through it.',
+      'Open port 10250, and check its client certificate.',
+    ),
+    'aggregated-api-out-of-reach': weakness(
+      'One apiserver cannot use an aggregated API.',
+      'Open the path to its pods, and check the certificate of the front proxy.',
+    ),
+    'webhook-out-of-reach': weakness(
+      'One apiserver cannot call an admission webhook.',
+      'Check the routes, firewall and kube-proxy of its host.',
+    ),
+    'fails-everywhere': mistake(
+      'A request fails through every apiserver.',
+      'Fix the cause of the failed request, then run lint again.',
+    ),
+    'settings-differ': mistake(
+      'Control-plane nodes differ in a setting, or in a file that a setting names.',
+      'Use the same setting on all of them.',
+    ),
+    'upgrade-running': note(
+      'Control-plane nodes run different versions, at most one minor version apart.',
+      'Finish the upgrade.',
+    ),
+    'versions-too-far-apart': mistake(
+      'Control-plane nodes are more than one minor version apart.',
+      'Upgrade the older nodes, one minor version at a time.',
+    ),
+  },
+  borrows: ['apiserver-not-ready'],
+  check: (snapshot) => {
+    const inspected = inspectedIn(snapshot);
+    const differences = differencesIn(inspected);
+    // Behaviour decides; a difference that explains it is not reported again.
+    const { defects, explained } = answerDefects(inspected, differences);
+    const others = differences.filter((one) => !explained.includes(one));
+    const broken = (ifRead(snapshot.apiservers) ?? []).flatMap(({ host, health }) =>
+      isBroken(health) ? host : [],
+    );
+    return {
+      findings: [...defects, ...differenceDefects(inspected, others)],
+      ...answerCoverage(inspected.apiservers.filter((one) => !(isSilent(one) && broken.includes(one.host)))),
+    };
+  },
+});
+
+const isOk = (answer: Answer | undefined): boolean => answer?.outcome === 'ok';
+const isSilent = ({ answers }: AskedApiserver): boolean =>
+  answers.length > 0 && answers.every(({ outcome }) => outcome === 'silent');
+
+function answerDefects(
+  inspected: Inspected,
+  differences: readonly Difference[],
+): { readonly defects: readonly Defect[]; readonly explained: readonly Difference[] } {
+  const explained: Difference[] = [];
+  const defects = inspected.apiservers.flatMap((server) =>
+    [...groupedBy(failuresOf(inspected, server), ({ kind }) => kind)].flatMap(
+      ([kind, failures]): Defect[] => {
+        const { host } = server;
+        const { id, what, consequence, remedy, flags } = MEANINGS[kind];
+        const { good = '', detail = '' } = failures[0] ?? {};
+        const reasons = differences.filter(
+          ({ flag, values }) => flags?.test(flag) && values.get(host) !== values.get(good),
+        );
+        explained.push(...reasons);
+        const [reason] = reasons;
+        const about = named(failures.map((one) => one.about));
+        const defect: Defect = {
+          ...{ id, severity: 'weakness', where: host, consequence },
+          what: `${host} ${what(about)}${reason ? `: ${differenceOn(reason, host)}` : ''}`,
+          proof: [detail, ...(reason ? [valuesInWords(reason)] : [])].join('; '),
+          remedy: remedy(host, about, good),
+          shows: { when: 'takeover', hosts: [host], program: 'kube-apiserver' },
+        };
+        return kind === 'secret' ? [defect, withoutRestart(defect)] : [defect];
+      },
+    ),
+  );
+  return { defects: [...defects, ...failingEverywhere(inspected)], explained };
+}
+
+/** Each with a host that answers the question. */
+function failuresOf(
+  inspected: Inspected,
+  server: AskedApiserver,
+): readonly (Answer & { readonly good: string })[] {
+  const { apiservers, topology } = inspected;
+  const failures = server.answers.flatMap((answer, index) => {
+    const good = apiservers.find(({ answers }) => isOk(answers[index]))?.host;
+    const isUnseen = answer.outcome === 'silent' && answer.kind.endsWith('certificate') && !isSilent(server);
+    return isOk(answer) || isUnseen || good === undefined ? [] : { ...answer, good };
+  });
+  // The machine of a user may have no way to an apiserver that works.
+  if (isSilent(server)) return topology ? failures.slice(0, 1).map((one) => ({ ...one, kind: 'ready' })) : [];
+  const has = (wanted: QuestionKind): boolean => failures.some(({ kind }) => kind === wanted);
+  if (has('login')) return failures.filter(({ kind }) => kind === 'login' || kind.endsWith('certificate'));
+  // Without etcd, it reads nothing at all.
+  if (failures.some(({ kind, detail }) => kind === 'ready' && !detail?.includes('informer-sync')))
+    return failures.filter(({ kind }) => kind === 'ready');
+  return failures.filter(({ kind, about }) =>
+    kind === 'ready' ? !has('secret') : kind !== 'token' || !isBlamed(inspected, about, server),
+  );
+}
+
+/** Of two that reject each other's tokens, the one that rejects more is wrong, or else the standby. */
+function isBlamed({ apiservers, holder }: Inspected, issuer: string, asked: AskedApiserver): boolean {
+  const rejected = (server?: AskedApiserver): readonly string[] =>
+    server?.answers.filter((one) => one.kind === 'token' && !isOk(one)).map(({ about }) => about) ?? [];
+  const theirs = rejected(apiservers.find(({ host }) => host === issuer));
+  const more = theirs.length - rejected(asked).length;
+  return (
+    theirs.includes(asked.host) &&
+    (more > 0 || (more === 0 && asked.host === (holder ?? apiservers[0]?.host)))
+  );
+}
+
+/** It waits for its cache of Secrets before it is ready. */
+function withoutRestart({ where: host, proof, remedy }: Defect): Defect {
+  return {
+    ...{ id: 'apiserver-would-not-start', severity: 'weakness', where: host, proof, remedy },
+    what: `the apiserver on ${host} could not start on the present data`,
+    consequence: 'its apiserver never becomes ready',
+    shows: { when: 'boot', hosts: [host], program: 'kube-apiserver' },
+  };
+}
+
+function failingEverywhere({ apiservers }: Inspected): Defect[] {
+  const asked = apiservers.filter(({ answers }) => answers.some((one) => one.kind === 'login' && isOk(one)));
+  const failures = (asked[0]?.answers ?? []).filter(
+    ({ kind, outcome }, index) =>
+      !kind.endsWith('certificate') &&
+      outcome !== 'forbidden' &&
+      !asked.some(({ answers }) => isOk(answers[index])),
+  );
+  return [...groupedBy(failures, ({ kind }) => kind)].map(([kind, same]) => ({
+    id: 'fails-everywhere',
+    severity: kind === 'secret' || kind === 'token' ? 'mistake' : 'note',
+    where: MEANINGS[kind].subject,
+    what: `each control-plane node ${MEANINGS[kind].what(named(same.map(({ about }) => about)))}`,
+    consequence: `${MEANINGS[kind].consequence}, also without a failover`,
+    proof: same[0]?.detail ?? '',
+    remedy: kind === 'secret' ? SHARE_ENCRYPTION_KEYS : 'repair that first, then check again',
+  }));
+}
+
+/** Those that answered with the login of the user. */
+function askedHosts(apiservers: readonly AskedApiserver[]): readonly string[] {
+  return apiservers
+    .filter(({ answers }) => answers.some((one) => one.kind === 'login' && isOk(one)))
+    .map(({ host }) => host);
+}
+
+function answerCoverage(apiservers: readonly AskedApiserver[]): {
+  readonly checked: readonly string[];
+  readonly needsAccess: readonly string[];
+} {
+  const asked = askedHosts(apiservers);
+  const unasked = apiservers.filter((one) => one.answers.length > 0 && (asked.length === 0 || isSilent(one)));
+  const ways =
+    unasked.length === 0
+      ? []
+      : [
+          `the apiserver on ${named(unasked.map(({ host }) => host))}: needs a direct connection on which your login is valid (${unasked[0]?.answers.find((one) => !isOk(one))?.detail ?? ''})`,
+        ];
+  if (asked.length === 0) return { checked: [], needsAccess: ways };
+  const all = apiservers.flatMap(({ answers }) => answers);
+  const kinds = Object.entries(MEANINGS).map(([kind, meaning]) => ({
+    ...meaning,
+    kind,
+    answers: all.filter((one) => one.kind === kind),
+  }));
+  const subjects = new Set(kinds.filter(({ answers }) => answers.some(isOk)).map(({ subject }) => subject));
+  const forbidden = kinds.filter(
+    ({ kind, answers }) =>
+      (answers.length > 0 || kind === 'token') && answers.every(({ outcome }) => outcome === 'forbidden'),
+  );
+  return {
+    checked: [`${count(asked.length, 'apiserver')}, each directly: ${[...subjects].join(', ')}`],
+    needsAccess: [
+      ...ways,
+      ...forbidden.map(
+        ({ subject, right = 'ask for it' }) =>
+          `${subject} through each apiserver: needs the right to ${right}`,
+      ),
+    ],
+  };
+}

@@ -1,0 +1,123 @@
+// Would a host come back from a reboot as it is now?
+import type { Defect } from '../../domain/finding.ts';
+import type { HostFact, ProgramFacts } from '../../domain/inspection.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { ruleSet, weakness } from '../rule.ts';
+import { MEANINGS } from './boot-facts.ts';
+import { factsOf, type Inspected, inspectedIn } from './inspected.ts';
+
+export const BOOT_RULES = ruleSet({
+  subject: 'The next boot',
+  needs: ['hosts'],
+  uses: ['nodes'],
+  rules: {
+    'would-not-start': weakness(
+      'A program would not start again with its present files.',
+      'Repair the file before the program restarts.',
+    ),
+    'unit-not-enabled': weakness('A unit runs, but is not enabled.', 'Enable it.'),
+    'firewall-returns': weakness(
+      'The next boot would load stricter firewall rules.',
+      'Save the present rules, or disable that firewall.',
+    ),
+    'swap-returns': weakness(
+      'Swap is off only until the next boot.',
+      'Add noauto to its line in /etc/fstab.',
+    ),
+    'disk-missing': weakness(
+      '/etc/fstab requires a disk that does not exist.',
+      'Correct the line, or add nofail.',
+    ),
+    'etcd-data-not-kept': weakness(
+      'The data of etcd is on a file system that a boot does not mount again.',
+      'Keep it on a disk in /etc/fstab.',
+    ),
+    'folder-would-be-hidden': weakness(
+      'The next boot would mount a file system over a folder that the cluster uses.',
+      'Add noauto to the line in /etc/fstab until you have moved the files.',
+    ),
+    'file-not-kept': weakness('A program uses a file in /run, /tmp or /dev/shm.', 'Keep the file in /etc.'),
+    'file-changed': weakness(
+      'A file has changed since its program read it.',
+      'Review it, and restart the program while the other hosts are healthy.',
+    ),
+    'sysctl-not-kept': weakness(
+      'A kernel setting is on only until the next boot.',
+      'Set it in /etc/sysctl.d.',
+    ),
+    'module-not-kept': weakness(
+      'A kernel module in use would not be loaded again.',
+      'List it in /etc/modules-load.d, and allow it.',
+    ),
+    'ports-may-be-taken': weakness(
+      'The range of ephemeral ports covers ports of the control plane.',
+      'Reserve them with net.ipv4.ip_local_reserved_ports.',
+    ),
+    'image-missing': weakness('A host no longer has the image of a static pod.', 'Pull or import it.'),
+    'network-plugin-missing': weakness('A CNI plugin in use was deleted.', 'Install the plugins again.'),
+    'hostname-not-kept': weakness(
+      'A host gets another name at its next boot.',
+      'Write the present name to /etc/hostname.',
+    ),
+    'address-not-kept': weakness(
+      'The cluster uses an address that was added by hand.',
+      'Add it to the configuration of the network.',
+    ),
+    'vip-configured-statically': weakness(
+      'The network of a host is configured with the VIP.',
+      'Remove the VIP from the network configuration; keepalived or kube-vip assigns it.',
+    ),
+    'two-manifests': weakness('A static pod has several manifests.', 'Move the copies out of the folder.'),
+  },
+  check: (snapshot) => bootDefects(inspectedIn(snapshot)),
+});
+
+/** The programs notice changes of these by themselves, or holdfast tries them. */
+const RELOADED =
+  /kubeconfig$|^(tls-|proxy-client|kubelet-client|cluster-signing|peer-(cert|key)|cert-file|key-file|etcd-(cert|key))|client-ca-file|^(authentication|authorization)-config$/;
+
+function bootDefects(inspected: Inspected): readonly Defect[] {
+  const { hosts, nodes } = inspected;
+  const kept = [...groupedBy(factsOf(inspected, 'kept'), ([, name = '']) => name)];
+  return hosts.flatMap(({ host, facts, programs }) => {
+    const refusesSwap = facts.some(([kind]) => kind === 'refuses-swap');
+    const isNode = hosts.length > 2 && nodes.some(({ name }) => name === host);
+    const forgotten = kept.filter(
+      ([, same]) => isNode && same.length === hosts.length - 1 && same.every(([other]) => other !== host),
+    );
+    const all = [
+      ...facts,
+      ...forgotten.map(([name]): HostFact => ['forgotten', name]),
+      ...programs.flatMap(factsOfProgram),
+    ].map(([kind, ...fields]): HostFact => {
+      if (kind === 'swap' && refusesSwap) return [kind, ...fields, 'refuses'];
+      return [
+        kind === 'login' && ['kubelet', 'kube-proxy'].includes(fields[0] ?? '') ? 'refused' : kind,
+        ...fields,
+      ];
+    });
+    const refused = all.filter(([kind]) => kind === 'refused').map(([, , file]) => file);
+    const defects = all.flatMap(([kind, first = '', second = '', third = '']): Defect[] => {
+      const meaning = MEANINGS[kind]?.(host, first, second, third);
+      if (!meaning || (kind === 'changed' && refused.includes(second))) return [];
+      const { severity, program, ...texts } = meaning;
+      const shows = severity ? undefined : ({ when: 'boot', hosts: [host], program } as const);
+      return [{ ...texts, severity: severity ?? 'weakness', where: host, shows }];
+    });
+    return [...new Map(defects.map((one) => [one.what, one])).values()];
+  });
+}
+
+function factsOfProgram({ name, flags, files = [] }: ProgramFacts): HostFact[] {
+  const ofFiles = files.flatMap(({ flag, path, state }): HostFact[] => {
+    if (state === 'missing') return [['refused', name, path, `--${flag} names it, but it does not exist`]];
+    const isReloaded = RELOADED.test(flag) || flags[`${flag}-automatic-reload`] === 'true';
+    return state === 'changed' && !isReloaded
+      ? [[flag === 'encryption-provider-config' ? 'keys' : 'changed', name, path]]
+      : [];
+  });
+  const isForced = flags['force-new-cluster'] === 'true';
+  return isForced
+    ? [...ofFiles, ['refused', name, 'its flags', '--force-new-cluster makes it leave the other members']]
+    : ofFiles;
+}

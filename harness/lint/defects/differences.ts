@@ -1,0 +1,229 @@
+// Compares the programs of the control-plane nodes: their flags, the files that these name, and their versions.
+import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
+import type { Defect } from '../../domain/finding.ts';
+import type { ProgramFacts } from '../../domain/inspection.ts';
+import { minorOf } from '../../domain/versions.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { named } from '../../util/text.ts';
+import type { Inspected } from './inspected.ts';
+
+/**
+ * These must or may differ: addresses, names, logs, and the way to servers, which other rules check. So may the authority of the front proxy:
+ * apiservers publish all of theirs, and k0s has one on each controller.
+ */
+const OWN =
+  /^(v|vmodule|requestheader-client-ca-file|profiling|name|master|etcd-servers|config-file|openshift-config|k8s_config_file|tls-sni-cert-key|KUBERNETES_.*|vip_(interface|nodename|loglevel))$|-address$|-urls$|hostname|^initial-|^log|^audit-log-(max|compress)|-dir$|kubeconfig$|force-new-cluster/;
+/** Each host has its own. Certificates are compared by their authority. */
+const OWN_FILE =
+  /^(tls-|peer-|etcd-|kubelet-client-|proxy-client-)?(cert|certificate|key|private-key)(-?file)?$/;
+/** Setting one of these is the same as leaving it out. */
+const DEFAULTS: Readonly<Record<string, string>> = {
+  'anonymous-auth': 'true',
+  'etcd-prefix': '/registry',
+  'leader-elect': 'true',
+  'secure-port': '6443',
+  'enable-aggregator-routing': 'false',
+  'election-timeout': '1000',
+  'heartbeat-interval': '100',
+};
+
+/** What clients notice if a host with another value takes over. Other flags change no answer for certain. */
+const EFFECTS: readonly (readonly [flag: RegExp, consequence: string])[] = [
+  [/^service-account-(issuer|.*key-file)|^api-audiences/, 'tokens of pods are rejected'],
+  [/^encryption-provider-config$/, 'Secrets that one apiserver writes are unreadable for another'],
+  [
+    /^(token-auth|oidc-|authentication-(config|token-webhook-config)|client-ca|anonymous-auth|enable-bootstrap)/,
+    'some users and nodes cannot log in',
+  ],
+  [/^authorization-(mode|config|.*-file)/, 'users have other rights'],
+  [/admission|^allow-privileged/, 'other rules of admission apply'],
+  [/^(requestheader|proxy-client)-/, 'aggregated APIs reject requests'],
+  [/^(feature-gates|runtime-config|controllers|emulated-version)$/, 'features come or go'],
+  [/^etcd-prefix$/, 'clients see another cluster'],
+  [/cidr|-range$/, 'pods or Services get other addresses or ports'],
+  [/^(cluster-signing-.*file|root-ca-file)/, 'new certificates are not trusted'],
+  [/^audit-(policy-file|log-path|webhook-config-file)/, 'the audit log has gaps'],
+  [/^leader-elect(-resource-.*)?$|^vip_leasename$/, 'two leaders act at the same time'],
+  [/^(vip_)?address$/, 'the address of the API is lost'],
+];
+
+export function effectOf(flag: string): string | undefined {
+  return EFFECTS.find(([pattern]) => pattern.test(flag))?.[1];
+}
+
+export interface Difference {
+  readonly program: string;
+  readonly flag: string;
+  /** Host → its value in words. */
+  readonly values: ReadonlyMap<string, string>;
+  /** Host → the path that the flag names. */
+  readonly files: ReadonlyMap<string, string>;
+}
+
+const NOT_SET = 'not set';
+
+export function differencesIn(inspected: Inspected): readonly Difference[] {
+  const compared = inspected.programs.filter(({ name }) => name !== 'kubelet');
+  return [...groupedBy(compared, ({ name }) => name)].flatMap(([program, same]) => {
+    const flags = [...new Set(same.flatMap((one) => Object.keys(one.flags)))].filter(
+      (flag) => !OWN.test(flag),
+    );
+    const hasFiles = same.every(({ files }) => files);
+    return flags.flatMap((flag) => {
+      const read = same.map((one) => readings(inspected, hasFiles ? one : { ...one, files: [] }, flag));
+      if ([0, 1].some((way) => new Set(read.map((values) => values.at(-way))).size === 1)) return [];
+      const files = same.flatMap(({ host, files: own = [] }) =>
+        own.filter((file) => file.flag === flag).map(({ path }) => [host, path] as const),
+      );
+      return {
+        program,
+        flag,
+        values: new Map(same.map(({ host }, index) => [host, read[index]?.[0] ?? ''])),
+        files: new Map(files),
+      };
+    });
+  });
+}
+
+/** As it is, and without the name and address of its host. */
+function readings({ apiservers }: Inspected, program: ProgramFacts, flag: string): readonly string[] {
+  const value = program.flags[flag] ?? DEFAULTS[flag];
+  if (value === undefined) return [NOT_SET];
+  const files = program.files?.filter((file) => file.flag === flag) ?? [];
+  if (files.some(({ state }) => state === 'missing')) return ['a missing file'];
+  if (OWN_FILE.test(flag)) return [authorityOf(files[0]?.signedBy)];
+  if (files.length > 0)
+    return [0, 1].map(
+      (way) =>
+        `fingerprint ${files
+          .map(({ fingerprints }) => fingerprints[way])
+          .sort()
+          .join(', ')}`,
+    );
+  if (value.startsWith('/') && flag !== 'etcd-prefix') return ['set'];
+  const { address = program.host } = apiservers.find(({ host }) => host === program.host) ?? {};
+  const sorted = (text: string): string => text.split(',').sort().join(',');
+  return [sorted(value), sorted(value.replaceAll(address, '').replaceAll(program.host, ''))];
+}
+
+function authorityOf(signedBy: readonly string[] | undefined): string {
+  if (!signedBy) return 'set';
+  const [signer] = signedBy.filter((flag) => !OWN_FILE.test(flag)).sort();
+  return signer === undefined ? 'signed by another authority' : `signed by the authority in --${signer}`;
+}
+
+/** "cp-a and cp-c: fingerprint 0a1b…; cp-b: not set" */
+export function valuesInWords({ flag, values }: Difference): string {
+  const groups = [...groupedBy([...values], ([, value]) => value)];
+  return `${flagName(flag)}: ${groups.map(([value, hosts]) => `${value} on ${named(hosts.map(([host]) => host))}`).join('; ')}`;
+}
+
+/** "its sa.pub differs", "it lacks --token-auth-file", "it has ca.crt as --kubelet-certificate-authority" */
+export function differenceOn({ flag, values, files }: Difference, host: string): string {
+  if (values.get(host) === NOT_SET) return `it lacks ${flagName(flag)}`;
+  const path = files.get(host);
+  const name = path?.split('/').at(-1);
+  const isSharedPath = [...files].some(
+    ([other, same]) => values.get(other) !== values.get(host) && same === path,
+  );
+  if (name === undefined || isSharedPath) return `its ${name ?? flagName(flag)} differs`;
+  return `it has ${name} as ${flagName(flag)}`;
+}
+
+/** kube-vip has variables. */
+function flagName(flag: string): string {
+  return flag.includes('_') ? flag : `--${flag}`;
+}
+
+export function differenceDefects(
+  inspected: Inspected,
+  differences: readonly Difference[],
+): readonly Defect[] {
+  // Several flags may name one file.
+  const alike = groupedBy(
+    differences.map((one) => defectOf(inspected, one)),
+    ({ what }) => what,
+  );
+  return [
+    ...versionDefects(inspected),
+    ...[...alike.values()].flatMap((same) => same.find(({ shows }) => shows) ?? same.slice(0, 1)),
+  ];
+}
+
+function defectOf(inspected: Inspected, difference: Difference): Defect {
+  const { program, flag, values } = difference;
+  const { holder = '' } = inspected;
+  const groups = [...groupedBy([...values.keys()], (host) => values.get(host)).values()];
+  const [usual = [], ...rest] = groups.toSorted(
+    (one, other) =>
+      other.length - one.length || Number(other.includes(holder)) - Number(one.includes(holder)),
+  );
+  const odd = rest.flat();
+  const versions = versionsOf(inspected, program);
+  const isUpgrade = odd.every((host) => usual.every((other) => versions.get(host) !== versions.get(other)));
+  const effect = effectOf(flag);
+  // Clients are used to the holder, whether it is the odd one or not.
+  const hosts =
+    program === 'kube-apiserver' && odd.includes(holder)
+      ? [...values.keys()].filter((host) => values.get(host) !== values.get(holder))
+      : odd;
+  return {
+    id: 'settings-differ',
+    severity: isUpgrade ? 'note' : 'weakness',
+    where: odd.join(', '),
+    what: `${program} on ${named(odd)} is not configured like the others: ${differenceOn(difference, odd[0] ?? '')}`,
+    consequence: effect ?? 'the cluster behaves differently after a failover',
+    proof: valuesInWords(difference),
+    remedy: isUpgrade ? 'finish the upgrade, and check again' : remedyFor(difference),
+    shows:
+      effect === undefined || isUpgrade || program === 'etcd'
+        ? undefined
+        : { when: 'takeover', hosts, program },
+  };
+}
+
+export const SHARE_ENCRYPTION_KEYS =
+  'give every apiserver an --encryption-provider-config with all keys that any of them has, and the provider identity last; restart one after another; remove no key before all Secrets are rewritten';
+
+function remedyFor({ program, flag }: Difference): string {
+  if (flag === 'encryption-provider-config') return SHARE_ENCRYPTION_KEYS;
+  if (OWN_FILE.test(flag))
+    return `give it a certificate and key of its own, from the same authority as the others, and restart ${program}`;
+  return `decide which ${flagName(flag)} is intended, set it on all these hosts, and restart ${program} on one after another`;
+}
+
+function versionsOf({ programs, apiservers }: Inspected, program: string): ReadonlyMap<string, string> {
+  const own = programs.filter(({ name, version }) => name === program && version);
+  const source =
+    own.length === 0 || (program === 'kube-apiserver' && apiservers.every(({ version }) => version))
+      ? apiservers
+      : own;
+  return new Map(
+    source.flatMap(({ host, version }) => (version === undefined ? [] : [[host, version] as const])),
+  );
+}
+
+/** Kubernetes supports apiservers of neighbouring minor versions (its version skew policy). */
+function versionDefects(inspected: Inspected): Defect[] {
+  const [mixed] = CONTROL_PLANE.map((program) => ({
+    program,
+    versions: versionsOf(inspected, program),
+  })).filter(({ versions }) => new Set(versions.values()).size > 1);
+  if (!mixed) return [];
+  const { program, versions } = mixed;
+  const minors = [...versions.values()].map(minorOf);
+  const isSupported = Math.max(...minors) - Math.min(...minors) <= 1;
+  return [
+    {
+      id: isSupported ? 'upgrade-running' : 'versions-too-far-apart',
+      severity: isSupported ? 'note' : 'mistake',
+      where: program,
+      what: isSupported
+        ? 'an upgrade of the control plane is running, or was not finished'
+        : `the versions of ${program} are more than one minor version apart`,
+      consequence: 'a failover changes the version that clients get',
+      proof: [...versions].map((pair) => pair.join(' has ')).join(', '),
+      remedy: 'upgrade the remaining control-plane nodes, one minor version at a time',
+    },
+  ];
+}

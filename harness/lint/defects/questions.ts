@@ -1,0 +1,102 @@
+// What it means if an apiserver fails one of the questions that clients would ask it.
+import type { QuestionKind } from '../../domain/inspection.ts';
+import { SHARE_ENCRYPTION_KEYS } from './differences.ts';
+
+interface Meaning {
+  readonly id: string;
+  /** What was asked. */
+  readonly subject: string;
+  /** Without which the API refuses the question. */
+  readonly right?: string;
+  /** Follows the name of the host. */
+  readonly what: (about: string) => string;
+  readonly consequence: string;
+  readonly remedy: (host: string, about: string, good: string) => string;
+  /** Those that can explain it. */
+  readonly flags?: RegExp;
+}
+
+const CERTIFICATE = {
+  subject: 'certificates',
+  what: (about: string) => `has no valid certificate for ${about}`,
+  remedy: (host: string, about: string) =>
+    `issue a new certificate for the apiserver on ${host}, from the authority of the cluster, with its present names and ${about}`,
+  flags: /^tls-cert-file$/,
+};
+
+export const MEANINGS: Readonly<Record<QuestionKind, Meaning>> = {
+  ready: {
+    id: 'apiserver-not-ready',
+    subject: 'readiness',
+    what: () => 'has no apiserver that is ready',
+    consequence: 'one apiserver fewer can take over',
+    remedy: (host) => `read the log of the apiserver on ${host}, and check that clients can reach its port`,
+  },
+  certificate: {
+    ...CERTIFICATE,
+    id: 'certificate-not-for-clients',
+    consequence: 'clients refuse to connect',
+  },
+  'service-certificate': {
+    ...CERTIFICATE,
+    id: 'certificate-not-for-pods',
+    consequence: 'pods refuse to connect',
+  },
+  login: {
+    id: 'login-rejected',
+    subject: 'your login',
+    what: () => 'rejects your login',
+    consequence: 'you are locked out',
+    remedy: (host, _, good) =>
+      `give the apiserver on ${host} the flags and files for authentication and authorization that ${good} has`,
+    flags: /^(token-auth|oidc-|authentication-|authorization-|client-ca)/,
+  },
+  token: {
+    id: 'tokens-rejected',
+    subject: 'tokens of pods',
+    right: 'create serviceaccounts/token in kube-public, and tokenreviews',
+    what: (about) => `rejects the tokens of pods from ${about}`,
+    consequence: 'pods cannot use the API',
+    remedy: (host, _, good) =>
+      `copy the keys of service accounts (sa.key and sa.pub with kubeadm), --service-account-issuer and --api-audiences from ${good} to ${host}, then restart its apiserver and controller-manager, and pods with tokens from ${host}`,
+    flags: /^(service-account-|api-audiences)/,
+  },
+  secret: {
+    id: 'secrets-unreadable',
+    subject: 'Secrets',
+    right: 'list secrets',
+    what: () => 'cannot read Secrets',
+    consequence: 'pods that need Secrets do not start',
+    remedy: () => SHARE_ENCRYPTION_KEYS,
+    flags: /^encryption-provider-config$/,
+  },
+  kubelet: {
+    id: 'kubelet-out-of-reach',
+    subject: 'kubelets',
+    right: 'get nodes/proxy',
+    what: (about) => `cannot use the kubelet of ${about}`,
+    consequence: 'logs, exec and port-forward fail',
+    remedy: (host, about, good) =>
+      `let ${host} reach port 10250 of ${about}, with a --kubelet-client-certificate like that of ${good}`,
+    flags: /^(kubelet-|egress-selector)/,
+  },
+  'aggregated-api': {
+    id: 'aggregated-api-out-of-reach',
+    subject: 'aggregated APIs',
+    right: 'get services/proxy',
+    what: (about) => `cannot use the aggregated API ${about}`,
+    consequence: 'aggregated APIs fail',
+    remedy: (host, _, good) =>
+      `let ${host} reach its Service and pods, with a --proxy-client-cert-file like that of ${good}`,
+    flags: /^(proxy-client|requestheader|enable-aggregator|egress-selector)/,
+  },
+  webhook: {
+    id: 'webhook-out-of-reach',
+    subject: 'webhooks',
+    right: 'create objects in a dry run, and get services/proxy',
+    what: (about) => `cannot call the webhook ${about}`,
+    consequence: 'a webhook blocks or misses writes',
+    remedy: (host) => `let ${host} reach the webhook: check its routes, its firewall and its kube-proxy`,
+    flags: /^(admission-control-config|enable-aggregator|egress-selector)/,
+  },
+};

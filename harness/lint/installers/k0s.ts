@@ -1,0 +1,277 @@
+// Finds settings of k0s with which workers or clients depend on a single controller.
+import ipaddr from 'ipaddr.js';
+import { hasK0sProxy, k0sInstances, keepalivedOf } from '../../config/k0s-config.ts';
+import { isUnknown } from '../../config/placeholders.ts';
+import { isMapping } from '../../config/yaml-documents.ts';
+import { DISTRIBUTIONS } from '../../domain/distributions.ts';
+import type { LintFinding } from '../../domain/finding.ts';
+import type { K0sConfig, K0sHost } from '../../domain/k0s.ts';
+import { lintMemberCount } from '../cluster/topology.ts';
+import { count } from '../../util/text.ts';
+import { lintPeers } from '../keepalived/peers.ts';
+import { fatal, type Reading, ruleSet, weakness } from '../rule.ts';
+
+export const K0S_RULES = ruleSet({
+  subject: 'k0s',
+  needs: ['k0s'],
+  rules: {
+    'k0s-does-not-start': fatal('k0s refuses a setting of its VIP.', 'Correct the setting.'),
+    'k0s-two-ways-to-the-api': fatal(
+      'externalAddress and nodeLocalLoadBalancing are both set.',
+      'Remove one of the two settings.',
+    ),
+    'k0s-address-is-vip': fatal(
+      'All controllers announce the VIP as their own address.',
+      'Leave spec.api.address empty.',
+    ),
+    'k0s-one-unicast-source': fatal(
+      'k0sctl gives all controllers the same unicast addresses.',
+      'Give each controller its own k0s.yaml, or use multicast.',
+    ),
+    'k0s-virtual-servers-on-workers': fatal(
+      'virtualServers are set on controllers that are workers too.',
+      'Use pure controllers, or a balancer outside the cluster.',
+    ),
+    'k0s-workers-use-one-controller': weakness(
+      'Each worker depends on one controller.',
+      'Enable nodeLocalLoadBalancing, or set externalAddress to a balancer.',
+    ),
+    'k0s-one-address': weakness(
+      'All controllers get the same spec.api.address.',
+      'Leave spec.api.address empty.',
+    ),
+    'k0s-sqlite': weakness(
+      'The cluster is stored in SQLite, so no other controller can join.',
+      'Use etcd, in a new cluster.',
+    ),
+    'k0s-proxy-keeps-lost-apiserver': weakness(
+      'The proxy of k0s uses a silent controller for up to 25 s.',
+      'Let clients retry, or use another balancer.',
+    ),
+  },
+  borrows: [
+    'etcd-tolerates-nothing',
+    'etcd-even',
+    'router-ids-differ',
+    'router-id-twice',
+    'advert-intervals-differ',
+    'passwords-differ',
+    'addresses-differ',
+    'unicast-and-multicast',
+    'unicast-peer-missing',
+  ],
+  check: ({ k0s }) => lintK0s(k0s),
+});
+
+type Finding = Omit<LintFinding, 'where'>;
+
+const OWN_ADDRESS = 'set spec.api.address to "", so that each controller uses its own';
+
+/** @param configs one for each controller, or one for all */
+function lintK0s(configs: readonly K0sConfig[]): Reading {
+  const ofControllers = configs.filter(({ hosts }) => !hosts);
+  // k0s gives all controllers the same priority, which is worth no note.
+  const mistakes = lintPeers(
+    ofControllers.flatMap((one) => k0sInstances(one, one.files.join())),
+    ({ host }) => host,
+  )
+    .filter(({ severity }) => severity !== 'note')
+    .map((finding) => ({ ...finding, remedy: withKeysOfK0s(finding.remedy) }));
+  const own = configs.flatMap((one) =>
+    [...lintController(one), ...lintVrrp(one), ...lintHosts(one)].map((finding) => ({
+      ...finding,
+      where: one.files.join(', '),
+    })),
+  );
+  return {
+    files: configs.flatMap(({ files }) => files),
+    findings: [...own, ...mistakes],
+    checked: configs.map(
+      (one) =>
+        `${one.files.join(', ')}: ${one.hosts ? `k0sctl with ${count(controllersOf(one).length, 'controller')}` : 'k0s'}`,
+    ),
+    notChecked: [
+      ...configs.flatMap(({ files, spec }) =>
+        placeholdersIn(spec, 'spec').map((text) => `${files.join(', ')}: ${text}`),
+      ),
+      ...(ofControllers.length === 1 ? ['the other controllers, and how many there are'] : []),
+    ],
+  };
+}
+
+function placeholdersIn(value: unknown, key: string): readonly string[] {
+  if (isUnknown(value)) return [`${key}, which is the placeholder ${String(value)}`];
+  if (Array.isArray(value)) return value.flatMap((one) => placeholdersIn(one, key));
+  return isMapping(value) ? Object.entries(value).flatMap(([name, one]) => placeholdersIn(one, name)) : [];
+}
+
+function controllersOf({ hosts = [] }: K0sConfig): readonly K0sHost[] {
+  return hosts.filter(({ isController }) => isController);
+}
+
+function lintController(config: K0sConfig): readonly Finding[] {
+  const { api, network, storage } = config.spec ?? {};
+  const hasAddress = Boolean(api?.externalAddress);
+  const hasOwnBalancers = network?.nodeLocalLoadBalancing?.enabled;
+  const findings: Finding[] = [];
+  if (hasAddress && hasOwnBalancers === true) {
+    findings.push({
+      ...{ id: 'k0s-two-ways-to-the-api', severity: 'mistake' },
+      what: 'spec.api.externalAddress is set, and nodeLocalLoadBalancing is enabled',
+      consequence: 'k0s rejects this configuration and does not start',
+      remedy: 'set nodeLocalLoadBalancing.enabled to false, if the external address leads to all controllers',
+    });
+  }
+  if (!hasAddress && !hasOwnBalancers && controllersOf(config).length !== 1) {
+    findings.push({
+      ...{ id: 'k0s-workers-use-one-controller', severity: 'weakness' },
+      what: 'neither spec.api.externalAddress nor nodeLocalLoadBalancing is set',
+      consequence:
+        'each worker uses only the controller through which it joined, and becomes NotReady when that fails',
+      remedy:
+        'with k0s v1.26 or newer, set spec.network.nodeLocalLoadBalancing.enabled to true, and restart the workers',
+    });
+  }
+  if (storage?.type === 'kine' && /^(sqlite:|$)/.test(storage.kine?.dataSource ?? '')) {
+    findings.push({
+      ...{ id: 'k0s-sqlite', severity: 'weakness' },
+      what: 'the cluster is stored in SQLite',
+      consequence: 'no other controller can join, so the API fails with this one',
+      remedy: 'set spec.storage.type to etcd, in a new cluster',
+    });
+  }
+  if (hasK0sProxy(config)) {
+    findings.push({
+      ...{ id: 'k0s-proxy-keeps-lost-apiserver', severity: 'weakness' },
+      what: `the proxy behind the VIP uses the apiserver of a silent controller for up to ${DISTRIBUTIONS.k0s.proxyNoticeMs / 1000} s`,
+      consequence:
+        'after a power cut or a network failure, some new connections hang although the VIP has moved',
+      remedy: 'let clients retry for that long, or use a load balancer whose health checks have a timeout',
+    });
+  }
+  return findings;
+}
+
+/** What k0s refuses (pkg/apis/k0s/v1beta1/cplb.go), and an own address that is the VIP. */
+function lintVrrp(config: K0sConfig): readonly Finding[] {
+  const instances = k0sInstances(config, '');
+  const refused = instances.flatMap(
+    ({ name, authentication = '', virtualAddresses, virtualRouterId, unicastPeers, sourceAddress = '' }) => {
+      const isCidr = (address: string): boolean => isUnknown(address) || ipaddr.isValidCIDR(address);
+      const rules = [
+        [
+          isUnknown(authentication) || /^.{1,8}$/.test(authentication),
+          'authPass',
+          '1 to 8 characters, the same on every controller',
+        ],
+        [
+          virtualAddresses.length > 0 && virtualAddresses.every(isCidr),
+          'virtualIPs',
+          'addresses with their prefix length, such as 10.0.0.10/24',
+        ],
+        [virtualRouterId >= 1 && virtualRouterId <= 255, 'virtualRouterID', 'a number from 1 to 255'],
+        [
+          !unicastPeers || isUnknown(sourceAddress) || ipaddr.isValid(sourceAddress),
+          'unicastSourceIP',
+          "the controller's own address",
+        ],
+        [
+          !unicastPeers?.includes(sourceAddress),
+          'unicastPeers',
+          'the addresses of the other controllers only',
+        ],
+      ] as const;
+      return rules
+        .filter(([isKept]) => !isKept)
+        .map(([, key, expected]): Finding => ({
+          ...{ id: 'k0s-does-not-start', severity: 'mistake' },
+          what: `${name} has no valid ${key}`,
+          consequence: 'k0s rejects this configuration and does not start',
+          remedy: `set ${key} to ${expected}`,
+        }));
+    },
+  );
+  if (!hasVipAsAddress(config)) return refused;
+  return [
+    ...refused,
+    {
+      ...{ id: 'k0s-address-is-vip', severity: 'mistake' },
+      what: 'spec.api.address is the VIP',
+      consequence:
+        'all controllers announce one address, so load balancers and konnectivity find only one of them',
+      remedy: `${OWN_ADDRESS}, and list the VIP in spec.api.sans`,
+    },
+  ];
+}
+
+function hasVipAsAddress(config: K0sConfig): boolean {
+  const vips = k0sInstances(config, '').flatMap(({ virtualAddresses }) => virtualAddresses);
+  return vips.some((one) => one.split('/')[0] === config.spec?.api?.address);
+}
+
+/** What follows from the hosts of k0sctl. */
+function lintHosts(config: K0sConfig): readonly Finding[] {
+  const controllers = controllersOf(config);
+  const { api, storage } = config.spec ?? {};
+  const { vrrpInstances, virtualServers } = keepalivedOf(config);
+  const hasOwnEtcd =
+    controllers.length > 0 && (storage?.type ?? 'etcd') === 'etcd' && !storage?.etcd?.externalCluster;
+  const findings: Finding[] = hasOwnEtcd
+    ? lintMemberCount(controllers.length).map((one) => ({
+        ...one,
+        remedy: one.remedy.replace('members', 'controllers'),
+      }))
+    : [];
+  if (controllers.length < 2) return findings;
+  if (controllers.some(({ addresses }) => addresses.includes(api?.externalAddress ?? ''))) {
+    findings.push({
+      ...{ id: 'k0s-workers-use-one-controller', severity: 'weakness' },
+      what: 'spec.api.externalAddress is the address of one controller',
+      consequence: 'all workers lose the API with that controller',
+      remedy: 'set it to a load balancer that leads to ports 6443, 8132 and 9443 of all controllers',
+    });
+  }
+  if (ipaddr.isValid(api?.address ?? '') && !hasVipAsAddress(config)) {
+    findings.push({
+      ...{ id: 'k0s-one-address', severity: 'weakness' },
+      what: 'all controllers get the same spec.api.address, which only older releases of k0sctl replace',
+      consequence: 'their own programs and checks then depend on that address',
+      remedy: `${OWN_ADDRESS}, and list the present one in spec.api.sans`,
+    });
+  }
+  if (vrrpInstances?.some(({ unicastSourceIP }) => unicastSourceIP)) {
+    findings.push({
+      ...{ id: 'k0s-one-unicast-source', severity: 'mistake' },
+      what: 'k0sctl gives all controllers the same unicastSourceIP and unicastPeers',
+      consequence: "the others have one controller's address as their source, and none sends adverts to it",
+      remedy:
+        'give each controller its own k0s.yaml; or, if the network carries multicast, set unicastSourceIP to "" and unicastPeers to []',
+    });
+  }
+  if (virtualServers?.length && controllers.some(({ isWorker }) => isWorker)) {
+    findings.push({
+      ...{ id: 'k0s-virtual-servers-on-workers', severity: 'mistake' },
+      what: 'virtualServers are set, and controllers are workers too',
+      consequence: 'k0s does not support this, and clients of the VIP may not reach the API',
+      remedy: 'use hosts with the role controller, or a load balancer outside the cluster',
+    });
+  }
+  return findings;
+}
+
+/** Keyword of keepalived.conf → key of k0s.yaml. */
+const KEYS: Readonly<Record<string, string>> = {
+  virtual_router_id: 'virtualRouterID',
+  advert_int: 'advertIntervalSeconds',
+  authentication: 'authPass',
+  virtual_ipaddress: 'virtualIPs',
+  unicast_peer: 'unicastPeers',
+  unicast_src_ip: 'unicastSourceIP',
+};
+
+function withKeysOfK0s(remedy: string): string {
+  return remedy.replaceAll(
+    new RegExp(Object.keys(KEYS).join('|'), 'g'),
+    (keyword) => KEYS[keyword] ?? keyword,
+  );
+}

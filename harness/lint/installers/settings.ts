@@ -1,0 +1,162 @@
+// The settings of kubeadm, k3s, RKE2 and Talos that decide availability: the same defects as on a running cluster, before it is built.
+import type { LintFinding } from '../../domain/finding.ts';
+import type { InstallerFile } from '../../domain/installer.ts';
+import type { Known } from '../../domain/snapshot.ts';
+import { named } from '../../util/text.ts';
+import { lintMemberCount } from '../cluster/topology.ts';
+import { knownIn } from '../known.ts';
+import { joined, mistake, type Reading, ruleSet } from '../rule.ts';
+
+export const INSTALLER_RULES = ruleSet({
+  subject: 'Installers',
+  needs: ['installers'],
+  rules: {
+    'several-first-servers': mistake(
+      'Several servers of k3s have cluster-init, and none of them joins another.',
+      'Keep cluster-init on one server, and set the key "server" on the others.',
+    ),
+  },
+  borrows: [
+    'apiserver-address',
+    'pinned-to-one-apiserver',
+    'certificate-not-for-clients',
+    'settings-differ',
+    'no-leader-election',
+    'etcd-tolerates-nothing',
+    'etcd-even',
+  ],
+  check: (snapshot) => {
+    const { installers } = snapshot;
+    const each = installers.map((one) => lintInstaller(one, installers, knownIn(snapshot)));
+    return joined([...each, { findings: lintServers(installers) }]);
+  },
+});
+
+type Finding = Omit<LintFinding, 'where'>;
+
+function lintInstaller(one: InstallerFile, all: readonly InstallerFile[], known: Known): Reading {
+  const { file, program, etcdMembers = 0, withoutElection = [], placeholders } = one;
+  const vips = [...(known.vips ?? []), ...all.flatMap(({ vip }) => vip ?? [])];
+  const findings: readonly Finding[] = [
+    ...lintAdvertised(one, vips),
+    ...lintEndpoint(one, all, vips),
+    ...lintCertificate(one, vips),
+    ...lintMemberCount(etcdMembers),
+    ...withoutElection.map((name): Finding => ({
+      id: 'no-leader-election',
+      severity: 'mistake',
+      what: `${name} runs without leader election`,
+      consequence: 'with several control-plane nodes, all of them act at the same time',
+      remedy: 'remove leader-elect from its arguments',
+    })),
+  ];
+  return {
+    findings: findings.map((finding) => ({ ...finding, where: file })),
+    files: [file],
+    checked: [`${file}: the addresses, etcd and leader election of ${program}`],
+    notChecked: [
+      ...placeholders.map((key) => `${file}: ${key}, which is a placeholder`),
+      `${file}: its other settings; for the running cluster, use holdfast lint --context <name>`,
+    ],
+  };
+}
+
+function lintAdvertised(installer: InstallerFile, vips: readonly string[]): Finding[] {
+  const { advertised, endpoint, joinAddress, ownAddresses } = installer;
+  if (!advertised) return [];
+  const { key, address, isForAll } = advertised;
+  // The endpoint of a first node may be its own address, which has its own finding.
+  const isEndpoint =
+    address === endpoint?.address && ownAddresses.length > 0 && !ownAddresses.includes(address);
+  const isShared = vips.includes(address) || address === joinAddress || isEndpoint;
+  if (!isForAll && !isShared) return [];
+  return [
+    {
+      id: 'apiserver-address',
+      severity: 'mistake',
+      what: isForAll
+        ? `${key} gives every control-plane node the address ${address}`
+        : `${key} is ${address}, which is not the own address of this host`,
+      consequence: 'the Service kubernetes and the agents of nodes find only one apiserver at a time',
+      remedy: `remove ${key}, so that each apiserver advertises its own address`,
+    },
+  ];
+}
+
+function lintEndpoint(
+  { endpoint }: InstallerFile,
+  all: readonly InstallerFile[],
+  vips: readonly string[],
+): Finding[] {
+  if (!endpoint) return [];
+  const { key, address } = endpoint;
+  const own = all.flatMap(({ ownAddresses, advertised }) => [
+    ...ownAddresses,
+    ...(advertised ? [advertised.address] : []),
+  ]);
+  if (address !== undefined && (!own.includes(address) || vips.includes(address))) return [];
+  return [
+    {
+      id: 'pinned-to-one-apiserver',
+      severity: 'weakness',
+      what:
+        address === undefined
+          ? `${key} is not set`
+          : `${key} is ${address}, the address of one control-plane node`,
+      consequence: 'nodes and clients lose the API with that host',
+      remedy: `set ${key} to ${vips[0] ?? 'a VIP or a load balancer'}`,
+    },
+  ];
+}
+
+function lintCertificate(
+  { certifiedNames, isControlPlane }: InstallerFile,
+  vips: readonly string[],
+): Finding[] {
+  const [vip] = vips;
+  // Clients may know the VIP by one of the names.
+  const hasName = certifiedNames?.some((name) => vips.includes(name) || /[a-z]/i.test(name));
+  if (!isControlPlane || vip === undefined || hasName !== false) return [];
+  return [
+    {
+      id: 'certificate-not-for-clients',
+      severity: 'weakness',
+      what: `tls-san lacks the VIP ${vip}`,
+      consequence: 'clients of the VIP may refuse the certificate of this server',
+      remedy: `add ${vip} to tls-san`,
+    },
+  ];
+}
+
+/** The files of several control-plane nodes against each other. */
+function lintServers(all: readonly InstallerFile[]): LintFinding[] {
+  const servers = all.filter(({ isControlPlane, shared }) => isControlPlane && shared);
+  const where = servers.map(({ file }) => file).join(', ');
+  const keys = [...new Set(servers.flatMap(({ shared = {} }) => Object.keys(shared)))];
+  const differing = keys.filter(
+    (key) =>
+      new Set(servers.map(({ shared }) => shared?.[key])).size > 1 &&
+      !servers.some(({ placeholders }) => placeholders.includes(key)),
+  );
+  const findings = differing.map((key): LintFinding => ({
+    id: 'settings-differ',
+    severity: 'mistake',
+    where,
+    what: `${key} differs between the servers: ${servers.map(({ file, shared }) => `${shared?.[key] ?? 'not set'} in ${file}`).join('; ')}`,
+    consequence: 'a server with another value cannot join, or changes the cluster when it takes over',
+    remedy: `set the same ${key} on every server`,
+  }));
+  const first = servers.filter(({ startsCluster }) => startsCluster).map(({ file }) => file);
+  if (first.length < 2) return findings;
+  return [
+    ...findings,
+    {
+      id: 'several-first-servers',
+      severity: 'mistake',
+      where: first.join(', '),
+      what: `${named(first)} each start a cluster`,
+      consequence: 'new hosts with these files form separate clusters',
+      remedy: 'keep cluster-init on one server, and give the others its address as server',
+    },
+  ];
+}

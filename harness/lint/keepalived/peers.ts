@@ -1,0 +1,234 @@
+// Finds contradictions between the keepalived instances of different hosts.
+import ipaddr from 'ipaddr.js';
+import type { LintFinding } from '../../domain/finding.ts';
+import { effectivePriority, isIpv6, type VrrpInstance } from '../../domain/vrrp.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { fatal, mistake, note, ruleSet } from '../rule.ts';
+import { placesIn } from './places.ts';
+
+export const PEER_RULES = ruleSet({
+  subject: 'keepalived on several hosts',
+  needs: ['vrrp'],
+  rules: {
+    'router-ids-differ': fatal(
+      'One VIP belongs to different virtual routers.',
+      'Set the same virtual_router_id on every host.',
+    ),
+    'router-id-twice': fatal(
+      'Two instances on one interface have the same virtual_router_id.',
+      'Give each instance a different virtual_router_id.',
+    ),
+    'versions-differ': mistake('The hosts use different versions of VRRP.', 'Set the same vrrp_version.'),
+    'advert-intervals-differ': mistake(
+      'The hosts advertise at different intervals.',
+      'Set the same advert_int.',
+    ),
+    'passwords-differ': fatal('The hosts have different passwords.', 'Set the same authentication.'),
+    'addresses-differ': fatal('The hosts have different VIPs.', 'Set the same address on every host.'),
+    'unicast-and-multicast': fatal(
+      'Only some hosts send their adverts by unicast.',
+      'List the other hosts in unicast_peer everywhere.',
+    ),
+    'unicast-peer-missing': fatal(
+      'A host sends no adverts to another.',
+      'List all other hosts in unicast_peer.',
+    ),
+    'prefixes-differ': note(
+      'The hosts have the VIP with different prefix lengths.',
+      'Set the same virtual_ipaddress.',
+    ),
+    'equal-priorities': note('Two hosts have the same priority.', 'Give each host a different priority.'),
+    'several-masters': note('Several hosts start with state MASTER.', 'Set state BACKUP on the others.'),
+  },
+  check: (snapshot) => lintPeers(snapshot.vrrp, placesIn(snapshot)),
+});
+
+type Peers = readonly VrrpInstance[];
+type Found = (peers: Peers, finding: Omit<LintFinding, 'where'>) => void;
+
+const BOTH_HOLD_THE_VIP = 'hosts ignore the adverts of the others, so several hold the VIP';
+/** A host that the others did not hear claimed the VIP, too. */
+const SEEN_IN = ['https://github.com/openshift/machine-config-operator/pull/3342'];
+
+/**
+ * The instances of each virtual router. Router IDs are separate for IPv4 and IPv6, and on each interface. An interface may have
+ * another name on each host, so names only count if a host has the ID on several.
+ */
+export function virtualRouters(instances: Peers): readonly Peers[] {
+  const routers = groupedBy(instances, (one) => `${isIpv6(one) ? 6 : 4} ${one.virtualRouterId}`);
+  return [...routers.values()].flatMap((peers) => {
+    const hosts = [...groupedBy(peers, ({ host }) => host).values()];
+    const isSplit = hosts.some((own) => new Set(own.map((one) => one.interface)).size > 1);
+    return isSplit ? [...groupedBy(peers, (one) => one.interface).values()] : [peers];
+  });
+}
+
+export function lintPeers(all: Peers, placeOf: (instance: VrrpInstance) => string): LintFinding[] {
+  const instances = all.filter(({ incomplete = false, placeholders }) => !incomplete && !placeholders);
+  const findings: LintFinding[] = [];
+  const found: Found = (peers, finding) => {
+    const where = [...new Set(peers.map((peer) => placeOf(peer)))].join(', ');
+    findings.push({ ...finding, where, ...(finding.severity === 'mistake' && { seenIn: SEEN_IN }) });
+  };
+  for (const peers of virtualRouters(instances)) {
+    if (lintIds(peers, found)) continue;
+    lintElection(peers, found);
+    lintAdverts(peers, found);
+    lintUnicast(peers, found);
+  }
+  for (const [addresses, peers] of groupedBy(instances, addressesOf)) {
+    const ids = [...new Set(peers.map(({ virtualRouterId }) => virtualRouterId))];
+    if (ids.length < 2 || addresses === '') continue;
+    found(peers, {
+      id: 'router-ids-differ',
+      severity: 'mistake',
+      what: `${addresses} belongs to virtual routers ${ids.join(' and ')}`,
+      consequence:
+        'hosts of different virtual routers ignore each other, so each router elects its own holder of the VIP',
+      remedy: 'set the same virtual_router_id on every host',
+    });
+  }
+  return findings;
+}
+
+/** @returns whether a host has several instances in the same virtual router */
+function lintIds(peers: Peers, found: Found): boolean {
+  const hosts = [...groupedBy(peers, (peer) => peer.host)].filter(([, own]) => own.length > 1);
+  for (const [host, own] of hosts) {
+    found(own, {
+      id: 'router-id-twice',
+      severity: 'mistake',
+      what: `${own.map(({ name }) => name).join(' and ')} of ${host} have the same virtual_router_id ${own[0]?.virtualRouterId ?? ''}`,
+      consequence: 'keepalived does not start',
+      remedy: 'give each instance on an interface its own virtual_router_id',
+    });
+  }
+  return hosts.length > 0;
+}
+
+/** What decides which host holds the VIP. Both findings are for information: the hosts agree after one advert. */
+function lintElection(peers: Peers, found: Found): void {
+  for (const [priority, equal] of groupedBy(peers, effectivePriority)) {
+    if (hostsOf(equal).length < 2) continue;
+    found(equal, {
+      id: 'equal-priorities',
+      severity: 'note',
+      what: `${hostsOf(equal).join(' and ')} have the same priority ${priority}`,
+      consequence:
+        'both take over at the same moment until the one with the lower address steps down, and the holder depends on which host started first',
+      remedy: 'give each host a different priority',
+    });
+  }
+  const masters = peers.filter(({ state }) => state === 'MASTER');
+  if (hostsOf(masters).length > 1) {
+    found(masters, {
+      id: 'several-masters',
+      severity: 'note',
+      what: `${hostsOf(masters).join(' and ')} have state MASTER`,
+      consequence:
+        'up to version 1.4, keepalived then takes the VIP when it starts, without checking whether another host holds it',
+      remedy: 'set state MASTER only on the host with the highest priority, or set BACKUP on all hosts',
+    });
+  }
+}
+
+/** What makes a host discard the adverts of another (vrrp_check_packet in keepalived's vrrp.c; RFC 3768 section 7.1). */
+function lintAdverts(peers: Peers, found: Found): void {
+  const id = peers[0]?.virtualRouterId ?? 0;
+  const differ = (findingId: string, values: readonly string[], what: string, setting: string): void => {
+    if (new Set(values).size < 2) return;
+    found(peers, {
+      id: findingId,
+      severity: 'mistake',
+      what: `the hosts of virtual router ${id} ${what}`,
+      consequence: BOTH_HOLD_THE_VIP,
+      remedy: `set the same ${setting} on every host`,
+    });
+  };
+  const versions = peers.map(({ version = 2 }) => String(version));
+  differ('versions-differ', versions, `use VRRP versions ${listOf(versions)}`, 'vrrp_version');
+  // Backups of version 3 adopt the interval of the master.
+  const ofVersion2 = peers.filter(({ version = 2 }) => version === 2);
+  const intervals = ofVersion2.map(({ advertIntervalS }) => `${advertIntervalS} s`);
+  differ('advert-intervals-differ', intervals, `advertise every ${listOf(intervals)}`, 'advert_int');
+  const passwords = ofVersion2.map(({ authentication = '' }) => authentication);
+  differ(
+    'passwords-differ',
+    passwords,
+    'have different passwords or types of authentication',
+    'authentication',
+  );
+  const addresses = peers.map((peer) => addressesOf(peer));
+  differ(
+    'addresses-differ',
+    addresses,
+    `have different addresses: ${listOf(addresses)}`,
+    'virtual_ipaddress',
+  );
+  const masks = [
+    ...new Set(peers.map(({ virtualAddresses }) => virtualAddresses.map(withPrefix).sort().join(', '))),
+  ];
+  if (new Set(addresses).size === 1 && masks.length > 1) {
+    found(peers, {
+      id: 'prefixes-differ',
+      severity: 'note',
+      what: `the hosts of virtual router ${id} have the VIP with different prefix lengths: ${masks.join(' and ')}`,
+      consequence: 'the routes of the holder depend on which host it is',
+      remedy: 'set the same virtual_ipaddress on every host',
+    });
+  }
+}
+
+/** Adverts only reach the hosts that unicast_peer lists. */
+function lintUnicast(peers: Peers, found: Found): void {
+  const unicast = peers.filter(({ unicastPeers }) => unicastPeers);
+  if (unicast.length > 0 && unicast.length < peers.length) {
+    found(peers, {
+      id: 'unicast-and-multicast',
+      severity: 'mistake',
+      what: `${hostsOf(unicast).join(' and ')} send adverts to unicast_peer only, the other hosts to all`,
+      consequence: BOTH_HOLD_THE_VIP,
+      remedy: 'list the other hosts in unicast_peer on every host',
+    });
+    return;
+  }
+  for (const sender of unicast) {
+    const targets = (sender.unicastPeers ?? []).map(normalized);
+    const missing = peers.filter(
+      ({ host, sourceAddress }) =>
+        host !== sender.host && sourceAddress !== undefined && !targets.includes(normalized(sourceAddress)),
+    );
+    if (missing.length === 0) continue;
+    found([sender], {
+      id: 'unicast-peer-missing',
+      severity: 'mistake',
+      what: `${sender.host} sends no adverts to ${missing.map(({ host, sourceAddress }) => `${host} (${sourceAddress ?? ''})`).join(' and ')}`,
+      consequence: `that host takes the VIP while ${sender.host} holds it`,
+      remedy: 'list the unicast_src_ip of all other hosts in unicast_peer',
+    });
+  }
+}
+
+function addressesOf({ virtualAddresses }: VrrpInstance): string {
+  return virtualAddresses
+    .map((address) => normalized(address.split('/')[0] ?? ''))
+    .sort()
+    .join(', ');
+}
+
+function withPrefix(address: string): string {
+  return address.includes('/') ? address : `${address}/${address.includes(':') ? 128 : 32}`;
+}
+
+/** IPv6 addresses can be written in several ways. */
+function normalized(address: string): string {
+  return ipaddr.isValid(address) ? ipaddr.parse(address).toString() : address;
+}
+
+function listOf(values: readonly string[]): string {
+  return [...new Set(values)].join(' and ');
+}
+
+function hostsOf(peers: Peers): string[] {
+  return [...new Set(peers.map(({ host }) => host))];
+}

@@ -1,0 +1,107 @@
+// Whether a check of keepalived that fails has the effect that it should have.
+import type { LintFinding } from '../../domain/finding.ts';
+import {
+  electMaster,
+  type IgnoredCheck,
+  PRIORITY_OF_OWNER,
+  priorityWith,
+  type VrrpInstance,
+} from '../../domain/vrrp.ts';
+import { type Candidate, electHolders } from '../../model/election.ts';
+import { virtualRouters } from './peers.ts';
+import type { PlaceOf } from './places.ts';
+
+const REASONS: Readonly<Record<IgnoredCheck['reason'], { because: string; remedy: string }>> = {
+  undefined: {
+    because: 'the file does not define it',
+    remedy: 'define the check in front of the vrrp_instance, or correct its name',
+  },
+  'defined later': {
+    because: 'the file defines it after the vrrp_instance',
+    remedy: 'move the definition of the check in front of the vrrp_instance',
+  },
+  option: {
+    because: 'it does not know the option after its name',
+    remedy: 'write the weight as "weight -20"',
+  },
+  'sync group': {
+    because: 'it has a weight and the instance is in a vrrp_sync_group',
+    remedy: 'remove the weight, or add sync_group_tracking_weight to the vrrp_sync_group',
+  },
+};
+
+/** Checks that are listed, but do nothing. */
+export function lintIgnoredChecks(instance: VrrpInstance, where: string): LintFinding[] {
+  const { name, priority, trackScripts, otherChecks = [], ignoredChecks = [], incomplete = false } = instance;
+  const ignored = ignoredChecks.filter(({ reason }) => !incomplete || reason !== 'undefined');
+  const findings = ignored.map((check): LintFinding => {
+    const { because, remedy } = REASONS[check.reason];
+    return {
+      id: 'check-ignored',
+      severity: 'mistake',
+      where,
+      what: `keepalived ignores the check ${check.name} of vrrp_instance ${name}, because ${because}`,
+      consequence: 'the VIP stays on a host where the check fails',
+      remedy,
+    };
+  });
+  const weighted = [...trackScripts, ...otherChecks].filter(({ weight }) => weight !== 0);
+  if (priority !== PRIORITY_OF_OWNER || weighted.length === 0) return findings;
+  const names = weighted.map((check) => check.name).join(' and ');
+  return [
+    ...findings,
+    {
+      id: 'owner-ignores-checks',
+      severity: 'mistake',
+      where,
+      what: `vrrp_instance ${name} has priority 255, with which keepalived ignores checks with a weight (${names})`,
+      consequence: 'the VIP stays on the host when the check fails',
+      remedy: 'set a priority below 255; without a priority, state MASTER means 255',
+    },
+  ];
+}
+
+export function lintWeights(instances: readonly VrrpInstance[], placeOf: PlaceOf): LintFinding[] {
+  return virtualRouters(instances.filter(isElectionKnown)).flatMap((peers) => lintRouter(peers, placeOf));
+}
+
+function isElectionKnown({ incomplete = false, placeholders = [] }: VrrpInstance): boolean {
+  return (
+    !incomplete && !['priority', 'weight', 'virtual_router_id'].some((one) => placeholders.includes(one))
+  );
+}
+
+/** Whether the holder's failing check makes another host take over. */
+function lintRouter(given: readonly VrrpInstance[], placeOf: PlaceOf): LintFinding[] {
+  // nopreempt has its own finding, whose remedy must not uncover this one.
+  const peers = given.map((one): VrrpInstance => ({ ...one, preempt: true }));
+  const best = electMaster(peers);
+  if (!best || best.priority === PRIORITY_OF_OWNER) return [];
+  const hosts = new Set(peers.map(({ host }) => host));
+  if (hosts.size < 2 || hosts.size < peers.length) return [];
+  const { trackScripts, otherChecks = [] } = best;
+  const others = otherChecks.filter(({ kind }) => kind !== 'file');
+  return [...trackScripts, ...others].flatMap((check): LintFinding[] => {
+    if (check.weight === 0 || check.reverse) return [];
+    const candidates = peers.map((instance): Candidate => {
+      return { instance, priority: priorityWith(instance, (one) => instance !== best || one !== check) };
+    });
+    if (!electHolders(candidates, () => true, best.host).includes(best.host)) return [];
+    const lowered = priorityWith(best, (one) => one !== check);
+    const next = Math.max(...candidates.flatMap((one) => (one.instance === best ? [] : [one.priority])));
+    const left = `${best.host} still has priority ${lowered} when ${check.name} fails`;
+    const how = lowered === next ? `the same as the next host` : `while the next host has ${next}`;
+    const missing = lowered - next + 1;
+    const enough = check.weight < 0 ? check.weight - missing : check.weight + missing;
+    return [
+      {
+        id: lowered === next ? 'weight-makes-equal' : 'weight-too-small',
+        severity: 'mistake',
+        where: placeOf(best, 'command' in check ? check : undefined),
+        what: `${left}, ${how}`,
+        consequence: 'a failed check does not move the VIP',
+        remedy: `make the weight at least ${missing} larger (${enough}), or the difference between the priorities smaller`,
+      },
+    ];
+  });
+}

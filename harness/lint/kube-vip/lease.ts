@@ -1,0 +1,154 @@
+// Finds settings of kube-vip's lease with which two hosts hold the VIP, none, or one whose apiserver has failed.
+import type { ApiWay } from '../../config/kube-vip/api-way.ts';
+import { type KnownTimes, TIME_VARIABLES } from '../../config/kube-vip/settings.ts';
+import type { Description } from '../../domain/description.ts';
+import type { LintFinding, Severity } from '../../domain/finding.ts';
+import { releasedWithinS, wrongTimeOf } from '../../domain/kube-vip.ts';
+import type { Known } from '../../domain/snapshot.ts';
+import { betterTimes, ELECTION_MS, ownApiserverSettings } from '../../model/kube-vip-settings.ts';
+import { etcdRequestMs } from '../../model/timers.ts';
+import { CLOSED_NAMES, knownFrom, LONG_ELECTION_MS } from '../known.ts';
+import { ruleSet, weakness } from '../rule.ts';
+import { doesNotStart } from './start.ts';
+
+export const LEASE_RULES = ruleSet({
+  subject: 'kube-vip',
+  needs: ['design'],
+  rules: {
+    'kube-vip-keeps-lease': weakness(
+      'kube-vip renews its lease through any apiserver, so the VIP stays on a host whose apiserver has failed.',
+      'Let it use the apiserver of its own host.',
+    ),
+    'kube-vip-releases-late': weakness(
+      'A holder that is cut off keeps the VIP after its lease has expired.',
+      'Make the lease longer than twice the renew deadline.',
+    ),
+    'kube-vip-misses-renewal': weakness(
+      'An election of etcd can take longer than the renew deadline.',
+      'Raise the renew deadline and the lease.',
+    ),
+  },
+  borrows: ['kube-vip-does-not-start'],
+  check: ({ design, access }) => {
+    const { lease } = design.cluster.vip;
+    if (!lease || lease.isGuess) return [];
+    if (!access) return lintLease(design, 'vip');
+    return {
+      findings: lintLease(design, lease.from ?? 'kube-vip'),
+      checked: [`lease of ${lease.durationS} s`],
+    };
+  },
+});
+
+const ADD_ALIAS = 'give the pod the host alias kubernetes for 127.0.0.1';
+const ADD_KUBECONFIG = `mount the administrator's kubeconfig at /etc/kubernetes/admin.conf, and ${ADD_ALIAS}`;
+
+/** Of a topology or a running cluster. */
+function lintLease(description: Description, where: string): readonly LintFinding[] {
+  const lease = description.cluster.vip.lease;
+  const known = knownFrom(description);
+  const way = { through: 'service', variable: 'KUBERNETES_SERVICE_HOST', because: '' } as const;
+  const throughService = lease?.isThroughService
+    ? lintWay(way, where, { ...known, port: description.cluster.apiPort })
+    : [];
+  return [...throughService, ...lintTimes(lease ?? {}, where, known)];
+}
+
+export function lintWay(
+  { through, variable, because }: ApiWay,
+  where: string,
+  known: Known & { readonly port: number },
+): readonly LintFinding[] {
+  const remedy =
+    variable === 'kubernetes_addr'
+      ? `set kubernetes_addr=https://kubernetes:${known.port}, and ${ADD_ALIAS}`
+      : `set ${ownApiserverSettings(known.port)}`;
+  const found = (
+    id: string,
+    severity: Severity,
+    what: string,
+    consequence: string,
+    instead = remedy,
+  ): LintFinding[] => [{ id, severity, where, what, consequence, remedy: instead }];
+  switch (through) {
+    case 'service':
+      return found(
+        'kube-vip-keeps-lease',
+        'weakness',
+        'kube-vip renews its lease through the Service "kubernetes" or another way that leads to any apiserver',
+        'the VIP stays with a host whose apiserver has failed, and clients have no API',
+      );
+    case 'one address':
+      return found(
+        'kube-vip-keeps-lease',
+        'weakness',
+        `kube-vip on every host renews its lease through one address (${because})`,
+        "the VIP depends on that address, and not on the apiserver of the VIP's holder",
+      );
+    case 'vip':
+      return found(
+        'kube-vip-needs-vip',
+        'mistake',
+        `kube-vip reaches the API through the VIP itself (${because})`,
+        'when the holder fails, no other host can take the lease',
+      );
+    case 'unresolved':
+      return found(
+        'kube-vip-without-api',
+        'mistake',
+        'kube-vip connects to the name "kubernetes", and its pod has no host alias for it',
+        'no host gets the lease and the VIP, unless the hosts resolve that name themselves',
+        ADD_ALIAS,
+      );
+    case 'nothing':
+      return [doesNotStart(where, 'this static pod has no kubeconfig', ADD_KUBECONFIG)];
+    case 'loopback':
+      if (known.distribution !== undefined && known.distribution !== 'kubeadm') return [];
+      return found(
+        'kube-vip-without-api',
+        known.distribution ? 'mistake' : 'note',
+        `${because}, which kubeadm's certificate lacks unless certSANs has it`,
+        `on kubeadm, no host then gets the lease and the VIP; it works on ${CLOSED_NAMES}`,
+      );
+    default:
+      return [];
+  }
+}
+
+export function lintTimes(
+  // Unknown times get the values with which least is wrong.
+  { durationS = Infinity, renewDeadlineS, retryPeriodS = 1 }: KnownTimes,
+  where: string,
+  known: Known,
+): readonly LintFinding[] {
+  if (renewDeadlineS === undefined) return [];
+  const remedy = remedyFor(renewDeadlineS, known);
+  const wrong = wrongTimeOf({ durationS, renewDeadlineS, retryPeriodS });
+  if (wrong) return [doesNotStart(where, `${TIME_VARIABLES[wrong.time]}: ${wrong.text}`, remedy)];
+  const weakness = { severity: 'weakness', where, remedy } as const;
+  const releasedS = releasedWithinS({ renewDeadlineS, retryPeriodS });
+  if (releasedS >= durationS) {
+    const what = `a holder that is cut off keeps the VIP for up to ${releasedS} s (vip_renewdeadline ${renewDeadlineS} twice, and vip_retryperiod ${retryPeriodS}), but its lease expires after ${durationS} s`;
+    const consequence = 'after a network failure, two hosts hold the VIP for seconds, and connections break';
+    return [{ id: 'kube-vip-releases-late', ...weakness, what, consequence }];
+  }
+  const waitS = etcdRequestMs(known.electionMs ?? ELECTION_MS) / 1000;
+  if (renewDeadlineS > waitS) return [];
+  const what = `a renewal can wait ${waitS} s for an election of etcd, but vip_renewdeadline is ${renewDeadlineS}`;
+  return [
+    {
+      id: 'kube-vip-misses-renewal',
+      ...weakness,
+      what,
+      consequence: "a healthy host drops the VIP when etcd's leader is lost",
+    },
+  ];
+}
+
+/** It never shortens the deadline, which may be long for a reason that holdfast does not know. */
+function remedyFor(deadlineS: number, { electionMs }: Known): string {
+  const [times, long] = [betterTimes(electionMs, deadlineS), betterTimes(LONG_ELECTION_MS, deadlineS)];
+  const remedy = `set vip_leaseduration=${times.durationS}, vip_renewdeadline=${times.renewDeadlineS} and vip_retryperiod=${times.retryPeriodS}`;
+  if (electionMs !== undefined || times.durationS === long.durationS) return remedy;
+  return `${remedy}; ${long.durationS}, ${long.renewDeadlineS} and ${long.retryPeriodS} if etcd has an election timeout of 5 s, as in RKE2, k3s and kubespray`;
+}

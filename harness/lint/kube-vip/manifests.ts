@@ -1,0 +1,249 @@
+// Checks each manifest of kube-vip by itself.
+import { apiWayOf, distributionAt, mountedFrom } from '../../config/kube-vip/api-way.ts';
+import { isJudgedVariable, isOn, MODES, timesIn, vipIn } from '../../config/kube-vip/settings.ts';
+import { isUnknown } from '../../config/placeholders.ts';
+import type { Description } from '../../domain/description.ts';
+import type { LintFinding } from '../../domain/finding.ts';
+import {
+  isKubeVipFrom,
+  type KubeVipManifest,
+  kubeVipVersion,
+  possibleKubeVipDefaults,
+} from '../../domain/kube-vip.ts';
+import type { Known } from '../../domain/snapshot.ts';
+import { API_PORT } from '../../domain/ports.ts';
+import { etcdRequestMs } from '../../model/timers.ts';
+import { CLOSED_NAMES, knownFrom, knownIn, knownOf, LONG_ELECTION_MS } from '../known.ts';
+import { fatal, joined, note, type Reading, ruleSet, weakness } from '../rule.ts';
+import { lintTimes, lintWay } from './lease.ts';
+import { isDecided, lintStart } from './start.ts';
+
+export const KUBE_VIP_RULES = ruleSet({
+  subject: 'kube-vip',
+  needs: ['kubeVip'],
+  rules: {
+    'kube-vip-does-not-start': fatal('kube-vip or Kubernetes refuses a setting.', 'Correct the setting.'),
+    'kube-vip-needs-vip': fatal(
+      'kube-vip reaches the API through the VIP itself.',
+      'Let it use the apiserver of its own host.',
+    ),
+    'kube-vip-without-api': fatal(
+      'kube-vip cannot resolve or verify the name by which it reaches the API.',
+      'Use the name kubernetes, with a host alias for 127.0.0.1.',
+    ),
+    'kube-vip-wrong-port': fatal(
+      'kube-vip uses a port on which its apiserver does not listen.',
+      'Set the variable port to the port of the apiserver.',
+    ),
+    'kube-vip-check-fails': fatal(
+      'The health check lacks the CA of the cluster.',
+      'Set control_plane_health_check_ca_path.',
+    ),
+    'kube-vip-on-loopback': weakness('kube-vip sends its ARP announcements on lo.', 'Set vip_interface.'),
+    'kube-vip-needs-registry': note(
+      'kube-vip needs the registry for every restart.',
+      'Set imagePullPolicy: IfNotPresent.',
+    ),
+  },
+  borrows: [
+    'kube-vip-keeps-lease',
+    'kube-vip-releases-late',
+    'kube-vip-misses-renewal',
+    'kube-vip-announces-unchecked',
+  ],
+  check: (snapshot) => joined(snapshot.kubeVip.map((one) => lintKubeVip(one, knownIn(snapshot)))),
+});
+
+export const ROUTE_RULES = ruleSet({
+  subject: 'kube-vip',
+  needs: ['design'],
+  rules: {
+    'kube-vip-announces-unchecked': weakness(
+      'kube-vip announces the VIP by BGP without checking its apiserver.',
+      'Set control_plane_health_check_address.',
+    ),
+  },
+  check: ({ design }) => ({
+    findings: lintRoutes(design),
+    checked: design.cluster.vip.bgp ? ['health check of kube-vip'] : [],
+  }),
+});
+
+const CHECK = 'control_plane_health_check';
+const MOUNT_CA = `${CHECK}_ca_path to the cluster's CA, such as a mounted /etc/kubernetes/pki/ca.crt`;
+
+/** @param given what other files tell */
+function lintKubeVip(manifest: KubeVipManifest, given: Known): Required<Omit<Reading, 'needsAccess'>> {
+  const { file, line, settings, image, unread, mounts = {} } = manifest;
+  const where = `${file}:${line}`;
+  const known = given.distribution
+    ? given
+    : { ...given, ...knownOf(Object.values(mounts).map(distributionAt).find(Boolean)) };
+  const version = kubeVipVersion(image);
+  const findings = [...lintStart(manifest, where)];
+  const gaps = unread.map((source) => `the settings in ${source}, which is not among the files`);
+  for (const [name, value] of Object.entries(settings))
+    if (isUnknown(value) && isJudgedVariable(name)) gaps.push(`${name}, which is the placeholder ${value}`);
+  const mode = MODES.find((name) => isOn(settings[name]));
+  const isForApi = isOn(settings['cp_enable']) && mode !== undefined;
+  if (isForApi) {
+    if (version === undefined) gaps.push('what only some versions refuse, because the image has no version');
+    findings.push(...lintPort(manifest, where, known), ...lintPull(manifest, where));
+    if (mode === 'vip_arp')
+      findings.push(...lintInterface(manifest, where), ...lintElection(manifest, where, known, gaps));
+    else if (mode === 'bgp_enable') findings.push(...lintAnnouncement(manifest, where, known));
+    else gaps.push(`the failover with ${mode}`);
+  } else if (isDecided(manifest) && findings.length === 0)
+    gaps.push('this kube-vip is only for Services (cp_enable is not true)');
+  const name = `kube-vip${version === undefined ? '' : ` v${version}`}${mode ? ` with ${mode}` : ''}`;
+  return {
+    files: (isForApi && ['vip_arp', 'bgp_enable'].includes(mode)) || findings.length > 0 ? [file] : [],
+    findings,
+    checked: isForApi ? [`${where}: ${name} for ${vipIn(settings) ?? 'the API'}`] : [],
+    notChecked: gaps.map((text) => `${where}: ${text}`),
+  };
+}
+
+/** kube-vip looks for the apiserver of its own host on this port. It only forwards another one with lb_enable and lb_port. */
+function lintPort({ settings }: KubeVipManifest, where: string, { apiPort }: Known): readonly LintFinding[] {
+  const port = Number(settings['port'] ?? API_PORT);
+  if (apiPort === undefined || Number.isNaN(port) || port === apiPort) return [];
+  return [
+    {
+      id: 'kube-vip-wrong-port',
+      severity: 'mistake',
+      where,
+      what: `kube-vip looks for its apiserver on port ${port}, but the apiserver listens on ${apiPort}`,
+      consequence: 'no host gets the lease and the VIP',
+      remedy: `set port to "${apiPort}", and use that port in the address of the API`,
+      seenIn: ['https://github.com/kube-vip/kube-vip/issues/240'],
+    },
+  ];
+}
+
+function lintPull({ alwaysPulls }: KubeVipManifest, where: string): readonly LintFinding[] {
+  if (!alwaysPulls) return [];
+  return [
+    {
+      id: 'kube-vip-needs-registry',
+      severity: 'note',
+      where,
+      what: 'kube-vip has imagePullPolicy: Always',
+      consequence: 'it exits whenever it loses its lease, and starts again only if the registry answers',
+      remedy: 'set imagePullPolicy: IfNotPresent',
+      seenIn: ['https://github.com/kube-vip/kube-vip/issues/380'],
+    },
+  ];
+}
+
+function lintInterface({ settings }: KubeVipManifest, where: string): readonly LintFinding[] {
+  if (settings['vip_interface'] !== 'lo') return [];
+  return [
+    {
+      ...{ id: 'kube-vip-on-loopback', severity: 'weakness', where },
+      what: 'kube-vip announces the VIP by ARP on lo',
+      consequence: 'clients do not learn that the VIP has moved',
+      remedy: 'set vip_interface to the interface on the network of the VIP',
+    },
+  ];
+}
+
+/** @param gaps gets what could not be checked */
+function lintElection(
+  manifest: KubeVipManifest,
+  where: string,
+  known: Known,
+  gaps: string[],
+): readonly LintFinding[] {
+  const { settings, image, unread } = manifest;
+  if (settings['leaderElectionType'] === 'etcd') {
+    gaps.push('its election through etcd');
+    return [];
+  }
+  const way = apiWayOf(manifest);
+  if (way.through === 'unknown') gaps.push(`whether it uses the apiserver of its own host: ${way.because}`);
+  // Without a version, a finding has to hold for the defaults of all.
+  const possible = (unread.length > 0 ? [undefined] : possibleKubeVipDefaults(image)).map((one) =>
+    timesIn(settings, one),
+  );
+  const [first = [], ...others] = possible.map((times) => lintTimes(times, where, known));
+  const isSure = others.every(([other]) => other?.id === first[0]?.id);
+  const { renewDeadlineS = Infinity } = possible[0] ?? {};
+  if (!isSure) gaps.push('the times of the lease, whose defaults depend on the version');
+  else if (
+    first.length === 0 &&
+    known.electionMs === undefined &&
+    1000 * renewDeadlineS <= etcdRequestMs(LONG_ELECTION_MS)
+  )
+    gaps.push(
+      `etcd's election timeout: vip_renewdeadline ${renewDeadlineS} is enough for its default of 1 s, but not for the 5 s of RKE2, k3s and kubespray`,
+    );
+  return [
+    ...lintWay(way, where, { ...known, port: Number(settings['port']) || API_PORT }).map((one) =>
+      manifest.isOnEveryNode ? alsoOnWorkers(one) : one,
+    ),
+    ...(isSure ? first.map((one) => forVersion(one, image)) : []),
+  ];
+}
+
+/** client-go gave the release of a lease a deadline in v0.31; kube-vip v0.7 has v0.29. */
+function forVersion(finding: LintFinding, image: string): LintFinding {
+  if (finding.id !== 'kube-vip-releases-late' || isKubeVipFrom(image, '0.8') !== false) return finding;
+  return {
+    ...finding,
+    consequence: `${finding.consequence}; this version may take longer still, as it releases the lease without a deadline`,
+    remedy: `${finding.remedy}. That suffices only with a recent kube-vip`,
+  };
+}
+
+function alsoOnWorkers(finding: LintFinding): LintFinding {
+  if (finding.id !== 'kube-vip-keeps-lease') return finding;
+  return {
+    ...finding,
+    consequence: `${finding.consequence}; without nodeSelector and affinity, a worker can take it too`,
+    remedy: `give it a nodeSelector for the control-plane nodes (addresses of Services then stay there too), and ${finding.remedy}`,
+  };
+}
+
+function lintAnnouncement(manifest: KubeVipManifest, where: string, known: Known): readonly LintFinding[] {
+  const { [`${CHECK}_address`]: url, [`${CHECK}_ca_path`]: ca, port } = manifest.settings;
+  if (manifest.unread.length > 0) return [];
+  if (url === undefined || isKubeVipFrom(manifest.image, '1.2') === false)
+    return [unchecked(where, known, Number(port) || API_PORT)];
+  const hasCa =
+    ca !== undefined &&
+    (!manifest.mounts ||
+      isUnknown(ca) ||
+      ca.includes('/run/secrets/') ||
+      mountedFrom(manifest, ca) !== undefined);
+  if (!url.startsWith('https:') || hasCa) return [];
+  return [
+    {
+      ...{ id: 'kube-vip-check-fails', severity: 'mistake', where },
+      what: `the health check requests ${url} without the cluster's CA`,
+      consequence: 'it fails on every host, so the VIP is never announced',
+      remedy: `set ${MOUNT_CA}`,
+    },
+  ];
+}
+
+/** Of a running cluster. */
+function lintRoutes(description: Description): readonly LintFinding[] {
+  const { vip, balancer, apiPort: port } = description.cluster;
+  return vip.bgp && balancer?.hungMs === 'never'
+    ? [unchecked(balancer.from ?? 'kube-vip', knownFrom(description), port)]
+    : [];
+}
+
+/** The check cannot present credentials. Every apiserver's certificate is valid for the name "kubernetes". */
+function unchecked(where: string, { isHealthPublic }: Known, port: number): LintFinding {
+  const first = isHealthPublic
+    ? ''
+    : `first make sure that /livez answers without credentials, which it does not in ${CLOSED_NAMES}; then, `;
+  return {
+    ...{ id: 'kube-vip-announces-unchecked', severity: 'weakness', where },
+    what: `kube-vip announces the VIP by BGP without checking the apiserver (${CHECK}_address is not set, or this version lacks it)`,
+    consequence: 'routers send a part of all clients to an apiserver that has failed or is still starting',
+    remedy: `${first}with kube-vip v1.2 or newer (which needs vip_subnet beside vip_address) and the host alias kubernetes for 127.0.0.1, set ${CHECK}_address=https://kubernetes:${port}/livez, and ${MOUNT_CA}`,
+  };
+}

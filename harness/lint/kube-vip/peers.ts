@@ -1,0 +1,93 @@
+// Checks the manifests of kube-vip on several hosts against each other.
+import { OWN_HOST } from '../../config/kube-vip/manifests.ts';
+import { isOn, vipIn } from '../../config/kube-vip/settings.ts';
+import { isUnknown } from '../../config/placeholders.ts';
+import type { LintFinding } from '../../domain/finding.ts';
+import { KUBE_VIP_LEASE, type KubeVipManifest } from '../../domain/kube-vip.ts';
+import { groupedBy } from '../../util/grouped.ts';
+import { fatal, ruleSet } from '../rule.ts';
+import { isDecided } from './start.ts';
+
+export const KUBE_VIP_PEER_RULES = ruleSet({
+  subject: 'kube-vip',
+  needs: ['kubeVip'],
+  rules: {
+    'kube-vip-leases-differ': fatal(
+      'The hosts of one VIP use different leases.',
+      'Set the same lease and namespace on every host.',
+    ),
+    'kube-vip-same-name': fatal(
+      'Several hosts take the lease under one name.',
+      'Set vip_nodename from spec.nodeName.',
+    ),
+  },
+  borrows: ['addresses-differ'],
+  check: ({ kubeVip }) => lintKubeVipPeers(kubeVip),
+});
+
+/** Those with one address belong to one cluster. */
+function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintFinding[] {
+  const electing = manifests.filter(
+    (one) => isDecided(one) && isOn(one.settings['cp_enable']) && isOn(one.settings['vip_arp']),
+  );
+  const valuesOf = (peers: typeof electing, name: string, otherwise?: string): string[] =>
+    peers.flatMap(({ settings }) => settings[name] ?? otherwise ?? []).filter((one) => !isUnknown(one));
+  const groups = [...groupedBy(electing, ({ settings }) => vipIn(settings) ?? '')].filter(
+    ([vip]) => !isUnknown(vip),
+  );
+  const findings = groups.flatMap(([vip, peers]) => {
+    const twoHolders = {
+      severity: 'mistake',
+      where: placesOf(peers),
+      consequence: 'several hosts hold the VIP',
+    } as const;
+    const leases = Object.entries({ vip_leasename: KUBE_VIP_LEASE, cp_namespace: 'kube-system' }).flatMap(
+      ([name, otherwise]) => {
+        const values = [...new Set(valuesOf(peers, name, otherwise))];
+        const what = `the hosts of ${vip} use different leases: ${name} is ${values.join(' and ')}`;
+        return values.length > 1
+          ? [
+              {
+                id: 'kube-vip-leases-differ',
+                ...twoHolders,
+                what,
+                remedy: `set the same ${name} on every host`,
+              },
+            ]
+          : [];
+      },
+    );
+    // A DaemonSet stands for several hosts.
+    const names = valuesOf([...peers, ...peers.filter(({ isStatic }) => !isStatic)], 'vip_nodename');
+    const twice = names.find((name, index) => name !== OWN_HOST && names.indexOf(name) < index);
+    const remedy = 'set vip_nodename from the field spec.nodeName';
+    return twice === undefined
+      ? leases
+      : [
+          ...leases,
+          {
+            id: 'kube-vip-same-name',
+            ...twoHolders,
+            what: `several hosts take the lease as ${twice}`,
+            remedy,
+          },
+        ];
+  });
+  const ofHosts = groups.filter(([, peers]) => peers.some(({ isStatic }) => isStatic));
+  if (ofHosts.length < 2) return findings;
+  const differ: LintFinding = {
+    ...{
+      id: 'addresses-differ',
+      severity: 'weakness',
+      where: placesOf(ofHosts.flatMap(([, peers]) => peers)),
+    },
+    what: `the static pods have different addresses: ${ofHosts.map(([vip]) => vip).join(' and ')}`,
+    consequence: 'in one cluster, the address of the API is gone after a failover',
+    remedy: 'if these hosts belong to one cluster, set the same address on every host',
+  };
+  return [...findings, differ];
+}
+
+function placesOf(manifests: readonly KubeVipManifest[]): string {
+  return manifests.map(({ file, line }) => `${file}:${line}`).join(', ');
+}

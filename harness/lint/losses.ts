@@ -1,0 +1,218 @@
+// Would the cluster survive? The model's answer for the loss of each host, and for all of them together.
+import { type Description, hostsWithRole } from '../domain/description.ts';
+import { downHosts } from '../domain/down-hosts.ts';
+import { hasVipHolder, holderLease, isRouted, rowOf } from '../domain/facts.ts';
+import type { Defect } from '../domain/finding.ts';
+import { type DescribedSnapshot, ifRead } from '../domain/snapshot.ts';
+import { named, readableTime } from '../util/text.ts';
+import { impact } from '../model/impact.ts';
+import type { Prediction } from '../model/prediction.ts';
+import type { Applied } from './index.ts';
+
+export interface HostLoss {
+  readonly host: string;
+  /** Absent: unknown. */
+  readonly survives: boolean | undefined;
+  /** From a reboot. Absent: not checked. */
+  readonly comesBack: boolean | undefined;
+  /** "etcd has no quorum" */
+  readonly cost: string;
+  readonly sentence: string;
+  /** The capabilities that the cluster would lose. */
+  readonly loses: readonly string[];
+}
+
+export interface Survival {
+  readonly answer: 'survives' | 'would not survive' | 'cannot tell';
+  /** What the answer covers. */
+  readonly about: readonly string[];
+  /** What keeps holdfast from telling, with the access that would help. */
+  readonly unknown: readonly string[];
+  readonly isManaged?: true;
+  /** Something that the answer is about does not work even now. */
+  readonly isBroken?: true;
+  readonly hosts: readonly HostLoss[];
+}
+
+/** Each is of no interest once an earlier one is lost. */
+const CHAIN = ['quorum', 'apiservers', 'takeover', 'api-write'];
+
+/** Any host can cost these. */
+export const OF_PODS = ['dns-pods', 'webhooks', 'hidden-defects'];
+
+const SUBJECTS: Readonly<Record<string, string>> = {
+  quorum: "etcd's quorum",
+  apiservers: 'the apiservers',
+  'api-write': 'the VIP',
+  controllers: 'scheduler and controller-manager',
+  'dns-pods': 'DNS',
+  webhooks: 'webhooks that must answer',
+  'hidden-defects': 'add-ons',
+};
+
+/** The rules whose findings are the reason for the loss of a capability. Hidden defects name their hosts themselves. */
+const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
+  quorum: ['etcd-tolerates-nothing', 'etcd-member-missing', 'host-down', 'path-between-members'],
+  apiservers: ['one-master', 'apiserver-not-ready', 'host-down'],
+  takeover: ['one-master', 'standby-unfit', 'apiserver-not-ready', 'host-down'],
+  'api-write': ['balancer-one-server', 'pinned-to-one-member'],
+  controllers: ['standby-unfit'],
+  'dns-pods': ['dns-down', 'dns-on-one-node'],
+  webhooks: ['webhook-without-backend', 'webhook-on-one-node'],
+};
+
+/** Whether these findings are the reason for all that the loss of the host costs. */
+export function isExplained(
+  { loses }: Pick<HostLoss, 'loses'>,
+  findings: readonly { readonly id: string }[],
+): boolean {
+  return loses.every(
+    (capability) => EXPLAINED_BY[capability]?.some((id) => findings.some((one) => one.id === id)) ?? true,
+  );
+}
+
+export function survivalOf(
+  read: DescribedSnapshot,
+  { findings, gaps }: Pick<Applied, 'findings' | 'gaps'>,
+): Survival {
+  const snapshot = { ...read, defects: defectsAmong(findings), gaps };
+  const wanted = capabilitiesOf(snapshot);
+  // What a mistake does to a failover is not in the model.
+  const mistakes = findings.filter(({ severity }) => severity === 'mistake').map(({ id }) => id);
+  const doubts =
+    mistakes.length === 0 ? [] : [`the effect of ${named(mistakes)} on a failover: repair it first`];
+  const judged = hostsOf(snapshot).map((host) => {
+    const predictions = impact(snapshot, [{ hostsDown: [host] }], wanted);
+    const open = predictions.filter(({ works }) => works === undefined);
+    const unknown = [
+      ...open.flatMap(({ unread, because }) => (unread?.length ? unread : because)),
+      ...doubts,
+    ];
+    return { loss: lossOf(snapshot, host, predictions, unknown.length > 0), unknown };
+  });
+  const shown = judged.filter(({ loss }) => loss.survives === false || isOfInterest(snapshot, loss.host));
+  const hasControlPlane = snapshot.isManaged || hostsWithRole(snapshot.design, 'master').length > 0;
+  const hidden = hasControlPlane
+    ? []
+    : gaps.filter(({ section }) => section === 'nodes' || section === 'apiservers');
+  // Without any host of interest, what could not be read still counts.
+  const now = impact(snapshot, [], wanted);
+  const general = now.flatMap(({ works, unread = [] }) => (works === undefined ? unread : []));
+  const unknown = [
+    ...new Set([
+      ...hidden.map(({ text }) => text),
+      ...judged.flatMap((one) => one.unknown),
+      ...general,
+      ...doubts,
+    ]),
+  ];
+  const hosts = shown.map(({ loss }) => loss);
+  const isBroken = now.some(({ works }) => works === false);
+  const isFatal =
+    isBroken || hosts.some(({ survives, comesBack }) => survives === false || comesBack === false);
+  return {
+    answer: isFatal
+      ? 'would not survive'
+      : unknown.length > 0 || !hasControlPlane
+        ? 'cannot tell'
+        : 'survives',
+    about: wanted.flatMap((name) => (name === 'dns-pods' && !snapshot.dns ? [] : (SUBJECTS[name] ?? []))),
+    unknown,
+    ...(snapshot.isManaged && { isManaged: true }),
+    ...(isBroken && { isBroken }),
+    hosts,
+  };
+}
+
+export function defectsAmong(findings: Applied['findings']): readonly Defect[] {
+  return findings.filter((one): one is Defect => one.proof !== undefined);
+}
+
+export function capabilitiesOf({ design, isManaged }: DescribedSnapshot): readonly string[] {
+  if (isManaged || hostsWithRole(design, 'master').length === 0) return OF_PODS;
+  return [
+    ...CHAIN.filter((name) => name !== 'api-write' || hasKnownTimers(design)),
+    'controllers',
+    ...OF_PODS,
+  ];
+}
+
+/** Of the way from clients to the apiservers. */
+function hasKnownTimers(design: Description): boolean {
+  return isRouted(design) || (hasVipHolder(design) && !holderLease(design)?.isGuess);
+}
+
+/** Other workers are alike, and cost the control plane nothing. */
+function hostsOf(snapshot: DescribedSnapshot): readonly string[] {
+  const { design, dns, webhooks, defects = [] } = snapshot;
+  const down = downHosts(snapshot);
+  const all = new Set([
+    ...design.hosts.map(({ name }) => name).filter((host) => isOfInterest(snapshot, host)),
+    ...defects.flatMap(({ shows }) => shows?.hosts ?? []),
+    ...(ifRead(dns) ?? []).flatMap(({ node }) => node ?? []),
+    ...(ifRead(webhooks)?.required ?? []).flatMap(({ readyOn = [] }) =>
+      readyOn.filter((node) => node !== ''),
+    ),
+  ]);
+  return [...all].filter((host) => !down.includes(host));
+}
+
+function isOfInterest({ design, hosts }: DescribedSnapshot, name: string): boolean {
+  const roles = design.hosts.find((plan) => plan.name === name)?.roles ?? [];
+  return roles.some((role) => role !== 'node') || (ifRead(hosts) ?? []).some(({ host }) => host === name);
+}
+
+function lossOf(
+  snapshot: DescribedSnapshot,
+  host: string,
+  predictions: readonly Prediction[],
+  isOpen: boolean,
+): HostLoss {
+  const lost = lostAmong(predictions);
+  const cost =
+    costsOf(predictions).join('; ') || (isOpen ? unknownCost(predictions) : usualCost(predictions));
+  const afterBoot = (snapshot.defects ?? []).filter(
+    ({ shows }) => shows?.when === 'boot' && shows.hosts.includes(host),
+  );
+  const boot =
+    afterBoot.length > 0 ? ` After a reboot, ${named(afterBoot.map(({ consequence }) => consequence))}.` : '';
+  return {
+    host,
+    survives: lost.length > 0 ? false : !isOpen || undefined,
+    comesBack: afterBoot.length > 0 ? false : isBootRead(snapshot, host) || undefined,
+    cost: `${cost}.${boot}`,
+    sentence: `Without ${host}: ${cost}.${boot}`,
+    loses: lost.map(({ capability }) => capability),
+  };
+}
+
+function lostAmong(predictions: readonly Prediction[]): readonly Prediction[] {
+  const all = predictions.filter(({ works }) => works === false);
+  const first = all.find(({ capability }) => CHAIN.includes(capability));
+  return first ? [first] : all;
+}
+
+export function costsOf(predictions: readonly Prediction[]): readonly string[] {
+  return [...new Set(lostAmong(predictions).flatMap((one) => costOf(one).split('; ')))];
+}
+
+function costOf({ capability, because }: Prediction): string {
+  return { quorum: 'etcd has no quorum', 'api-write': 'the API fails' }[capability] ?? because;
+}
+
+function unknownCost(predictions: readonly Prediction[]): string {
+  const hasQuorum = predictions.some(({ capability, works }) => capability === 'quorum' && works);
+  return hasQuorum ? 'etcd keeps its quorum; the rest is unknown' : 'unknown';
+}
+
+export function usualCost(predictions: readonly Prediction[]): string {
+  const { transitionMs = 0 } = predictions.find(({ capability }) => capability === 'api-write') ?? {};
+  return transitionMs > 0
+    ? `up to ${readableTime(transitionMs)} without API`
+    : 'no harm to the control plane was found';
+}
+
+function isBootRead({ design, hosts, gaps = [] }: DescribedSnapshot, name: string): boolean {
+  const isRead = (ifRead(hosts) ?? []).some(({ host }) => host === name);
+  return isRead && !rowOf(design).configuresEachBoot && !gaps.some(({ host }) => host === name);
+}

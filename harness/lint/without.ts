@@ -1,0 +1,203 @@
+// May these hosts be taken down now? The model's answer for the control plane and for all workloads.
+import { downHosts } from '../domain/down-hosts.ts';
+import { type Acceptance, isAcceptedBy, type LintFinding } from '../domain/finding.ts';
+import { type DescribedSnapshot, ifRead, isUnread, type SectionName } from '../domain/snapshot.ts';
+import { named } from '../util/text.ts';
+import { impact, impactOnWorkloads, nodeLossOf } from '../model/impact.ts';
+import { exposedWorkloads, type WorkloadLoss } from '../model/pods/workloads.ts';
+import type { Prediction } from '../model/prediction.ts';
+import { capabilitiesOf, costsOf, defectsAmong, isExplained, OF_PODS, usualCost } from './losses.ts';
+import { ON_ONE_NODE } from './cluster/applications.ts';
+import { type Applied, RULES } from './index.ts';
+
+export interface WithoutReport {
+  readonly subject: string;
+  readonly hosts: readonly string[];
+  readonly answer: 'yes' | 'no' | 'cannot tell';
+  /** Whether one of the hosts is a part of the control plane. */
+  readonly affectsControlPlane: boolean;
+  /** What the cluster would lose, apart from workloads: "etcd has no quorum". */
+  readonly costs: readonly string[];
+  /** What clients of the API would notice, if the control plane is affected and survives. */
+  readonly failover?: string;
+  /** Those with ready pods on the hosts, worst first. */
+  readonly workloads: readonly ReportedLoss[];
+  /** Other hosts that are down, or that have stopped reporting. */
+  readonly down: readonly string[];
+  /** What keeps holdfast from answering yes. */
+  readonly unknown: readonly string[];
+}
+
+export interface ReportedLoss extends WorkloadLoss {
+  /** The reason, from holdfast.yaml. */
+  readonly accepted?: string;
+}
+
+export interface Question {
+  readonly hosts: readonly string[];
+  readonly applied: Pick<Applied, 'findings' | 'gaps'>;
+  readonly accept: readonly Acceptance[];
+}
+
+/** In these sections, rules find what depends on a worker. The others are about the control plane's own hosts. */
+const OF_WORKERS: readonly (SectionName | undefined)[] = ['nodes', 'clients', 'hosts'];
+
+export function isHarmed({ left, budget }: Pick<WorkloadLoss, 'left' | 'budget'>): boolean {
+  return left === 0 || budget !== undefined;
+}
+
+export function answerWithout(snapshot: DescribedSnapshot, question: Question): WithoutReport {
+  const { hosts, accept } = question;
+  const { down, unproven, leaving } = otherHosts(snapshot, hosts);
+  const { costs, unknown, failover } = ofCluster(snapshot, question, down);
+  const workloads = (impactOnWorkloads(asIfDown(snapshot, down), [{ hostsDown: hosts }]) ?? []).map((one) => {
+    const accepted = isHarmed(one) ? acceptanceOf(one.name, accept) : undefined;
+    return accepted === undefined ? one : { ...one, accepted };
+  });
+  const affectsControlPlane = hosts.some((host) => isOfControlPlane(snapshot, host));
+  const { pods = { unread: 'applications: not read' }, heartbeats } = snapshot;
+  const doubts = [
+    ...unknown,
+    ...[pods, ifRead(pods)?.budgets ?? []].filter(isUnread).map(({ unread }) => unread),
+    ...workloads.flatMap(({ name, preempts }) => (preempts ? `${name} may preempt other workloads` : [])),
+    ...(reliesOn(snapshot, question, leaving)
+      ? [`${named(leaving)} is cordoned, and may be about to go down too`]
+      : []),
+    ...(reliesOn(snapshot, question, unproven)
+      ? [
+          heartbeats && isUnread(heartbeats)
+            ? heartbeats.unread
+            : `no new heartbeat shows that ${named(unproven)} is alive`,
+        ]
+      : []),
+  ];
+  const isNo =
+    costs.length > 0 || workloads.some((one: ReportedLoss) => isHarmed(one) && one.accepted === undefined);
+  return {
+    subject: snapshot.design.name,
+    hosts,
+    answer: isNo ? 'no' : doubts.length > 0 ? 'cannot tell' : 'yes',
+    affectsControlPlane,
+    costs,
+    ...(affectsControlPlane && costs.length + unknown.length === 0 && { failover }),
+    workloads,
+    down,
+    unknown: [...new Set(doubts)],
+  };
+}
+
+/** Whether the answer can still change when more heartbeats arrive. */
+export function awaitsHeartbeats(snapshot: DescribedSnapshot, question: Question): boolean {
+  const { unproven } = otherHosts(snapshot, question.hosts);
+  const { awaited = [] } = ifRead(snapshot.heartbeats) ?? {};
+  return unproven.some((host) => awaited.includes(host)) && reliesOn(snapshot, question, unproven);
+}
+
+function acceptanceOf(where: string, accept: readonly Acceptance[]): string | undefined {
+  return accept.find((entry) => isAcceptedBy({ id: ON_ONE_NODE, where }, entry))?.reason;
+}
+
+interface Others {
+  readonly down: readonly string[];
+  /** They are Ready, but may have died within the last minute. */
+  readonly unproven: readonly string[];
+  /** Cordoned nodes of the control plane. */
+  readonly leaving: readonly string[];
+}
+
+function otherHosts(snapshot: DescribedSnapshot, asked: readonly string[]): Others {
+  const { pods, heartbeats, access, unreachable = [] } = snapshot;
+  const nodes = (ifRead(pods)?.nodes ?? []).filter(({ name }) => !asked.includes(name));
+  const { alive = [], silent = [] } = ifRead(heartbeats) ?? {};
+  const inspected = access === 'hosts' ? (ifRead(snapshot.hosts) ?? []).map(({ host }) => host) : [];
+  const proven = new Set([...alive, ...inspected.filter((host) => !unreachable.includes(host))]);
+  const ready = nodes.flatMap(({ name, isReady }) => (isReady && !proven.has(name) ? name : []));
+  const down = [...new Set([...downHosts(snapshot), ...ready.filter((name) => silent.includes(name))])];
+  return {
+    down: down.filter((host) => !asked.includes(host)),
+    unproven: ready.filter((name) => !down.includes(name)),
+    leaving: nodes.flatMap(({ name, isCordoned }) =>
+      isCordoned && !down.includes(name) && isOfControlPlane(snapshot, name) ? name : [],
+    ),
+  };
+}
+
+function asIfDown(snapshot: DescribedSnapshot, down: readonly string[]): DescribedSnapshot {
+  return { ...snapshot, assumedDown: down };
+}
+
+/** Whether the hosts would cost more if these others were down too. */
+function reliesOn(snapshot: DescribedSnapshot, question: Question, others: readonly string[]): boolean {
+  if (others.length === 0) return false;
+  const { hosts, accept } = question;
+  const { down } = otherHosts(snapshot, hosts);
+  const pods = ifRead(snapshot.pods);
+  const [before = 0, after = 0] = [down, [...down, ...others]].map((gone) => {
+    const nodes = nodeLossOf(asIfDown(snapshot, gone), [{ hostsDown: hosts }]);
+    const harmed = (pods ? exposedWorkloads(pods, nodes) : []).filter(isHarmed);
+    const { lost } = ofCluster(snapshot, question, gone, down);
+    return harmed.filter(({ name }) => acceptanceOf(name, accept) === undefined).length + lost;
+  });
+  return after > before;
+}
+
+/** Without pods of etcd, only the flags of the apiservers show that a worker has a member. */
+function isOfControlPlane({ design, programs, nodes }: DescribedSnapshot, host: string): boolean {
+  const roles = design.hosts.find(({ name }) => name === host)?.roles ?? [];
+  const addresses = [host, ...(ifRead(nodes)?.find(({ name }) => name === host)?.addresses ?? [])];
+  const servers = (ifRead(programs) ?? []).flatMap(
+    ({ flags }) => flags['etcd-servers']?.split(/[,/[\]]|:\d+(?=,|$)/) ?? [],
+  );
+  return roles.some((role) => role !== 'node') || addresses.some((address) => servers.includes(address));
+}
+
+interface ClusterAnswer extends Pick<WithoutReport, 'costs' | 'unknown'> {
+  /** How many capabilities. */
+  readonly lost: number;
+  readonly failover: string;
+}
+
+/** @param known the hosts without which a capability must work now, or else its loss has nothing to do with the question */
+function ofCluster(
+  read: DescribedSnapshot,
+  { hosts, applied, accept }: Question,
+  down: readonly string[],
+  known = down,
+): ClusterAnswer {
+  const isAccepted = (finding: LintFinding): boolean => accept.some((entry) => isAcceptedBy(finding, entry));
+  const open = applied.findings.filter((finding) => !isAccepted(finding));
+  const isAffected = hosts.some((host) => isOfControlPlane(read, host));
+  const gaps = applied.gaps.filter(({ section }) => isAffected || OF_WORKERS.includes(section));
+  const snapshot = { ...read, defects: defectsAmong(open), gaps };
+  const wanted = isAffected ? capabilitiesOf(snapshot) : OF_PODS;
+  const lostBefore = impact(asIfDown(snapshot, known), [], OF_PODS).filter(({ works }) => works === false);
+  const isExcused = ({ capability }: Prediction): boolean =>
+    ['dns-pods', 'webhooks'].includes(capability) &&
+    (lostBefore.some((one) => one.capability === capability) ||
+      isExplained({ loses: [capability] }, applied.findings.filter(isAccepted)));
+  const predictions = impact(asIfDown(snapshot, down), [{ hostsDown: hosts }], wanted).filter(
+    (one) => !isExcused(one),
+  );
+  const afterBoot = snapshot.defects.filter(
+    ({ shows }) => shows?.when === 'boot' && shows.hosts.some((host) => hosts.includes(host)),
+  );
+  // What a mistake in the control plane does to a failover is not in the model.
+  const mistakes = open.filter(
+    (one) =>
+      isAffected &&
+      one.severity === 'mistake' &&
+      !one.shows &&
+      !['DNS', 'Admission webhooks'].includes(RULES.get(one.id)?.subject ?? ''),
+  );
+  return {
+    costs: [...costsOf(predictions), ...afterBoot.map(({ consequence }) => `after a reboot, ${consequence}`)],
+    lost: predictions.filter(({ works }) => works === false).length,
+    unknown: [
+      ...predictions.flatMap(({ works, unread, because }) =>
+        works === undefined ? (unread?.length ? unread : because) : [],
+      ),
+      ...mistakes.map(({ id }) => `the effect of ${id} on a failover: repair it first`),
+    ],
+    failover: usualCost(predictions),
+  };
+}

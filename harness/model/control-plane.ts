@@ -1,0 +1,278 @@
+// Predicts the state of the control plane under a fault: which apiservers serve, and which hosts hold the VIP. Answers are
+// true, false or undefined (uncertain).
+import { noticedWithinMs } from '../config/haproxy/balancer.ts';
+import { type Description, type HostPlan, hostsWithRole } from '../domain/description.ts';
+import { endpointPort, etcdMembersOf, hasVipHolder, isRouted, releaseOf, rowOf } from '../domain/facts.ts';
+import type { Placement } from '../domain/snapshot.ts';
+import type { TrackScript, VrrpInstance } from '../domain/vrrp.ts';
+import { sumOf, type Terms } from './budget.ts';
+import type { Damage } from './damage.ts';
+import { type ScriptOutcome, scriptSucceeds, type VipOutcome, vipOutcomes } from './election.ts';
+import { guardedDamage } from './guard.ts';
+import { leaseOutcomes } from './lease-election.ts';
+import { type Quorum, quorumInWords } from './quorum.ts';
+import { reroutedMs, routedAnswers } from './routers.ts';
+import { etcdElectionMs } from './timers.ts';
+
+export type Answer = boolean | undefined;
+
+/** What becomes of one capability under a fault. */
+export interface Outcome {
+  /** Whether it works from the end of the transition until the fault is healed; undefined: either is possible. */
+  readonly works: Answer;
+  /**
+   * Time from the injection until the settled state must be reached. Until then, working capabilities may fail, and failing
+   * ones may still answer pending requests.
+   */
+  readonly transitionMs: number;
+  /** The parts of that time. */
+  readonly terms: Terms;
+  /** The reason, as a clause without a full stop. */
+  readonly because: string;
+  /** The hosts that still provide the capability, if it lives on redundancy (redundancy.ts). */
+  readonly left?: readonly string[];
+  /** What could not be read, if the answer depends on it. */
+  readonly unread?: readonly string[];
+}
+
+export function outcome(works: Answer, because: string, terms: Terms = []): Outcome {
+  return { works, transitionMs: sumOf(terms), terms, because };
+}
+
+export interface ControlPlane {
+  readonly topology: Description;
+  /** keepalived's instances, as read before the fault. */
+  readonly instances: readonly VrrpInstance[];
+  /** The holder of the VIP when the fault was injected. */
+  readonly holder: string | undefined;
+  /** At that time, if it is known. */
+  readonly etcdLeader?: string | undefined;
+  readonly placement?: Placement | undefined;
+  readonly damage: Damage;
+  readonly quorum: Quorum;
+  readonly vip: readonly VipOutcome[];
+  /** The same before guards react. */
+  readonly vipBeforeGuards: readonly VipOutcome[];
+  /** Whether a host's apiserver answers quorum reads and writes from reachable clients. */
+  readonly serves: (master: string) => Answer;
+  /** Whether a check script of keepalived succeeds. */
+  readonly checkSucceeds: ScriptOutcome;
+}
+
+export function controlPlaneOf(
+  topology: Description,
+  instances: readonly VrrpInstance[],
+  damage: Damage,
+  knownHolder: string | undefined,
+  quorum: Quorum,
+): ControlPlane {
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
+  const isLeased = ['kube-vip', 'Talos'].includes(topology.cluster.vip.by);
+  // Any control-plane node may be the first to hold the lease.
+  const holder = knownHolder ?? (isLeased ? masters[0] : undefined);
+  const known = new Map(masters.map((master) => [master, apiserverServes(master, topology, quorum, damage)]));
+  const serves = (master: string): Answer =>
+    known.has(master) ? known.get(master) : apiserverServes(master, topology, quorum, damage);
+  const checkSucceeds: ScriptOutcome = ({ host }, script) => {
+    if (looksForHaproxy(script)) return true;
+    return isAboutBalancer(topology, script)
+      ? scriptSucceeds(script, throughBalancer(topology, damage, host, serves), true)
+      : scriptSucceeds(script, serves(host), damage.runsProcess(host, 'kube-apiserver'));
+  };
+  const renews = (host: string): Answer => {
+    if (damage.refusesWrites) return false;
+    if (!topology.cluster.vip.lease?.isThroughService) return serves(host);
+    return anyOf(masters.map((master) => damage.linked(host, master) && serves(master)));
+  };
+  const outcomes = (left: Damage): readonly VipOutcome[] =>
+    isLeased && holder !== undefined
+      ? leaseOutcomes(masters, holder, left, renews)
+      : vipOutcomes(instances, left, holder, checkSucceeds);
+  const guarded = guardedDamage(topology, damage);
+  const vip = outcomes(guarded);
+  return {
+    topology,
+    instances,
+    holder,
+    damage,
+    quorum,
+    vip,
+    vipBeforeGuards: guarded === damage ? vip : outcomes(damage),
+    serves,
+    checkSucceeds,
+  };
+}
+
+/**
+ * An apiserver needs an etcd member with a leader. If it also reaches members without one, the outcome is uncertain, because
+ * its etcd client does not check for a leader. If it is unknown which members it uses, all of them must be useful.
+ */
+function apiserverServes(master: string, topology: Description, quorum: Quorum, damage: Damage): Answer {
+  if (!damage.runsProcess(master, 'kube-apiserver')) return false;
+  const withoutEtcd = releaseOf(topology).readsNeedQuorum ? false : undefined;
+  if (quorum.state === 'lost') return withoutEtcd;
+  if (quorum.members.length === 0) {
+    const isCutOff = topology.hosts.some(({ name }) => damage.runs(name) && !damage.linked(master, name));
+    return isCutOff ? undefined : true;
+  }
+  const asked = etcdMembersOf(topology, master);
+  const reached = quorum.alive.filter(
+    (member) => (asked?.includes(member) ?? true) && damage.linked(master, member),
+  );
+  const useful = reached.filter((member) => quorum.serving.includes(member));
+  if (useful.length === 0) return withoutEtcd;
+  const isImpaired = [master, ...reached].some((host) => damage.impairment(host) !== undefined);
+  if (isImpaired || quorum.mayHaveImpairedLeader || quorum.state === 'possible') return undefined;
+  if (!asked && useful.length < quorum.members.length) return undefined;
+  return useful.length === reached.length ? true : undefined;
+}
+
+/** No fault stops HAProxy while its host runs. */
+function looksForHaproxy({ command, content = '' }: TrackScript): boolean {
+  return /\b(killall -0|pkill -0|pidof|pgrep|is-active)\b[^\n]*\bhaproxy\b/.test(`${command}\n${content}`);
+}
+
+function isAboutBalancer(topology: Description, { command, content = '' }: TrackScript): boolean {
+  const port = topology.cluster.balancer?.port ?? endpointPort(topology);
+  return topology.cluster.balancer !== undefined && `${command}${content}`.includes(`:${port}`);
+}
+
+/** Once the balancer on a host has noticed which apiservers are down, one that works is enough. */
+function throughBalancer(
+  topology: Description,
+  damage: Damage,
+  host: string,
+  answers: (master: string) => Answer,
+): Answer {
+  const reached = balancedMasters(topology).filter(({ name }) => damage.linked(host, name));
+  const isKept = reached.some(({ name }) => answers(name) !== true && acceptsConnections(name, damage));
+  const answer = anyOf(reached.map(({ name }) => answers(name)));
+  return answer === true && isKept && topology.cluster.balancer?.hungMs === 'never' ? undefined : answer;
+}
+
+function balancedMasters(topology: Description): readonly HostPlan[] {
+  const servers = topology.cluster.balancer?.servers;
+  return hostsWithRole(topology, 'master').filter(({ name }) => servers?.includes(name) ?? true);
+}
+
+/** The kernel accepts connections for a paused process and for a frozen host. */
+function acceptsConnections(master: string, damage: Damage): boolean {
+  if (damage.isFrozen(master)) return true;
+  const lost = damage.lostProcess(master, 'kube-apiserver');
+  return damage.runs(master) && (lost === undefined || lost.how === 'paused');
+}
+
+/** How long etcd may be without a leader: any member that is lost may have been it. */
+export function electionWithin(plane: ControlPlane): number {
+  const { quorum, topology } = plane;
+  if (quorum.members.length === 0) return ownStoreElectionMs(plane);
+  return quorum.serving.length === quorum.members.length ? 0 : etcdElectionMs(topology);
+}
+
+/** Of a datastore on the control-plane nodes that is not etcd (test/fixtures/runs/cases/dqlite-elects-a-leader.jsonl.gz). */
+function ownStoreElectionMs({ topology, damage }: ControlPlane): number {
+  const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
+  const isWhole = masters.every(
+    (one) => damage.runs(one) && masters.every((other) => damage.linked(one, other)),
+  );
+  return isWhole ? 0 : (rowOf(topology).storeElectionMs ?? 0);
+}
+
+export function storeInWords(plane: ControlPlane): string {
+  const elects = plane.quorum.members.length === 0 && ownStoreElectionMs(plane) > 0;
+  return elects ? 'the datastore on the control-plane nodes may elect a leader' : quorumInWords(plane.quorum);
+}
+
+/** How long clients may still be sent to an apiserver that does not serve. */
+export function balancerMs({ topology, damage, vip, serves }: ControlPlane): number {
+  if (isRouted(topology)) return reroutedMs({ topology, damage }, serves);
+  const balancer = topology.cluster.balancer;
+  const useless = balancedMasters(topology).filter(({ name }) => serves(name) !== true);
+  if (!balancer || useless.length === 0) return 0;
+  const noticeMs = noticedWithinMs(balancer);
+  const { hungMs = noticeMs } = balancer;
+  const balancing = vip
+    .flatMap(({ holders }) => holders)
+    .filter((holder) => damage.linked(topology.observer.name, holder));
+  const isHung = useless.some(
+    ({ name }) => acceptsConnections(name, damage) && balancing.some((host) => damage.linked(host, name)),
+  );
+  // If it never notices, the outcome stays uncertain (throughBalancer).
+  return isHung && hungMs !== 'never' ? hungMs : noticeMs;
+}
+
+/**
+ * The outcome of a request from the observer through the VIP.
+ * @param vip possible holders; default: after all transitions
+ */
+export function throughVip(
+  plane: ControlPlane,
+  answers: (holder: string) => Answer,
+  vip: readonly VipOutcome[] = plane.vip,
+): Answer {
+  if (!hasVipHolder(plane.topology)) return throughAnyMaster(plane, answers);
+  return agreed(
+    vip.map(({ holders }) => {
+      const reached = answersOfHolders(plane, holders, answers);
+      const answer = agreed(reached);
+      // With two holders the last gratuitous ARP decides, and connections break when it changes.
+      return reached.length > 1 && answer === true ? undefined : answer;
+    }),
+  );
+}
+
+/** Of those that clients reach. */
+export function answersOfHolders(
+  { topology, damage }: ControlPlane,
+  holders: readonly string[],
+  answers: (master: string) => Answer,
+): readonly Answer[] {
+  return holders
+    .filter((host) => damage.linked(topology.observer.name, host))
+    .map((host) =>
+      topology.cluster.balancer ? throughBalancer(topology, damage, host, answers) : answers(host),
+    );
+}
+
+/** An unknown load balancer may choose any control-plane node, so the outcome is certain only if all agree. */
+function throughAnyMaster({ topology, damage }: ControlPlane, answers: (master: string) => Answer): Answer {
+  if (isRouted(topology)) return agreed(routedAnswers({ topology, damage }, answers));
+  return agreed(
+    hostsWithRole(topology, 'master').map(({ name }) => {
+      const answer = answers(name);
+      return answer === true && !damage.linked(topology.observer.name, name) ? undefined : answer;
+    }),
+  );
+}
+
+/** The common answer; undefined when they differ, and false when there are none. */
+export function agreed(answers: readonly Answer[]): Answer {
+  if (answers.length === 0) return false;
+  return answers.every((answer) => answer === answers[0]) ? answers[0] : undefined;
+}
+
+/** true if any answer is true, false if all are false. */
+export function anyOf(answers: readonly Answer[]): Answer {
+  if (answers.includes(true)) return true;
+  return answers.every((answer) => answer === false) ? false : undefined;
+}
+
+/** Why requests to the VIP can fail. */
+export function holdersInWords(plane: ControlPlane): string {
+  const { vip, damage, topology } = plane;
+  if (!hasVipHolder(topology)) {
+    const useless = hostsWithRole(topology, 'master').flatMap(({ name }) =>
+      plane.serves(name) ? [] : [name],
+    );
+    return `${useless.join(' and ') || 'some control-plane node'} may not be serving requests`;
+  }
+  const all = [...new Set(vip.flatMap(({ holders }) => holders))];
+  const reached = all.filter((host) => damage.linked(topology.observer.name, host));
+  if (all.length === 0) return 'no host can hold it';
+  if (reached.length === 0) return `${all.join(' and ')} cannot be reached`;
+  const isSure = vip.every(({ holders }) => reached.every((host) => holders.includes(host)));
+  const hosts = isSure ? `${reached.join(' and ')} both hold it` : 'more than one host may hold it';
+  return vip.some(({ holders }) => holders.filter((host) => reached.includes(host)).length > 1)
+    ? `${hosts}, and requests reach the one that sent the last gratuitous ARP`
+    : `${reached.join(' or ')} may not be serving requests`;
+}

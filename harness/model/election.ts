@@ -1,0 +1,185 @@
+// Models keepalived's election: which hosts hold the VIP under a fault.
+// RFC 3768 section 6.4; keepalived's vrrp.c (vrrp_state_backup_rx, vrrp_state_master_rx).
+import {
+  advertAddress,
+  compareAddresses,
+  priorityWhile,
+  speaksWith,
+  type TrackScript,
+  type VrrpInstance,
+} from '../domain/vrrp.ts';
+import { groupedBy } from '../util/grouped.ts';
+import type { Damage } from './damage.ts';
+
+/** Whether a check script succeeds on a host; undefined when its command does not show that. */
+export type ScriptOutcome = (instance: VrrpInstance, script: TrackScript) => boolean | undefined;
+
+/** A participant with the priority that it currently advertises. */
+export interface Candidate {
+  readonly instance: VrrpInstance;
+  readonly priority: number;
+}
+
+/**
+ * Simulates the election from the current holder until no host changes its state any more.
+ *
+ * A backup takes over when it hears no master, or, unless it has nopreempt, only masters of lower priority. A master
+ * steps down when it hears a master of higher priority, or of equal priority with a higher address. Backup timers fire
+ * in order of priority, so changes are applied one at a time, best candidate first.
+ *
+ * @param hears whether adverts from one host reach another
+ * @param quickest the host whose timer fires before those of equal priority; default: the one with the highest address
+ */
+export function electHolders(
+  candidates: readonly Candidate[],
+  hears: (to: string, from: string) => boolean,
+  holder: string | undefined,
+  quickest?: string,
+): readonly string[] {
+  const lead = ({ instance }: Candidate): number => Number(instance.host === quickest);
+  const ranked = candidates.toSorted(
+    (one, other) => other.priority - one.priority || lead(other) - lead(one) || byRank(one, other),
+  );
+  const masters = new Set(ranked.filter(({ instance }) => instance.host === holder));
+  const heardBy = (one: Candidate): Candidate[] =>
+    [...masters].filter((other) => other !== one && hears(one.instance.host, other.instance.host));
+  const stepsDown = (one: Candidate): boolean => heardBy(one).some((other) => byRank(other, one) < 0);
+  const takesOver = (one: Candidate): boolean => {
+    const heard = heardBy(one);
+    return (
+      heard.length === 0 || (one.instance.preempt && heard.every(({ priority }) => priority < one.priority))
+    );
+  };
+  // Every change leads to a better master, so the loop ends by itself; the bound is a safeguard.
+  for (let change = 0; change <= 4 * ranked.length * ranked.length; change += 1) {
+    const lower = ranked.find((one) => masters.has(one) && stepsDown(one));
+    const higher = lower ? undefined : ranked.find((one) => !masters.has(one) && takesOver(one));
+    if (lower) masters.delete(lower);
+    else if (higher) masters.add(higher);
+    else break;
+  }
+  return ranked.filter((one) => masters.has(one)).map(({ instance }) => instance.host);
+}
+
+function byRank(one: Candidate, other: Candidate): number {
+  return (
+    other.priority - one.priority ||
+    compareAddresses(advertAddress(other.instance), advertAddress(one.instance))
+  );
+}
+
+export interface VipOutcome {
+  /** Hosts that have the address: masters, and hosts whose keepalived could not remove it. */
+  readonly holders: readonly string[];
+  /** The holders on which keepalived is in MASTER state. */
+  readonly masters: readonly string[];
+}
+
+/**
+ * All possible outcomes: more than one when the result of a check script is uncertain, or when backups of equal priority race. The first
+ * advert keeps the others from sending theirs, so their addresses do not decide.
+ * @param holder of the VIP when the fault was injected
+ */
+export function vipOutcomes(
+  instances: readonly VrrpInstance[],
+  damage: Damage,
+  holder: string | undefined,
+  outcomeOf: ScriptOutcome,
+): readonly VipOutcome[] {
+  const running = instances.filter(({ host }) => damage.runsProcess(host, 'keepalived'));
+  const leftWithIt = holder !== undefined && keepsAddress(holder, damage, 'keepalived') ? [holder] : [];
+  const hears = (to: string, from: string): boolean => hearsAdverts(running, damage, to, from);
+  return candidateLists(running, outcomeOf).flatMap((candidates) => {
+    const isRace = new Set(candidates.map(({ priority }) => priority)).size < candidates.length;
+    const elections = [undefined, ...(isRace ? running.map(({ host }) => host) : [])].map((quickest) =>
+      electHolders(candidates, hears, holder, quickest),
+    );
+    const different = groupedBy(elections, (masters) => masters.toSorted().join());
+    return [...different.values()].map(([masters = []]) => ({
+      masters,
+      holders: [...new Set([...masters, ...leftWithIt])],
+    }));
+  });
+}
+
+/** Whether adverts arrive and are not discarded. */
+export function hearsAdverts(
+  instances: readonly VrrpInstance[],
+  damage: Damage,
+  to: string,
+  from: string,
+): boolean {
+  const [one, other] = [to, from].map((name) => instances.find(({ host }) => host === name));
+  return damage.hears(to, from, 'vrrp') && one !== undefined && other !== undefined && speaksWith(one, other);
+}
+
+/** A killed or paused process does not remove the address that it has added, and a frozen host still answers for it. */
+export function keepsAddress(host: string, damage: Damage, process: 'keepalived' | 'kube-vip'): boolean {
+  if (damage.isFrozen(host)) return true;
+  const lost = damage.lostProcess(host, process);
+  return damage.runs(host) && lost !== undefined && lost.how !== 'stopped';
+}
+
+/** The participants with their priorities, for every combination of uncertain script results. */
+function candidateLists(instances: readonly VrrpInstance[], outcomeOf: ScriptOutcome): Candidate[][] {
+  return instances.reduce<Candidate[][]>(
+    (lists, instance) => {
+      const options = prioritiesOf(instance, outcomeOf);
+      return lists.flatMap((list) =>
+        options.map((priority) => (priority === undefined ? list : [...list, { instance, priority }])),
+      );
+    },
+    [[]],
+  );
+}
+
+/** The possible priorities, depending on the scripts; undefined: FAULT state. */
+export function prioritiesOf(
+  instance: VrrpInstance,
+  outcomeOf: ScriptOutcome,
+): readonly (number | undefined)[] {
+  const results = new Map(instance.trackScripts.map((script) => [script, outcomeOf(instance, script)]));
+  const when = (unknown: boolean): number | undefined =>
+    priorityWhile(instance, (script) => results.get(script) ?? unknown);
+  return [...new Set([when(true), when(false)])];
+}
+
+/**
+ * Whether a check that requests the local apiserver over HTTP succeeds.
+ * @param serving whether the apiserver responds with success; undefined when uncertain
+ * @param running whether it responds at all
+ * @returns undefined for an unsupported command
+ */
+export function scriptSucceeds(
+  script: Pick<TrackScript, 'command' | 'content'>,
+  serving: boolean | undefined,
+  running: boolean,
+): boolean | undefined {
+  const local = requestsOf(script).filter((one) => /127\.0\.0\.1|localhost/.test(one));
+  if (local.length === 0) return undefined;
+  if (!running) return false;
+  return local.some(failsOnStatus) ? serving : true;
+}
+
+/** The curl commands of a check. */
+export function requestsOf({
+  command,
+  content,
+}: Pick<TrackScript, 'command' | 'content'>): readonly string[] {
+  const commands = content === undefined ? [command] : commandsIn(content);
+  return commands.filter((one) => /\bcurl\b/.test(one));
+}
+
+/** Splits a script into commands, so that options are attributed to the right one. */
+function commandsIn(script: string): readonly string[] {
+  return script
+    .replaceAll(/\\\n/g, ' ')
+    .split('\n')
+    .filter((line) => !/^\s*#/.test(line))
+    .flatMap((line) => line.split(/\|\||&&|[|;]/));
+}
+
+/** curl's -f, alone or among other letters: without it an HTTP 500 counts as success. */
+export function failsOnStatus(command: string): boolean {
+  return /(^|\s)(--fail(-with-body|-early)?|-[A-Za-z]*f[A-Za-z]*)(\s|$)/.test(command);
+}

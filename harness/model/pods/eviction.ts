@@ -1,0 +1,62 @@
+// When Kubernetes gives up the pods of a silent node, and whether their controllers then replace them.
+import {
+  isPerNode,
+  type PodNode,
+  type PodSpec,
+  tolerationOf,
+  UNREACHABLE,
+  type WorkloadFacts,
+} from '../../domain/pods.ts';
+import { ZONE_LABEL } from '../../domain/zones.ts';
+import { groupedBy } from '../../util/grouped.ts';
+
+/** Defaults of kube-controller-manager: --unhealthy-zone-threshold, --large-cluster-size-threshold and the two eviction rates. */
+const UNHEALTHY_SHARE = 0.55;
+const LARGE_ZONE = 50;
+const EVICTION_EVERY_MS = 10_000;
+const SLOW_EVICTION_EVERY_MS = 100_000;
+
+/**
+ * Node → how much later than the first one it may be tainted. Infinity: never, because Kubernetes takes the loss of most nodes of a small
+ * zone for a problem of the network (pkg/controller/nodelifecycle).
+ */
+export function evictionDelays(
+  nodes: readonly PodNode[],
+  lost: ReadonlySet<string>,
+): ReadonlyMap<string, number> {
+  const zones = groupedBy(
+    nodes,
+    ({ labels }) => `${labels['topology.kubernetes.io/region'] ?? ''} ${labels[ZONE_LABEL] ?? ''}`,
+  );
+  return new Map(
+    [...zones.values()].flatMap((zone) => {
+      const gone = zone.filter(({ name }) => lost.has(name));
+      const isPartial =
+        gone.length > 2 && gone.length < zone.length && gone.length / zone.length >= UNHEALTHY_SHARE;
+      const slowMs = zone.length > LARGE_ZONE ? SLOW_EVICTION_EVERY_MS : Infinity;
+      const delayMs = isPartial ? gone.length * slowMs : (gone.length - 1) * EVICTION_EVERY_MS;
+      return gone.map(({ name }) => [name, delayMs] as const);
+    }),
+  );
+}
+
+/** How long it stays on a node that is tainted as unreachable. */
+export function tolerationMs(spec: PodSpec): number {
+  const found = tolerationOf(spec, { key: UNREACHABLE, effect: 'NoExecute' });
+  return found ? 1000 * Math.max(0, found.tolerationSeconds ?? Infinity) : 0;
+}
+
+const REPLACING = ['Deployment', 'ReplicaSet', 'ReplicationController', 'Job'];
+
+/** @returns why an evicted pod gets no successor; undefined if it does, or if that is up to an operator */
+export function whyNotReplaced({ kind }: WorkloadFacts, isDrained: boolean): string | undefined {
+  if (isPerNode(kind)) return 'its pods belong to their nodes';
+  if (kind === 'Pod') return 'no controller replaces it';
+  return kind === 'StatefulSet' && !isDrained
+    ? 'a StatefulSet does not replace a pod on a dead node'
+    : undefined;
+}
+
+export function hasOwnController({ kind }: WorkloadFacts): boolean {
+  return ![...REPLACING, 'StatefulSet', 'Pod'].includes(kind) && !isPerNode(kind);
+}

@@ -1,0 +1,30 @@
+// The loss of a workload in words, for lint, the preview and reports.
+import { count } from '../../util/text.ts';
+import type { WorkloadLoss } from './workloads.ts';
+
+/** Rounded down, because the limit includes allowances. */
+function aboutTime(ms: number): string {
+  return ms < 120_000 ? `about ${10 * Math.floor(ms / 10_000)} s` : `about ${Math.floor(ms / 60_000)} min`;
+}
+
+/** "down for about 6 min". @param until ends the sentence "down until" */
+export function costInWords(
+  { ready, left, returns, withinMs = 0 }: Pick<WorkloadLoss, 'ready' | 'left' | 'returns' | 'withinMs'>,
+  until: string,
+): string {
+  const state = left === 0 ? 'down' : `${left} of ${count(ready, 'pod')}`;
+  if (returns === undefined) return `${state}; cannot tell for how long`;
+  return `${state} ${returns ? `for ${aboutTime(withinMs)}` : `until ${until}`}`;
+}
+
+export function reasonInWords({ ready, left, because, budget }: WorkloadLoss): string {
+  if (budget !== undefined) return `its disruption budget ${budget}`;
+  if (because !== undefined || left > 0) return because ?? '';
+  return `${['its only pod runs', 'both pods run'][ready - 1] ?? `all ${ready} pods run`} there`;
+}
+
+/** Empty if a drain would not help. */
+export function adviceInWords({ ready, left, drained }: WorkloadLoss, hosts: number): string {
+  if (!drained.returns) return '';
+  return `drain ${hosts === 1 ? 'it' : 'them'} first${left === 0 && ready > 1 ? ', and spread the pods' : ''}`;
+}

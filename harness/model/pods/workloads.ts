@@ -1,0 +1,180 @@
+// What the loss of nodes costs each workload: whether it keeps serving, and whether and when its pods return.
+import {
+  type ClusterPods,
+  isPerNode,
+  namespaceOf,
+  type PodFacts,
+  type WorkloadFacts,
+} from '../../domain/pods.ts';
+import { matches } from '../../domain/selectors.ts';
+import { ifRead } from '../../domain/snapshot.ts';
+import { agreed } from '../control-plane.ts';
+import { Relations } from './board.ts';
+import { type Chance, type Fate, type Loss, replay } from './replay.ts';
+
+/** A workload that has ready pods on the lost nodes. */
+export interface WorkloadLoss {
+  readonly kind: string;
+  /** <namespace>/<name> */
+  readonly name: string;
+  /** Its ready pods now, and those that are left. It keeps serving while one is left. */
+  readonly ready: number;
+  readonly left: number;
+  /** Without the lost nodes: whether it serves again, or if it keeps serving, whether all its pods are replaced. Absent: unknown. */
+  readonly returns: boolean | undefined;
+  /** The longest time until then, if the nodes have its image. */
+  readonly withinMs?: number;
+  /** Why it does not return, or why that is unknown. */
+  readonly because?: string;
+  /** The same if the nodes are drained first. */
+  readonly drained: Pick<WorkloadLoss, 'returns' | 'withinMs'>;
+  /** A disruption budget that needs more pods than are left: "shop/db needs 2". */
+  readonly budget?: string;
+  /** Its new pods may preempt those of other workloads. */
+  readonly preempts?: true;
+}
+
+export interface NodeLoss {
+  /** The nodes that fail. */
+  readonly failing: ReadonlySet<string>;
+  /** Those that are down already. */
+  readonly down: ReadonlySet<string>;
+}
+
+export interface Recovery {
+  /** From the failure until the first node is tainted. */
+  readonly noticeMs: number;
+  /** Whether a scheduler and a controller-manager work. */
+  readonly canSchedule: boolean | undefined;
+}
+
+export type Exposed = Pick<WorkloadLoss, 'kind' | 'name' | 'ready' | 'left' | 'budget'> & {
+  readonly workload: WorkloadFacts;
+};
+
+const CHANCES: readonly Chance[] = [false, true].flatMap((packs) =>
+  [false, true].map((isReversed) => ({ packs, isReversed })),
+);
+
+function isServing({ isReady, isEnding }: PodFacts): boolean {
+  return isReady && !isEnding;
+}
+
+/** The workloads with ready pods on the failing nodes. This is cheap, because it places nothing. */
+export function exposedWorkloads(pods: ClusterPods, { failing, down }: NodeLoss): readonly Exposed[] {
+  const isReady = (pod: PodFacts): boolean => isServing(pod) && !down.has(pod.node ?? '');
+  const isLeft = (pod: PodFacts): boolean => isReady(pod) && !failing.has(pod.node ?? '');
+  const isHit = (pod: PodFacts): boolean => isReady(pod) && !isLeft(pod);
+  return pods.workloads
+    .filter((workload) => !workload.isIgnored && workload.pods.some(isHit))
+    .flatMap((workload) => {
+      const { kind, name } = workload;
+      const [ready, left] = [workload.pods.filter(isReady).length, workload.pods.filter(isLeft).length];
+      if (isPerNode(kind) && (left > 0 || kind === 'InstanceManager')) return [];
+      const budget = left > 0 ? brokenBudget(pods, workload.pods.filter(isHit), isLeft) : undefined;
+      return { workload, kind, name, ready, left, ...(budget !== undefined && { budget }) };
+    });
+}
+
+function brokenBudget(
+  { budgets, specs, workloads }: ClusterPods,
+  hit: readonly PodFacts[],
+  isLeft: (pod: PodFacts) => boolean,
+): string | undefined {
+  const broken = ifRead(budgets)?.find(({ namespace, selector, desiredHealthy }) => {
+    const isCovered = ({ spec }: PodFacts): boolean =>
+      specs[spec]?.namespace === namespace && matches(selector, specs[spec].labels);
+    const left = (): number =>
+      workloads
+        .filter(({ name }) => namespaceOf(name) === namespace)
+        .flatMap(({ pods }) => pods.filter((pod) => isCovered(pod) && isLeft(pod))).length;
+    return hit.some(isCovered) && left() < desiredHealthy;
+  });
+  return broken && `${broken.namespace}/${broken.name} needs ${broken.desiredHealthy}`;
+}
+
+/** Worst first. */
+export function workloadLosses(
+  pods: ClusterPods,
+  nodes: NodeLoss,
+  recovery: Recovery,
+): readonly WorkloadLoss[] {
+  const exposed = exposedWorkloads(pods, nodes);
+  if (exposed.length === 0) return [];
+  const lost = new Set([...nodes.failing, ...nodes.down]);
+  const loss: Loss = { pods, relations: new Relations(pods.specs), lost, drained: new Set() };
+  const [sudden = [], drained = []] = [loss, { ...loss, drained: nodes.failing }].map((one) =>
+    CHANCES.map((chance) => replay(one, chance)),
+  );
+  return exposed
+    .map(({ workload, ...counts }): WorkloadLoss => {
+      const hit = workload.pods.filter((pod) => isServing(pod) && nodes.failing.has(pod.node ?? ''));
+      const [found, ifDrained] = [sudden, drained].map((replays) => {
+        const returns = replays.map((fates) =>
+          returnOf(
+            hit.map((pod) => fates.get(pod) ?? {}),
+            counts.left > 0,
+          ),
+        );
+        return withControllers(commonTo(returns), recovery);
+      }) as [Return, Return];
+      // What a drain cannot overcome either is the better reason.
+      const because =
+        found.returns === false && ifDrained.returns === false ? ifDrained.because : found.because;
+      return {
+        ...counts,
+        returns: found.returns,
+        ...(found.returns && { withinMs: recovery.noticeMs + found.readyMs }),
+        ...(because !== undefined && { because }),
+        drained: { returns: ifDrained.returns, ...(ifDrained.returns && { withinMs: ifDrained.readyMs }) },
+        ...(found.preempts && { preempts: true }),
+      };
+    })
+    .sort(worstFirst);
+}
+
+interface Return {
+  readonly returns: boolean | undefined;
+  readonly readyMs: number;
+  readonly because?: string | undefined;
+  readonly preempts?: boolean;
+}
+
+/** @param needsAll otherwise one pod is enough */
+function returnOf(fates: readonly Fate[], needsAll: boolean): Return {
+  const certain = fates.filter(({ doubt }) => doubt === undefined);
+  const [placed, stuck] = [
+    certain.flatMap(({ readyMs }) => readyMs ?? []),
+    certain.filter(({ because }) => because),
+  ];
+  const preempts = fates.some((one) => one.preempts);
+  if (placed.length >= (needsAll ? fates.length : 1))
+    return { returns: true, readyMs: (needsAll ? Math.max : Math.min)(...placed), preempts };
+  return stuck.length >= (needsAll ? 1 : fates.length)
+    ? { returns: false, readyMs: 0, because: stuck[0]?.because, preempts }
+    : { returns: undefined, readyMs: 0, because: fates.find(({ doubt }) => doubt)?.doubt, preempts };
+}
+
+function commonTo(all: readonly Return[]): Return {
+  const returns = agreed(all.map((one) => one.returns));
+  const because = all.find((one) => one.returns === returns)?.because;
+  return {
+    returns,
+    readyMs: Math.max(...all.map(({ readyMs }) => readyMs)),
+    because:
+      because ?? (returns === undefined ? 'it competes with other pods for the remaining nodes' : undefined),
+    preempts: all.some(({ preempts }) => preempts),
+  };
+}
+
+function withControllers(found: Return, { canSchedule }: Recovery): Return {
+  if (canSchedule === true || found.returns === false) return found;
+  const because = `the control plane ${canSchedule === false ? 'cannot' : 'may be unable to'} replace pods`;
+  return { ...found, returns: canSchedule, because };
+}
+
+function worstFirst(one: WorkloadLoss, other: WorkloadLoss): number {
+  const rank = ({ left, budget, returns }: WorkloadLoss): number =>
+    (left === 0 ? 0 : budget ? 3 : 6) + (returns === false ? 0 : returns ? 2 : 1);
+  return rank(one) - rank(other) || one.name.localeCompare(other.name);
+}

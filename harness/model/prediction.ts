@@ -1,0 +1,83 @@
+// What the model predicts for one capability, and how that meets measurements and result.json.
+import type { ProbeDefinition } from '../record/events.ts';
+import { ms } from '../util/text.ts';
+import { slowest, sumOf, term } from './budget.ts';
+import { agreed, type Outcome } from './control-plane.ts';
+import type { Expectation } from './schema.ts';
+import { UNDER_WAY_MS } from './timers.ts';
+import { NEW_POD } from './workload.ts';
+import type { WorstCase } from './worst-case.ts';
+
+/**
+ * A capability is unaffected (`works`, without a transition), back within `transitionMs`, lost until it is repaired (`works` is false), or
+ * unknown (`works` is undefined).
+ */
+export interface Prediction extends Outcome, Pick<Expectation, 'capability' | 'expected'> {
+  /** The limit of an outcome that is uncertain; absent if the design promises nothing. */
+  readonly atWorst?: WorstCase | undefined;
+  /** Without `atWorst`: why the faults may take it away until they are healed. */
+  readonly mayBeLost?: string | undefined;
+  /** It must fail because of one host, although another one could serve clients. */
+  readonly isAvoidable?: true;
+}
+
+/** The expectation that a series measures: "api-read-cached", "service-from worker-1". Some series have none. */
+export function capabilityOf({ capability, cached, host, from, task }: ProbeDefinition): string {
+  if (task === NEW_POD) return NEW_POD;
+  const name = `${capability}${cached ? '-cached' : ''}${from === undefined ? '' : '-from'}`;
+  return host === undefined ? name : `${name} ${host}`;
+}
+
+/** Combines the outcomes of all states in which the faults may leave the cluster. */
+export function combined(capability: string, outcomes: readonly Outcome[]): Prediction {
+  const works = agreed(outcomes.map((one) => one.works));
+  const terms = slowest(...outcomes.map((one) => one.terms));
+  const transitionMs = sumOf(terms);
+  const because = [...new Set(outcomes.map((one) => one.because))].join('; or ');
+  const [{ left, unread } = {}] = outcomes;
+  const reason = { ...(left && { left }), ...(unread && { unread }) };
+  if (transitionMs === Infinity) {
+    const unlimited = `${because}; how long that takes is unknown`;
+    return {
+      capability,
+      expected: 'may-fail',
+      because: unlimited,
+      works: undefined,
+      transitionMs: 0,
+      terms: [],
+    };
+  }
+  if (works === false) {
+    const underWay = slowest(terms, term('requests under way', UNDER_WAY_MS));
+    return {
+      capability,
+      expected: 'must-fail',
+      because,
+      works,
+      transitionMs: sumOf(underWay),
+      terms: underWay,
+      ...reason,
+    };
+  }
+  const expected = works === true && transitionMs === 0 ? 'must-not-fail' : 'may-fail';
+  return { capability, expected, because, works, transitionMs, terms, ...reason };
+}
+
+/** The form used in result.json. */
+export function asExpectation({
+  capability,
+  expected,
+  because,
+  works,
+  transitionMs,
+  atWorst,
+}: Prediction): Expectation {
+  if (expected !== 'may-fail') return { capability, expected, reason: `${because}.` };
+  if (atWorst) {
+    const reason = `For at most ${ms(atWorst.ms)}, because ${atWorst.because}: ${because}.`;
+    return { capability, expected, withinMs: atWorst.ms, reason };
+  }
+  return works === true
+    ? { capability, expected, withinMs: transitionMs, reason: `For at most ${ms(transitionMs)}: ${because}.` }
+    : { capability, expected, reason: `Until healed: ${because}.` };
+}

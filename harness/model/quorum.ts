@@ -1,0 +1,83 @@
+// Models etcd's quorum under a fault.
+// https://etcd.io/docs/v3.4/faq/ ("Why an odd number of cluster members?"); raft, section 5.2 and 5.3.
+import { quorumOf } from '../domain/quorum.ts';
+import type { Damage } from './damage.ts';
+
+export interface Quorum {
+  readonly members: readonly string[];
+  readonly needed: number;
+  /** Members whose etcd runs. */
+  readonly alive: readonly string[];
+  /**
+   * kept: a leader is certain. possible: a member could lead, but partial or one-way links may prevent its election. lost: no
+   * member can reach a quorum.
+   */
+  readonly state: 'kept' | 'possible' | 'lost';
+  /** Members that may lead after the damage. */
+  readonly leaders: readonly string[];
+  /** Members that can serve, because they can exchange messages with a possible leader. */
+  readonly serving: readonly string[];
+  /** Every read and write waits for the leader, whichever member it is sent to. */
+  readonly mayHaveImpairedLeader?: true;
+}
+
+/**
+ * A leader must exchange messages in both directions with a quorum, itself included. etcd always enables CheckQuorum, so a
+ * leader that hears from no quorum for an election timeout steps down.
+ * @param leader before the damage; default: any member
+ */
+export function etcdQuorum(members: readonly string[], damage: Damage, leader?: string): Quorum {
+  // All members run on hosts that holdfast does not know, so no fault affects them.
+  if (members.length === 0) return { members, needed: 0, alive: [], state: 'kept', leaders: [], serving: [] };
+  const needed = quorumOf(members.length);
+  const alive = members.filter((member) => damage.runsProcess(member, 'etcd'));
+  const peersOf = (member: string): string[] => alive.filter((other) => damage.linked(member, other));
+  const leaders = alive.filter((member) => peersOf(member).length >= needed);
+  const serving = alive.filter((member) => leaders.some((leader) => damage.linked(member, leader)));
+  const state = isPartition(alive, damage) ? 'kept' : 'possible';
+  const possible = leaders.filter((member) => member === leader || !leaders.includes(leader ?? ''));
+  const isImpaired = possible.some((member) => damage.impairment(member) !== undefined);
+  return {
+    members,
+    needed,
+    alive,
+    state: leaders.length === 0 ? 'lost' : state,
+    leaders: possible,
+    serving,
+    ...(isImpaired && { mayHaveImpairedLeader: true }),
+  };
+}
+
+/** Whether the members form groups that are fully connected inside and fully separated from each other. */
+function isPartition(members: readonly string[], damage: Damage): boolean {
+  const groupOf = (member: string): string =>
+    members.filter((other) => damage.linked(member, other)).join(' ');
+  return members.every((one) =>
+    members.every((other) =>
+      damage.linked(one, other)
+        ? groupOf(one) === groupOf(other)
+        : !damage.hears(one, other, 'all') && !damage.hears(other, one, 'all'),
+    ),
+  );
+}
+
+/** "2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left". */
+export function quorumInWords({ members, needed, alive, state, serving }: Quorum): string {
+  if (members.length === 0) return 'etcd runs on other hosts, which the fault does not affect';
+  const rule = `${members.length} etcd member${members.length === 1 ? ' needs' : 's need'} ${needed} for quorum`;
+  const lost = members.filter((member) => !alive.includes(member));
+  const down = lost.length > 0 ? `${lost.join(' and ')} ${areOrIs(lost.length)} down, ` : '';
+  const left = down === '' ? 'all are running' : `${down}${alive.length} ${areOrIs(alive.length)} left`;
+  if (alive.length < needed) return `${rule}; ${left}`;
+  if (state === 'lost') return `${rule}; ${left}, but none can reach a quorum`;
+  if (state === 'possible') {
+    return `${rule}; ${left}, but partial or one-way links may prevent the election of a leader`;
+  }
+  return serving.length < alive.length
+    ? `${rule}; ${left}, but only ${serving.join(' and ')} can reach a leader`
+    : `${rule}; ${left}`;
+}
+
+function areOrIs(number: number): string {
+  return number === 1 ? 'is' : 'are';
+}

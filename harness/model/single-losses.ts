@@ -1,0 +1,32 @@
+// What the design promises for the loss of each single host, whichever scenarios ran.
+import { hostsWithRole } from '../domain/description.ts';
+import { hasVipHolder, hasVrrp } from '../domain/facts.ts';
+import type { DescribedSnapshot } from '../domain/snapshot.ts';
+import { electMaster, type VrrpInstance } from '../domain/vrrp.ts';
+import { impact } from './impact.ts';
+import type { Designed } from './schema.ts';
+
+/** Without losses whose outcome is uncertain. undefined if keepalived's configuration was not read. */
+export function designResult(
+  cluster: DescribedSnapshot,
+  instances: readonly VrrpInstance[],
+): Designed[] | undefined {
+  const { design: topology } = cluster;
+  if (hasVrrp(topology) && instances.length === 0) return undefined;
+  const [first] = hostsWithRole(topology, 'master');
+  const holder = hasVipHolder(topology) ? (electMaster(instances)?.host ?? first?.name) : first?.name;
+  const hosts = topology.hosts.filter(({ roles }) => roles.some((role) => role !== 'node'));
+  const losses = [
+    ...hosts.map(({ name: host }) => ({ lost: 'host', host }) as const),
+    ...(holder === undefined ? [] : [{ lost: 'apiserver', host: holder } as const]),
+  ];
+  return losses.flatMap(({ lost, host }) => {
+    const effect =
+      lost === 'host'
+        ? { hostsDown: [host] }
+        : ({ processesDown: [{ host, process: 'kube-apiserver' }] } as const);
+    const [writes] = impact({ ...cluster, vrrp: instances }, [effect], ['api-write']);
+    if (writes?.works === undefined) return [];
+    return { lost, host, withinMs: writes.works ? writes.transitionMs : undefined, reason: writes.because };
+  });
+}

@@ -1,0 +1,72 @@
+// Predicts whether the VIP moves under a fault, where to, and how long that takes.
+import type { KubeVipLease } from '../domain/description.ts';
+import { hasVipHolder, holderLease } from '../domain/facts.ts';
+import { term, type Terms } from './budget.ts';
+import { type ControlPlane, electionWithin } from './control-plane.ts';
+import { departureOf, latestTakeover, whenTakenOver } from './departure.ts';
+import { leaseBudget } from './lease-election.ts';
+
+interface Move {
+  /** Latest time after the injection at which the VIP has moved. */
+  readonly terms: Terms;
+  /** No host holds the VIP in the meantime. */
+  readonly leavesGap: boolean;
+  readonly because: string;
+}
+
+export function moveOf(plane: ControlPlane): Move {
+  const stays = (because: string): Move => ({ terms: [], leavesGap: false, because });
+  if (!hasVipHolder(plane.topology)) {
+    return stays(
+      plane.topology.cluster.vip.bgp
+        ? 'routers send clients to control-plane nodes that announce the VIP'
+        : 'clients reach the API through a load balancer, which may choose any control-plane node',
+    );
+  }
+  const lease = holderLease(plane.topology);
+  if (lease) return leaseMoveOf(plane, lease) ?? stays('the VIP does not move');
+  const departure = departureOf(plane);
+  if (!departure) {
+    const isHeld = plane.vip.some(({ holders }) => holders.length > 0);
+    return stays(isHeld ? 'the VIP does not move' : 'no other host takes over the VIP');
+  }
+  const to = departure.takers.map(({ host }) => host).join(' or ');
+  const mayStay = plane.vip.some(({ masters }) => masters.join() === departure.holder);
+  return {
+    terms: latestTakeover(departure),
+    // A holder that lowers its priority keeps the address until it hears a better master; others may never lose it.
+    leavesGap:
+      departure.kind !== 'priority-drop' &&
+      plane.vip.some(({ holders }) => holders.length > 0 && !holders.includes(departure.holder)),
+    because: `the VIP ${mayStay ? 'may move' : 'moves'} to ${to} ${whenTakenOver(departure)}`,
+  };
+}
+
+/** The same as clients notice it: a host that they do not reach may take the VIP without any effect on them. */
+export function moveOfClients(plane: ControlPlane): Move {
+  const { vip, holder, damage, topology } = plane;
+  const move = moveOf(plane);
+  const isUnnoticed = vip.every(({ holders }) => {
+    const [first, second] = holders.filter((host) => damage.linked(topology.observer.name, host));
+    return first !== undefined && first === holder && second === undefined;
+  });
+  return isUnnoticed && move.terms.length > 0
+    ? { terms: [], leavesGap: false, because: 'the VIP stays on the only holder that clients reach' }
+    : move;
+}
+
+/** undefined when the holder keeps its lease. */
+function leaseMoveOf(plane: ControlPlane, lease: KubeVipLease): Move | undefined {
+  const { vip, holder = '' } = plane;
+  const others = [...new Set(vip.flatMap(({ masters }) => masters))].filter((host) => host !== holder);
+  const isLost = vip.some(({ masters }) => !masters.includes(holder));
+  if (!isLost) return undefined;
+  return {
+    terms: lease.isGuess ? term('unknown lease', Infinity) : leaseBudget(lease, electionWithin(plane)).terms,
+    leavesGap: vip.some(({ holders }) => !holders.includes(holder)),
+    because:
+      others.length === 0
+        ? `no control-plane node can renew the lease ${lease.name}, so none holds the VIP`
+        : `the lease ${lease.name} expires, and the VIP moves to ${others.join(' or ')}`,
+  };
+}
