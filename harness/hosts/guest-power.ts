@@ -2,7 +2,7 @@
 import type { Host, Power, PowerState } from './host.ts';
 import { waitForSystemd, type SystemdWaitOptions } from './systemd.ts';
 
-/** `cut` switches off without a shutdown. */
+/** An operation of the hypervisor or Docker Engine. `cut` switches the host off without a shutdown. */
 export type PowerCommand = 'cut' | 'start' | 'pause' | 'resume';
 
 export abstract class GuestPower implements Power {
@@ -35,7 +35,10 @@ export abstract class GuestPower implements Power {
     if ((await this.state()) === 'frozen') await this.change('on', () => this.control('resume'));
   }
 
-  /** Ignores errors if the host is already in the wanted state, because they do not distinguish that case. */
+  /**
+   * Runs a power operation. Its error is ignored if the host is in the wanted state afterwards, because an error may only mean that the
+   * host already was in that state.
+   */
   protected async change(wanted: PowerState, operation: () => Promise<unknown>): Promise<void> {
     try {
       await operation();

@@ -2,17 +2,20 @@
 import type { Duplex, Readable } from 'node:stream';
 
 export interface RunOptions {
-  /** Limit on the whole command; default 60000. */
+  /** The timeout of the whole command. The default is 60000. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
   readonly stdin?: string | Buffer | Readable;
-  /** Exit codes that are not failures; default [0]. */
+  /** Exit codes that count as success. The default is [0]. */
   readonly acceptExitCodes?: readonly number[];
 }
 
 export const ANY_EXIT_CODE: readonly number[] = Array.from({ length: 256 }, (_, code) => code);
 
-/** Shell: the rest of the script yields to the cluster, whose clients would otherwise wait for it on a busy host. */
+/**
+ * A shell command that lowers the CPU priority of the rest of a script, so that the script does not delay the cluster's clients on a busy
+ * host.
+ */
 export const YIELD = 'renice 10 $$ > /dev/null 2>&1 || true';
 
 export interface RunResult {
@@ -28,7 +31,7 @@ export interface StreamOptions {
 
 /** A long-lived command whose output is read line by line. */
 export interface HostStream {
-  /** Lines of standard output, in order; ends when the command or its host does. */
+  /** The lines of standard output, in order. The iteration ends when the command ends or its host goes down. */
   readonly lines: AsyncIterable<string>;
   /** Resolves when the command has ended; never rejects. */
   readonly done: Promise<StreamEnd>;
@@ -57,7 +60,7 @@ export interface Host {
 }
 
 export interface UploadOptions {
-  /** Permission bits; default 0o644. Missing parent folders are created. */
+  /** The permission bits of the file. The default is 0o644. An upload also creates missing parent folders. */
   readonly mode?: number;
 }
 
@@ -74,24 +77,30 @@ export interface Power {
   /** Ends a freeze; does nothing on a host that is not frozen. */
   thaw(): Promise<void>;
   state(): Promise<PowerState>;
-  /** The kernel of a frozen container still answers; that of a virtual machine does not. Default: answers. */
+  /**
+   * How the kernel behaves during a freeze: in a container it still answers on the network, in a virtual machine it does not. The default
+   * is "answers".
+   */
   readonly frozenKernel?: 'answers' | 'stands still';
   /** The reason why an operation is not supported; undefined if it is. If the method is missing, all are supported. */
   cannot?(operation: 'off' | 'freeze' | 'reboot'): string | undefined;
-  /** Mistakes in the user's power commands that show without running them. Absent: there are no such commands. */
+  /**
+   * Returns the mistakes in the user's power commands that can be found without running the commands. The method is absent if the host has
+   * no such commands.
+   */
   mistakes?(): Promise<readonly string[]>;
-  /** The same, and runs the command that switches the host on, if the host is on. */
+  /** Checks the user's power commands as `mistakes` does. If the host is on, it also runs the power-on command as a test. */
   tryOn?(): Promise<PowerTrial>;
 }
 
-/** Clauses. With neither, the command works. */
+/** The result of testing the user's power-on command. Each field is a clause for a message. If neither is set, the command works. */
 export interface PowerTrial {
   readonly mistake?: string | undefined;
-  /** It failed, perhaps only because the power is on. */
+  /** Set if the command failed, but perhaps only because the host was already on. */
   readonly doubt?: string | undefined;
 }
 
-/** unreachable: no command can be run on the host, and its power state is unknown. */
+/** The power state of a host. "unreachable" means that no command can run on the host and its power state is unknown. */
 export type PowerState = 'on' | 'off' | 'frozen' | 'unreachable';
 
 export function shellQuote(argv: readonly string[]): string {
@@ -100,7 +109,10 @@ export function shellQuote(argv: readonly string[]): string {
     .join(' ');
 }
 
-/** A command line for people to paste: on one line, because bash and zsh know $'\012', unlike the shell of many hosts. */
+/**
+ * Formats a command as one line that the user can paste into a terminal. Control characters are written like $'\012', which bash and zsh
+ * understand but the shell of many hosts does not.
+ */
 export function pasteableCommand(argv: readonly string[]): string {
   const octal = (character: string): string => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`;
   return argv

@@ -1,4 +1,5 @@
-// Which holdfast processes use something, with one file each, and locks of such files. Those of dead processes do not count.
+// Lease files record which holdfast processes use a shared resource, with one file for each process. Locks are built from such files too.
+// The files of dead processes are ignored.
 import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -11,7 +12,10 @@ export async function takeLease(folder: string, pid = process.pid): Promise<void
   await writeFile(join(folder, name), '');
 }
 
-/** Removes the leases of this process and of dead ones. @returns the PIDs of the remaining holders */
+/**
+ * Removes the leases of this process and of dead processes.
+ * @returns the PIDs of the remaining holders
+ */
 export async function returnLease(folder: string, pid = process.pid): Promise<readonly number[]> {
   const holders: number[] = [];
   for (const name of await readdir(folder).catch(() => [])) {
@@ -39,8 +43,8 @@ const ENGINE_LOCK = {
 };
 
 /**
- * Runs work under a machine-wide lock for the folder. Whoever wants it puts a file beside the folder, and has it if there is no other.
- * Two that come at once both step back, for different times.
+ * Runs `work` under a machine-wide lock on the folder. A process creates a lock file beside the folder, and holds the lock if no other live
+ * process has such a file. If two processes try at the same time, both remove their files and retry after a random delay.
  */
 export async function withLock<T>(
   folder: string,
@@ -58,7 +62,7 @@ export async function withLock<T>(
     return false;
   };
   await mkdir(parent, { recursive: true });
-  // An error of the disk must not look like a lock that is taken.
+  // This first write is outside the retry loop, so that a disk error is not reported as a lock that another process holds.
   await writeFile(join(parent, own), '');
   try {
     await waitFor(what, { timeoutMs, intervalMs: 100, ...(signal && { signal }) }, async (waiting) => {

@@ -1,4 +1,4 @@
-// This machine as a host. Commands run as the current user.
+// A host that is the machine on which holdfast runs. Commands run as the current user.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -15,7 +15,7 @@ import { exitCodeOf, type Session, type SessionEnd, type SessionRequest } from '
 const DIAL_LIMIT_MS = 5_000;
 
 export interface LocalCommandOptions {
-  /** Added to this process's environment. */
+  /** Variables that are added to the environment of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /** Called with every line of standard output and standard error. */
   readonly onLine?: (line: string) => void;
@@ -23,7 +23,7 @@ export interface LocalCommandOptions {
 
 export class LocalHost extends SessionHost {
   readonly #options: LocalCommandOptions;
-  /** Of running commands, by tag. */
+  /** The PID of each running command, by the tag of the command. */
   readonly #pids = new Map<string | undefined, number | undefined>();
 
   constructor(name: string, address: string, options: LocalCommandOptions = {}) {
@@ -70,7 +70,7 @@ export class LocalHost extends SessionHost {
     };
   }
 
-  /** Only Linux shows the variables of all processes. */
+  /** Only Linux exposes the environment of all processes. On other systems, the command's process tree is signalled instead. */
   protected override async signalTagged(tag: string, name: 'TERM' | 'KILL'): Promise<void> {
     if (process.platform === 'linux') return super.signalTagged(tag, name);
     const pid = this.#pids.get(tag);

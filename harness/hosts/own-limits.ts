@@ -1,8 +1,9 @@
-// How a host that is a container changes the limits of its own root control group.
+// Lets a host that is a container change the resource limits of its own root cgroup.
 
 /**
- * Shell: writes a word to such a file. With version 2, the root of a namespace cannot be changed from that namespace (cgroups(7),
- * "nsdelegate"), so the writer gets a namespace of its own, which begins at its group below.
+ * Returns a shell command that writes a value to a file of the root cgroup. With cgroup v2, the root of a cgroup namespace cannot be
+ * changed from inside that namespace (cgroups(7), "nsdelegate"). The command then writes from a new namespace, whose root is the writer's
+ * own cgroup further down.
  */
 export function setOwnLimit(file: string, word: string): string {
   return `{ echo ${word} > ${file}; } 2> /dev/null || echo ${word} | unshare --cgroup tee ${file} > /dev/null`;

@@ -1,4 +1,4 @@
-// The processes of this machine. Linux lists them in /proc; elsewhere, ps does.
+// Inspects the processes of this machine, through /proc on Linux and through ps on other systems.
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
@@ -6,11 +6,11 @@ import { promisify } from 'node:util';
 /** Identifies a process even if its PID is reused. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Digits. On Linux, clock ticks since boot: field 22 of /proc/<pid>/stat. */
+  /** The start time as a string of digits. On Linux, it counts clock ticks since boot (field 22 of /proc/<pid>/stat). */
   readonly startTime: string;
 }
 
-/** undefined when the process does not exist. */
+/** Returns undefined if the process does not exist or is a zombie. */
 export async function identityOf(pid: number): Promise<ProcessIdentity | undefined> {
   const read = process.platform === 'linux' ? fromProc : fromPs;
   const [state = 'Z', startTime] = await read(pid).catch(() => []);
@@ -33,7 +33,7 @@ async function fromPs(pid: number): Promise<readonly (string | undefined)[]> {
   return [state, String(Date.parse(`${start.join(' ')} UTC`))];
 }
 
-/** The process, its children, and theirs. */
+/** Returns the PIDs of the process and of all its descendants. */
 export async function familyOf(pid: number): Promise<readonly number[]> {
   const pairs = (await ps('-A', '-o', 'pid=', '-o', 'ppid='))
     .split('\n')

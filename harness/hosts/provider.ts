@@ -1,4 +1,4 @@
-// Providers create and remove the hosts of a lab, or reach those that exist. They do not install Kubernetes.
+// A provider creates and removes the hosts of a lab, or connects to existing hosts. It does not install Kubernetes.
 import type { Readable } from 'node:stream';
 import type { TestbedDescriptor } from '../domain/description.ts';
 import type { Plan } from '../domain/topology/topology.ts';
@@ -19,9 +19,9 @@ export interface Testbed {
    */
   cpuSeconds?(): Promise<ReadonlyMap<string, number>>;
   readonly watchdog: Watchdog;
-  /** The hosts booted from the disks of a finished cluster. */
+  /** Set if the hosts booted from the saved disks of a completely built cluster. */
   readonly isRestored?: true;
-  /** Default: on the observer, in folders of root. */
+  /** Where holdfast stores its files. By default they are on the observer, in folders that belong to root. */
   readonly places?: TestbedPlaces;
   /** Closes open connections, which would keep this process running. */
   close?(): void;
@@ -29,7 +29,7 @@ export interface Testbed {
 
 /** Where holdfast keeps its own files for a testbed. */
 export interface TestbedPlaces {
-  /** The folder with the records of the testbed and its runs, and the host it is on. */
+  /** The folder that holds the records of the testbed and its runs, and the host that has this folder. */
   readonly notes: { readonly host: Host; readonly folder: string };
   /** A folder on the observer for programs, writable without root. */
   readonly programs: string;
@@ -40,12 +40,12 @@ export interface TestbedPlaces {
  */
 export interface Watchdog {
   /**
-   * Resolves when the watchdog is running. It restores the hosts when the limit is reached, unless it is disarmed or the testbed
-   * is removed before.
-   * @param id lower-case letters, digits and dashes; unique
+   * Starts a watchdog, and resolves when it is running. The watchdog restores the hosts after `limitMs`, unless it is disarmed or the
+   * testbed is removed first.
+   * @param id a unique id of lower-case letters, digits and dashes
    */
   arm(id: string, hosts: readonly string[], limitMs: number): Promise<void>;
-  /** Idempotent. Works from any process. */
+  /** Stops a watchdog. The call is idempotent, and works from any process. */
   disarm(id: string): Promise<void>;
 }
 
@@ -53,11 +53,11 @@ export interface Watchdog {
 export interface ClusterNeeds {
   /** Container images, by their names in containerd. */
   readonly images: readonly string[];
-  /** For example "v1.20.2". */
+  /** The Kubernetes version, for example "v1.20.2". */
   readonly kubernetesVersion: string;
-  /** Its kubelet does not start on cgroup v2. */
+  /** True if the kubelet of this Kubernetes version does not start on cgroup v2. */
   readonly needsCgroupV1?: boolean;
-  /** Opens what can be copied to hosts that lack programs or images. */
+  /** Opens the files that can be copied to hosts which lack programs or images. */
   readonly openFiles: OpenHostFiles;
 }
 
@@ -66,10 +66,10 @@ export type OpenHostFiles = (
   options: { readonly progress: ProgressListener; readonly signal?: AbortSignal | undefined },
 ) => Promise<HostFiles>;
 
-/** For /opt/holdfast on hosts. */
+/** An archive of files that are copied to /opt/holdfast on a host. */
 export interface HostFiles {
   readonly bytes: number;
-  /** A tar archive of one folder. Can be opened several times. */
+  /** Opens a tar archive of one folder. The archive can be opened several times. */
   open(): Promise<Readable>;
   close(): Promise<void>;
 }
@@ -77,15 +77,13 @@ export interface HostFiles {
 export interface ProvisionOptions {
   readonly topology: Plan;
   readonly runId: string;
-  /**
-   * Requirements for existing hosts. Absent: holdfast installs everything but systemd itself.
-   */
+  /** The requirements for existing hosts. If absent, holdfast installs everything except systemd. */
   readonly needs?: ClusterNeeds;
-  /** Default: the first free instance. */
+  /** The instance number of the lab. The default is the first free number. */
   readonly instance?: number;
   readonly progress: ProgressListener;
   readonly signal?: AbortSignal;
-  /** Creates one host after the other, for the benchmark. */
+  /** Creates the hosts one after another instead of in parallel. The benchmark uses this. */
   readonly sequential?: boolean;
   /** Boot from disks that were saved under this name for the same topology and images, if there are any. */
   readonly savedAs?: string | undefined;
@@ -95,13 +93,13 @@ export interface Provider {
   readonly name: string;
   /** The reason why this provider does not work on this machine; undefined if it does. */
   unavailable(): Promise<string | undefined>;
-  /** Whether the hosts should be made from a box of holdfast's. Absent: no. */
+  /** Returns whether the hosts should be created from one of holdfast's Vagrant boxes. If the method is absent, they should not. */
   needsBox?(): Promise<boolean>;
   provision(options: ProvisionOptions): Promise<Testbed>;
-  /** Saves the disks of a finished cluster. Absent: not supported. */
+  /** Saves the disks of a completely built cluster. The method is absent if the provider cannot save disks. */
   save?(testbed: Testbed, name: string): Promise<void>;
   attach(descriptor: TestbedDescriptor): Promise<Testbed>;
-  /** All existing testbeds, including incomplete ones and those of other processes. */
+  /** Lists all existing testbeds, including incomplete testbeds and testbeds of other processes. */
   list(): Promise<readonly TestbedDescriptor[]>;
   /** Notes for the user about testbeds that `list` leaves out because their records are damaged. */
   unreadable?(): Promise<readonly string[]>;

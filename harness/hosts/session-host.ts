@@ -1,4 +1,4 @@
-// The common part of all hosts that run commands in sessions (docker exec, SSH, local).
+// The base class of all hosts that run commands in sessions: docker exec, SSH and the local machine.
 import { randomUUID } from 'node:crypto';
 import { dirname, posix } from 'node:path';
 import { type Duplex, Readable } from 'node:stream';
@@ -11,19 +11,19 @@ import { readLines } from './lines.ts';
 import type { Session, SessionRequest } from './session.ts';
 
 const DEFAULT_TIMEOUT_MS = 60_000;
-/** Time between SIGTERM and SIGKILL, and time to wait for the output of a command that timed out. */
+/** The time between SIGTERM and SIGKILL. It is also how long to wait for the output of a command that timed out. */
 const GRACE_MS = 2000;
 const STREAM_STDERR_CHARACTERS_MAX = 64 * 1024;
 
 /**
- * Written to a temporary file and renamed, so that no process reads half a file (kubelet watches folders). The size is
- * checked because `cat` cannot distinguish a lost connection from the end of the file.
+ * The upload script writes a temporary file and renames it, so that no process reads half a file (the kubelet watches folders). It checks
+ * the size, because `cat` cannot distinguish a lost connection from the end of the file.
  */
 const UPLOAD = `set -e; mkdir -p "$(dirname "$1")"; trap '' PIPE; trap 'rm -f "$2"' EXIT; cat > "$2"
 size=$(wc -c < "$2"); test "$size" -eq "$4" || { echo "$size of $4 bytes came" >&2; exit 1; }
 chmod "$3" "$2"; mv -f "$2" "$1"`;
 
-/** Signals every process with the tag, because neither Docker nor sshd can kill a process tree. */
+/** This script signals every process that has the tag in its environment, because neither Docker nor sshd can kill a process tree. */
 const KILL_TAGGED = `for file in $(grep -lsxz -e "$1" /proc/[0-9]*/environ); do
   pid=\${file#/proc/}; kill -s "$2" "\${pid%/environ}" 2>/dev/null; done; true`;
 const KILL_TIMEOUT_MS = 10_000;
@@ -45,9 +45,9 @@ export abstract class SessionHost implements Host {
 
   abstract dial(address: string, port: number): Promise<Duplex>;
   protected abstract openSession(request: SessionRequest): Promise<Session>;
-  /** The command line to run the same command from this machine. */
+  /** Returns a command line with which the user can run the same command from this machine. */
   protected abstract pasteable(argv: readonly string[], stdin: boolean): string;
-  /** Detects that a command was refused, for example by sudo, so that its exit code has no meaning. */
+  /** Returns an error if the command was refused, for example by sudo. The exit code is then not the command's own. */
   protected readonly refusal?: (exitCode: number, stderr: string) => Error | undefined;
   /** Describes why a session could not be opened. */
   protected abstract describeOpenError(error: Error): string;
@@ -202,7 +202,7 @@ export abstract class SessionHost implements Host {
   }
 }
 
-/** If the input fails, so does the command. */
+/** Writes the input to the command's stdin. If an input stream fails, the session is disconnected, so that the command fails too. */
 function send(input: RunOptions['stdin'], session: Session): void {
   if (!(input instanceof Readable)) return void session.stdin.end(input);
   input.once('error', () => session.disconnect());

@@ -1,4 +1,4 @@
-// One running command on a host: three byte streams and its end.
+// A session is one running command on a host, with its three standard streams and its result.
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 
@@ -6,11 +6,10 @@ import type { Readable, Writable } from 'node:stream';
 export type SessionEnd = { readonly exitCode: number } | { readonly reason: string; readonly cause?: Error };
 
 export interface Session {
-  /** Standard input. */
   readonly stdin: Writable;
   readonly stdout: Readable;
   readonly stderr: Readable;
-  /** Never rejects. */
+  /** Resolves when the command has ended. This promise never rejects. */
   readonly ended: Promise<SessionEnd>;
   /** Closes the connection without ending the command. */
   disconnect(): void;
@@ -26,9 +25,9 @@ export interface SessionRequest {
 }
 
 /**
- * The exit code of a process as a shell reports it.
- * @param code null when a signal ended it
- * @param signal "SIGKILL"
+ * Returns the exit code of a process as a shell reports it.
+ * @param code null if a signal ended the process
+ * @param signal the name of that signal, such as "SIGKILL"
  */
 export function exitCodeOf(code: number | null, signal: string | null | undefined): number {
   if (code !== null) return code;

@@ -2,7 +2,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-/** HOLDFAST_STATE_DIR, else /var/lib/holdfast for root, else the user's XDG state directory. */
+/** Returns HOLDFAST_STATE_DIR if it is set. Otherwise root uses /var/lib/holdfast, and other users use their XDG state directory. */
 export function stateDirectory(
   environment: NodeJS.ProcessEnv = process.env,
   isRoot: boolean = process.getuid?.() === 0,

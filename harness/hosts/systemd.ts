@@ -10,7 +10,7 @@ export interface SystemdWaitOptions {
   readonly accepts?: 'degraded';
 }
 
-/** systemd 239 and older, as on CentOS 7, has no --wait. */
+/** The error message of systemd 239 and older (as on CentOS 7), whose systemctl has no --wait. */
 const CANNOT_WAIT = "unrecognized option '--wait'";
 
 /** @throws HoldfastError that lists the failed units */

@@ -11,7 +11,10 @@ export function hostNamed(name: string, hosts: readonly Host[], observer: Host):
   });
 }
 
-/** Removes an incomplete lab. @returns the error to throw: the failure, combined with that of the removal if there is one */
+/**
+ * Removes an incomplete lab.
+ * @returns the error to throw: the original failure, combined with the error of the removal if that failed too
+ */
 export async function removeAfterFailure(failure: Error, remove: () => Promise<unknown>): Promise<Error> {
   try {
     await remove();

@@ -1,4 +1,4 @@
-// A container as a host. Commands run through `docker exec`, independent of the lab network.
+// A host that is a Docker container. Commands run through `docker exec`, so they do not depend on the lab network.
 import { type Duplex, PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { asError } from '../../util/errors.ts';
@@ -18,7 +18,7 @@ export interface DockerExecHostOptions {
 
 const OPEN_LIMIT_MS = 15_000;
 
-/** Exit codes that may mean that the container was stopped: SIGKILL, or an end before the command was started. */
+/** Exit codes that may mean that the container was stopped: the command got SIGKILL (137), or never started (126 or no code). */
 const EXIT_CODES_AFTER_STOP: readonly (number | null)[] = [null, 126, 137];
 const STOP_CHECKS = 10;
 const STOP_CHECK_INTERVAL_MS = 50;
@@ -41,7 +41,7 @@ export class DockerExecHost extends SessionHost {
       return await tunnel.dial(address, port);
     } catch (thrown) {
       const reason = `connection to ${address}:${port} failed: ${stateIn(asError(thrown)) ?? asError(thrown).message}`;
-      // With this command, the user can try the same.
+      // The error shows a socat command, with which the user can try the same connection.
       throw this.failure(['socat', '-', `TCP:${address}:${port}`], startedAt, { reason });
     }
   }
@@ -96,7 +96,7 @@ export class DockerExecHost extends SessionHost {
   }
 }
 
-/** Of the host, if the engine has refused a command because of it. */
+/** Describes the state of the host if that state made the Docker Engine refuse a command. Returns undefined for other errors. */
 function stateIn(error: Error): string | undefined {
   const status = httpStatusOf(error);
   if (status === 404) return 'host does not exist';
@@ -111,7 +111,7 @@ function endOf(connection: Duplex): Promise<Error | undefined> {
   return new Promise((resolve) => {
     connection.once('end', () => resolve(undefined));
     connection.once('close', () => resolve(undefined));
-    // A command that does not read its stdin to the end resets the connection: then its exit code still counts.
+    // A command that does not read all its stdin resets the connection. Its exit code is still valid, so this is not a failure.
     connection.on('error', resolve);
   });
 }
@@ -124,7 +124,7 @@ async function endOfExec(
 ): Promise<SessionEnd> {
   const cause = lost && { cause: lost };
   try {
-    // The engine closes the stream shortly before it records the exit code.
+    // The Docker Engine closes the stream shortly before it records the exit code.
     const exitCode = await waitFor('exit code', { timeoutMs: 3000, intervalMs: 20 }, async () => {
       const info = await exec.inspect();
       return info.Running ? { missing: 'the command still runs' } : { done: info.ExitCode };
@@ -141,13 +141,13 @@ async function endOfExec(
 }
 
 /**
- * Whether the container stopped or restarted since the command was started; undefined if it kept running. Polls, because the
- * engine records the end of a container some milliseconds after that of its commands.
+ * Returns "host powered off" if the container has stopped or restarted since the command began, and undefined if it kept running. Polls,
+ * because the Docker Engine records the end of a container some milliseconds after the end of its commands.
  */
 async function stopReason(container: Docker.Container, openedAtMs: number): Promise<string | undefined> {
   for (let check = 1; check <= STOP_CHECKS; check += 1) {
     const { State: state } = await container.inspect();
-    // A container that is up again was started after the command.
+    // A start time later than the start of the command means that the container has restarted.
     if (!state.Running || Date.parse(state.StartedAt) > openedAtMs) return 'host powered off';
     if (check < STOP_CHECKS) await letTimePass(STOP_CHECK_INTERVAL_MS);
   }

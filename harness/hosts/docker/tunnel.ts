@@ -1,5 +1,6 @@
-// TCP connections from a container, all through one process in it (CONNECT of HTTP/2, on its standard streams). A `docker exec` for each
-// would take more CPU time than its requests: on a busy machine these time out, and their retries open yet more connections.
+// Opens TCP connections from a container through one long-lived process in it, with HTTP/2 CONNECT over the standard streams. One `docker
+// exec` per connection would take more CPU time than the requests themselves. On a busy machine the requests would time out, and their
+// retries would open even more connections.
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -7,11 +8,11 @@ import { withTimeout } from '../../util/wait.ts';
 import type { Session } from '../session.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
-/** Also covers the start of the process. */
+/** This timeout includes the time to start the tunnel process. */
 const DIAL_LIMIT_MS = 15_000;
 const IDLE_MS = 60_000;
 
-/** Ends with its standard input, so also if holdfast is killed. */
+/** The command line of the tunnel process. The process exits when its stdin closes, so it also exits if holdfast is killed. */
 export const TUNNEL_ARGV = [
   'node',
   '-e',
@@ -34,8 +35,9 @@ server.emit('connection', require('stream').Duplex.from({ readable: process.stdi
 ];
 
 /**
- * Does not end or fail with the process. Node's HTTP/2 would then shut the stream down, which a dead process never confirms: connections
- * stay open, and the next write crashes holdfast. The windows of HTTP/2 limit what is buffered.
+ * Wraps the session in a stream that neither ends nor fails when the process dies. Otherwise Node's HTTP/2 would shut the stream down and
+ * wait for a confirmation that never comes: connections would stay open, and the next write would crash holdfast. HTTP/2 flow control
+ * limits how much data is buffered.
  */
 function endlessStreamOf({ stdin, stdout }: Session): Duplex {
   const stream = new Duplex({
@@ -54,7 +56,10 @@ export class Tunnel {
   readonly #client: ClientHttp2Session;
   #connections = 0;
 
-  /** @param session of TUNNEL_ARGV; @param onEnd called when it takes no more connections */
+  /**
+   * @param session a running command that was started with TUNNEL_ARGV
+   * @param onEnd called when the tunnel no longer accepts connections
+   */
   constructor(session: Session, onEnd: () => void) {
     this.#session = session;
     session.stderr.resume();
@@ -89,7 +94,7 @@ export class Tunnel {
     });
   }
 
-  /** Without connections, the tunnel does not keep holdfast running. */
+  /** Updates the number of open connections. A tunnel without connections does not keep holdfast from exiting. */
   #count(change: number): void {
     this.#connections += change;
     const { stdin } = this.#session;

@@ -1,4 +1,5 @@
-// The SSH server that a pod started on a host (open.sh), or that is the pod (stay.sh). With it, holdfast uses the host like any other over SSH.
+// Manages the SSH server that a pod has started on a host (open.sh), or that runs in a pod (stay.sh). Through this server, holdfast uses
+// the host like any other SSH host.
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -7,15 +8,15 @@ import { DISTRIBUTIONS } from '../../domain/distributions.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../util/errors.ts';
 import type { Host } from '../host.ts';
 
-/** Below the ports of Services, from 30000, and of outgoing connections. */
+/** This port is below the NodePort range, which starts at 30000, and below the ephemeral ports of outgoing connections. */
 export const ACCESS_PORT = 20022;
 const UNIT = 'holdfast-access';
 const FOLDER = '/var/lib/holdfast/access';
 const TIMEOUT_MS = 20_000;
 export const REMOVAL = ['sh', `${FOLDER}/remove.sh`];
-/** Shell: whether commands for the host run in a pod that stays. */
+/** A shell condition that is true if the host's commands run in a persistent access pod (stay.sh). */
 export const IN_STAYING_POD = '[ -d /run/holdfast-units ]';
-/** A file beside holdfast's key, until the hosts have it. */
+/** The name of a copy of the user's kubeconfig. The copy is stored beside holdfast's SSH key until it is uploaded to the hosts. */
 export const LENT_KUBECONFIG = 'kubeconfig';
 
 interface Reached {
@@ -35,7 +36,7 @@ function keyOf({ hosts }: Reached): string | undefined {
   return hosts.find(({ ssh }) => ssh?.fromPod)?.ssh?.identityFile;
 }
 
-/** Control-plane hosts of Talos have no kubeconfig of an administrator, so they get that of the user, as a part of the access. */
+/** Copies the user's kubeconfig to the control-plane nodes of Talos, which have no admin kubeconfig. The copy is part of the SSH access. */
 export async function lendKubeconfig(cluster: Reached, hosts: readonly Host[]): Promise<void> {
   const key = keyOf(cluster);
   const file = key && join(dirname(key), LENT_KUBECONFIG);
@@ -46,20 +47,20 @@ export async function lendKubeconfig(cluster: Reached, hosts: readonly Host[]): 
   await Promise.all(hosts.map((host) => host.run(['sh', '-c', script], { stdin, timeoutMs: TIMEOUT_MS })));
 }
 
-/** Otherwise the hosts remove the access by themselves. */
+/** Makes the SSH access permanent. Without this call, each host removes the access after five minutes. */
 export async function keepAccess(hosts: readonly Host[]): Promise<void> {
   const script = `systemctl enable --quiet ${UNIT}.service; systemctl stop ${UNIT}-expiry.timer 2> /dev/null || true`;
   await Promise.all(hosts.map((host) => host.run(['sh', '-euc', script], { timeoutMs: TIMEOUT_MS })));
 }
 
 /**
- * From hosts that holdfast reaches through pods, with its key. Does nothing for others.
- * @throws HoldfastError that names the hosts that still have it
+ * Removes the SSH access from hosts that holdfast reaches through pods, and deletes holdfast's key. Does nothing for other clusters.
+ * @throws HoldfastError that names the hosts on which the access remains
  */
 export async function removeAccess(cluster: Reached, hosts: readonly Host[]): Promise<void> {
   const key = keyOf(cluster);
   if (key === undefined) return;
-  // The session outlives its server.
+  // The command can stop the SSH server, because open sessions survive the server.
   const removals = hosts.map((host) =>
     host.run(REMOVAL, { timeoutMs: TIMEOUT_MS }).then(
       () => [],
@@ -76,8 +77,9 @@ export async function removeAccess(cluster: Reached, hosts: readonly Host[]): Pr
 }
 
 /**
- * A host has one such access. A new record of a cluster must not forget its hosts, or take them from another record.
- * @param records of attached clusters
+ * Refuses a new record of a cluster that would drop hosts which are attached through pods, or take such hosts from another record. Each
+ * host has only one such access.
+ * @param records the stored records of attached clusters
  * @throws UsageError
  */
 export function requireSameAccess(records: readonly Reached[], cluster: Reached): void {

@@ -1,21 +1,24 @@
-// What `holdfast attach --context` creates on a cluster.
+// The Kubernetes objects that `holdfast attach --context` creates in a cluster.
 import { readFile } from 'node:fs/promises';
 import { onlyOn } from '../../domain/node-affinity.ts';
 import { shellQuote } from '../host.ts';
 import { ACCESS_PORT } from './host-access.ts';
 
 export const NAMESPACE = 'holdfast-access';
-/** Label of a namespace whose pods stay until `holdfast down`. */
+/** The label that marks a namespace whose pods keep running until `holdfast down`. */
 export const STAYS = 'holdfast.stays';
-/** Name of the pod in which holdfast runs, and of its container. */
+/** The name of the pod in which holdfast runs. Its container has the same name. */
 export const COMMAND_POD = 'holdfast-command';
-/** Its state folder. */
+/** holdfast's state folder inside the command pod. */
 export const STATE_IN_POD = '/var/lib/holdfast';
 const ACCOUNT = 'holdfast-access';
-/** Longer than pulling an image should take. */
+/** The deadline of a pod that starts an SSH server. It is longer than an image pull should take. */
 const DEADLINE_S = 300;
 
-/** $0 is the script for the host. Its output becomes the status of the pod, so reading it needs no further rights. */
+/**
+ * Runs the script in $0 in the namespaces of the host. The output becomes the pod's termination message, so reading it needs no further
+ * RBAC permissions.
+ */
 const ENTER_HOST = `exec > /dev/termination-log 2>&1
 [ -d /proc/1/root/run/systemd/system ] || { echo 'the host does not run systemd, which heals faults when holdfast cannot'; exit 1; }
 exec nsenter -t 1 -m -u -i -n -p sh -c "$0"`;
@@ -39,14 +42,14 @@ export interface KubeObject {
 }
 
 export interface AccessPlan {
-  /** Nodes on which a pod starts the host's SSH server, and ends. */
+  /** The nodes on which a pod starts an SSH server on the host and then exits. */
   readonly opened: readonly string[];
-  /** Nodes on which the pod is the SSH server. */
+  /** The nodes on which the SSH server runs in a persistent pod. */
   readonly staying: readonly string[];
   /** The node on which holdfast itself runs. */
   readonly fromNode?: string | undefined;
   readonly image: string;
-  /** Of holdfast. */
+  /** holdfast's public SSH key. */
   readonly publicKey: string;
 }
 
@@ -54,7 +57,7 @@ export function podsStay({ staying, fromNode }: Pick<AccessPlan, 'staying' | 'fr
   return staying.length > 0 || fromNode !== undefined;
 }
 
-/** Each after those that it needs. */
+/** Returns the objects in the order in which they must be created. */
 export async function accessObjects(plan: AccessPlan): Promise<readonly KubeObject[]> {
   const { opened, staying, fromNode, image, publicKey } = plan;
   const read = (name: string): Promise<string> => readFile(new URL(name, import.meta.url), 'utf8');
@@ -67,7 +70,7 @@ export async function accessObjects(plan: AccessPlan): Promise<readonly KubeObje
   };
   return [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels } },
-    // The account "default" appears some time after its namespace, and pods are rejected until then.
+    // The "default" service account appears some time after its namespace, and pods that use it are rejected until then.
     {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
@@ -91,7 +94,7 @@ function openingPod(node: string, image: string, script: string): KubeObject {
     kind: 'Pod',
     metadata: { name: node, namespace: NAMESPACE },
     spec: {
-      // Not scheduled, so that it also runs on nodes that are cordoned.
+      // Setting nodeName bypasses the scheduler, so the pod also runs on a cordoned node.
       nodeName: node,
       ...ON_HOST,
       hostPID: true,
@@ -103,7 +106,7 @@ function openingPod(node: string, image: string, script: string): KubeObject {
   };
 }
 
-/** A DaemonSet, because its pods stay on drained nodes, and return after a shutdown. */
+/** Uses a DaemonSet, because its pods stay on drained nodes and return after a node has been shut down. */
 function stayingPods(nodes: readonly string[], image: string, script: string): KubeObject {
   const labels = { app: NAMESPACE };
   const container = {
@@ -114,7 +117,7 @@ function stayingPods(nodes: readonly string[], image: string, script: string): K
   const spec = {
     affinity: onlyOn(nodes),
     ...ON_HOST,
-    // kubelet does not evict such pods.
+    // The kubelet does not evict pods with this priority class.
     priorityClassName: 'system-node-critical',
     hostPID: true,
     containers: [container],
@@ -128,16 +131,19 @@ function stayingPods(nodes: readonly string[], image: string, script: string): K
   };
 }
 
-/** It waits for commands. On the host's network, so that it needs neither the network of pods nor the cluster's DNS. */
+/**
+ * Returns the idle pod in which holdfast's commands run. The pod uses the host network, so that it depends on neither the pod network nor
+ * the cluster DNS.
+ */
 function commandPod(node: string, image: string): KubeObject {
   const container = {
     name: COMMAND_POD,
     image,
     imagePullPolicy: 'IfNotPresent',
     command: ['tini', '--', 'sleep', 'infinity'],
-    // Without a request, every other pod would delay its samples.
+    // Without a CPU request, any other pod on the node could delay holdfast's samples.
     resources: { requests: { cpu: '500m' } },
-    // For tcpdump.
+    // tcpdump needs this capability.
     securityContext: { capabilities: { add: ['NET_RAW'] } },
     volumeMounts: [{ name: 'state', mountPath: STATE_IN_POD }],
   };

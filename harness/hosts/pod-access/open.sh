@@ -17,12 +17,12 @@ systemctl daemon-reload
 rm -r $folder
 rmdir /var/lib/holdfast 2> /dev/null || true
 END
-# It has lasted since an earlier "holdfast attach".
+# Schedule the removal, unless an earlier "holdfast attach" has made the access permanent.
 systemctl is-enabled --quiet $unit.service 2> /dev/null || {
   systemctl stop $unit-expiry.timer 2> /dev/null || true
   systemd-run --quiet --unit=$unit-expiry --on-active=300 /bin/sh $folder/remove.sh
 }
-# A run from another machine still needs its own key to heal its faults.
+# Keep the existing keys: a run from another machine still needs its own key to heal its faults.
 grep -qsxF "$key" $folder/authorized_keys || echo "$key" >> $folder/authorized_keys
 [ -e $folder/host_key ] || ssh-keygen -q -t ed25519 -N '' -C '' -f $folder/host_key
 cat > $folder/sshd_config << END
@@ -35,7 +35,7 @@ AllowUsers root
 UsePAM yes
 PidFile none
 END
-# KillMode: sessions go on when the server stops, also the one that removes it.
+# With KillMode=process, sessions survive when the server stops. This includes the session that removes the server.
 cat > /etc/systemd/system/$unit.service << END
 [Unit]
 Description=SSH server for holdfast, until "holdfast down"

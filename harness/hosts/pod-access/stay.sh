@@ -1,6 +1,6 @@
-# The program of a pod that stays on a host without shell, OpenSSH and systemd. holdfast logs in to the pod, which has the host's
-# processes, network and files, and carries the timers that undo faults. It prints its host key. Logins end after five minutes, unless
-# holdfast has logged in by then.
+# Runs in a persistent pod on a host that has no shell, OpenSSH or systemd. holdfast logs in to the pod, which shares the processes, network
+# and files of the host, and runs the timers that undo faults. The script prints its SSH host key. The pod stops accepting logins after five
+# minutes, unless holdfast has logged in by then.
 # shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 set -eu
 export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
@@ -25,7 +25,7 @@ rmdir /host/var/lib/holdfast/undo /host/var/lib/holdfast 2> /dev/null || true
 END
 [ -e $folder/kept ] || systemd-run --unit=holdfast-access-expiry --on-active=300 sh $folder/remove.sh
 
-# Faults must not outlast their timers, which end with the pod.
+# Undo timers die with the pod, so a new pod immediately undoes the faults that are left.
 for undo in /var/lib/holdfast/undo/*.sh; do
   [ ! -e "$undo" ] || systemd-run "--unit=${undo##*/}" sh -c "until [ ! -e $undo ] || sh $undo; do sleep 3; done"
 done

@@ -1,11 +1,11 @@
 #!/bin/sh
-# systemd-run and systemctl in a pod that stays (stay.sh), as far as faults use them for their own timers and loops. A unit is a process
-# group, whose number is in a file. The host has no other units.
+# A minimal systemd-run and systemctl for the persistent pod (stay.sh). It supports what faults need for their timers and loops. A unit is a
+# process group whose ID is stored in a file. The host has no other units.
 units=/run/holdfast-units
 
 is_active() { [ -s "$units/$1" ] && kill -0 "$(cat "$units/$1")" 2> /dev/null; }
 
-# start UNIT WORD…: without the variables and the lock of its caller.
+# Usage: start UNIT COMMAND... The command inherits neither the environment nor the lock of its caller.
 start() {
   ! is_active "$1" || { echo "$1 is running already" >&2 && exit 1; }
   file=$units/$1
@@ -45,7 +45,7 @@ for word; do case $word in --quiet) say=: ;; --*) ;; *) unit=${word%.service} ;;
 case $verb in
   stop) stop "$unit" ;;
   is-active) if is_active "$unit"; then $say active; else $say inactive && exit 3; fi ;;
-  # The pod starts after the host has booted.
+  # The pod only starts after the host has booted, so the system always counts as running.
   is-system-running) $say running ;;
   enable) touch /var/lib/holdfast/access/kept ;;
   daemon-reload | reset-failed | list-units | list-timers) ;;

@@ -1,17 +1,18 @@
-// Chooses keys of an SSH agent as OpenSSH does: those of IdentityFile first, and no others with IdentitiesOnly.
+// Selects keys of an SSH agent as OpenSSH does: the keys named by IdentityFile come first, and with IdentitiesOnly no other keys are
+// offered.
 import { readFileSync } from 'node:fs';
 import ssh2, { type BaseAgent, type IdentityCallback, type ParsedKey } from 'ssh2';
 
 interface Choice {
-  /** Public keys in wire format. */
+  /** The public keys to offer first, in SSH wire format. */
   readonly first: readonly Buffer[];
-  /** No other keys than the first. */
+  /** If true, only the preferred keys are offered. */
   readonly only: boolean;
-  /** Keys that were offered before. */
+  /** Keys that were already offered to the server from files. */
   readonly tried: readonly Buffer[];
 }
 
-/** An agent that offers the chosen keys only, because servers allow few attempts. */
+/** Returns an SSH agent that offers only the selected keys, because servers allow few login attempts. */
 export function selectedKeys(socket: string, { first, only, tried }: Choice): BaseAgent {
   class SelectedKeys extends ssh2.OpenSSHAgent {
     override getIdentities(callback: IdentityCallback<ParsedKey>): void {
@@ -31,7 +32,7 @@ export function selectedKeys(socket: string, { first, only, tried }: Choice): Ba
   return new SelectedKeys(socket);
 }
 
-/** The public key that belongs to a file of IdentityFile, in wire format. Like ssh(1), also reads the file's ".pub". */
+/** Returns the public key of an IdentityFile, in SSH wire format. Like ssh(1), it also tries the ".pub" file beside it. */
 export function publicPart(path: string): Buffer | undefined {
   return publicKeyIn(path) ?? publicKeyIn(`${path}.pub`);
 }
@@ -43,20 +44,23 @@ function publicKeyIn(path: string): Buffer | undefined {
     const [key] = parsed instanceof Error ? [] : [parsed].flat();
     return key?.getPublicSSH() ?? unencryptedPart(content.toString('latin1'));
   } catch {
-    // Reported for the private key, if there are no other credentials.
+    // An unreadable file is reported later by `authMethods`, if there are no other credentials.
     return undefined;
   }
 }
 
 const MAGIC = 'openssh-key-v1\0';
 
-/** OpenSSH's format keeps the public key readable when the private one has a passphrase (PROTOCOL.key). */
+/**
+ * Extracts the public key from a private key file. OpenSSH's format leaves the public key unencrypted even if the private key has a
+ * passphrase (PROTOCOL.key).
+ */
 function unencryptedPart(text: string): Buffer | undefined {
   const [, base64 = ''] = /BEGIN OPENSSH PRIVATE KEY-----([^-]+)-----END/.exec(text) ?? [];
   const data = Buffer.from(base64, 'base64');
   if (!data.toString('latin1').startsWith(MAGIC)) return undefined;
   const after = (at: number): number => at + 4 + data.readUInt32BE(at);
-  // Cipher, key derivation and its options precede the number of keys.
+  // Skip the cipher name, the key derivation function, its options, and the number of keys.
   const start = after(after(after(MAGIC.length))) + 4;
   return data.subarray(start + 4, after(start));
 }

@@ -14,7 +14,7 @@ const KEEPALIVE_INTERVAL_MS = 2_000;
 const KEEPALIVES_MAX = 3;
 
 export interface SshConnection {
-  /** Runs a line in the user's shell. Rejects when the server refuses the channel or the connection is lost. */
+  /** Runs a command line in the user's shell. Rejects if the server refuses the channel or the connection is lost. */
   exec(line: string): Promise<ClientChannel>;
   forwardOut(address: string, port: number): Promise<Duplex>;
   readonly closed: Promise<void>;
@@ -100,7 +100,7 @@ function connectionOf(client: Client, closed: Promise<void>, lost: () => Error |
   };
 }
 
-/** All algorithms of ssh2 except ssh-dss, with SHA-1 last. */
+/** All host key algorithms that ssh2 supports, except ssh-dss. The SHA-1 algorithm comes last. */
 const KEY_ALGORITHMS = [
   'ssh-ed25519',
   'ecdsa-sha2-nistp256',
@@ -112,7 +112,9 @@ const KEY_ALGORITHMS = [
 ] as const;
 type KeyAlgorithm = (typeof KEY_ALGORITHMS)[number];
 
-/** Prefers algorithms of known keys, so that the server presents one of them. An RSA key has three (RFC 8332). */
+/**
+ * Puts the algorithms of known host keys first, so that the server presents a known key. An RSA key works with three algorithms (RFC 8332).
+ */
 export function keyAlgorithms(known: readonly KnownKey[]): KeyAlgorithm[] {
   const usable = known.filter(({ marker }) => marker === undefined);
   const types = new Set(usable.map(({ base64 }) => keyType(Buffer.from(base64, 'base64'))));

@@ -7,18 +7,18 @@ import { connect, type SshConnection, wasNotConnected } from './connection.ts';
 import { runProxyCommand } from './proxy-command.ts';
 import type { SshTarget } from './target.ts';
 
-/** Below sshd's default of ten sessions per connection (MaxSessions in sshd_config(5)). */
+/** This limit stays below sshd's default of ten sessions per connection (MaxSessions in sshd_config(5)). */
 const SESSIONS_MAX = 8;
-/** With pauses that grow by 10 ms each, about 2 s in total. */
+/** The pause between attempts grows by 10 ms each time, so all attempts take about 2 s. */
 const ATTEMPTS_MAX = 20;
 const PAUSE_MS = 10;
-/** How long sshd may still count a session that has ended. */
+/** How long sshd may still count an ended session towards its session limit. */
 const COUNTED_ON_MS = 200;
 
 interface Line {
   readonly connection: Promise<SshConnection>;
   sessions: number;
-  /** performance.now() */
+  /** When the last session on this connection ended, as a value of performance.now(). */
   lastEndAt: number;
 }
 
@@ -26,16 +26,16 @@ export class SshConnections {
   readonly target: SshTarget;
   readonly #jump: SshConnections | undefined;
   #lines: readonly Line[] = [];
-  /** Lowered when the server refuses more sessions. */
+  /** The limit of sessions per connection. It is lowered when the server refuses a session. */
   #sessionsMax = SESSIONS_MAX;
 
-  /** @param jump connections to the target's jump host, shared by all hosts behind it */
+  /** @param jump the connections to the target's jump host, which all hosts behind that jump host share */
   constructor(target: SshTarget, jump?: SshConnections) {
     this.target = target;
     this.#jump = jump;
   }
 
-  /** @throws what `connect` throws, or the server's error for the session */
+  /** @throws the errors of `connect`, or the error with which the server refused the session */
   async exec(line: string, attempt = 1): Promise<ClientChannel> {
     const free = this.#free();
     const others = free.sessions;
@@ -54,7 +54,7 @@ export class SshConnections {
       else if (isRefusal(thrown)) await this.#backOff(free, others, attempt);
       else throw thrown;
     }
-    // Safe to retry: the command was not started.
+    // A retry is safe, because the command was not started.
     return this.exec(line, attempt + 1);
   }
 
@@ -75,7 +75,10 @@ export class SshConnections {
     this.#lines = [];
   }
 
-  /** The server refused a session: its limit is reached, or it still counts a session that has just ended. */
+  /**
+   * Waits after the server has refused a session. The server has either reached its session limit, or still counts a session that has just
+   * ended.
+   */
   async #backOff(line: Line, others: number, attempt: number): Promise<void> {
     const isSettled = performance.now() - line.lastEndAt > COUNTED_ON_MS;
     if (isSettled && others > 0) this.#sessionsMax = Math.min(this.#sessionsMax, others);

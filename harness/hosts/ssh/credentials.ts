@@ -6,20 +6,20 @@ import { asError, UsageError } from '../../util/errors.ts';
 import { publicPart, selectedKeys } from './agent-keys.ts';
 import type { SshTarget } from './target.ts';
 
-/** What a file of IdentityFile is good for. */
+/** The result of reading one IdentityFile. */
 interface Identity {
   readonly path: string;
-  /** A private key without a passphrase. */
+  /** The private key, if it has no passphrase. */
   readonly key?: Buffer;
-  /** In wire format; finds the key in an agent. */
+  /** The public key in SSH wire format, which identifies the key in an agent. */
   readonly publicKey?: Buffer | undefined;
   readonly isLocked?: boolean;
   readonly problem?: string;
 }
 
 /**
- * Keys with a passphrase work only through an agent.
- * @throws UsageError when no credentials are available
+ * Returns the authentication methods to try. Keys with a passphrase work only through an agent.
+ * @throws UsageError if no credentials are available
  */
 export function authMethods(target: SshTarget, environment: NodeJS.ProcessEnv): AnyAuthMethod[] {
   const { name, user: username, agent, identitiesOnly = false, identityFiles, passwordFrom } = target;
@@ -59,7 +59,7 @@ export function authMethods(target: SshTarget, environment: NodeJS.ProcessEnv): 
   });
 }
 
-/** Set if a key has a passphrase. */
+/** Returns a hint to run ssh-add if one of the keys has a passphrase, and undefined otherwise. */
 export function hintForLocked({ identityFiles }: SshTarget): string | undefined {
   const locked = identityFiles.map(readIdentity).find(({ isLocked }) => isLocked);
   return locked && `run ssh-add ${locked.path}: holdfast does not ask for passphrases`;
@@ -91,7 +91,7 @@ function passwordMethods(
   if (password === undefined || password === '') return [];
   return [
     { type: 'password', username, password },
-    // With PAM, servers often ask for the password this way.
+    // Servers that use PAM often ask for the password through keyboard-interactive authentication.
     {
       type: 'keyboard-interactive',
       username,

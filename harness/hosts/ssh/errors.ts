@@ -1,4 +1,4 @@
-// Errors of connecting to a host over SSH, each with a hint how to fix it.
+// The errors of SSH connections. Each error has a hint on how to fix it.
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { shellQuote } from '../host.ts';
 import { hintForLocked } from './credentials.ts';

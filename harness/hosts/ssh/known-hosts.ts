@@ -5,29 +5,35 @@ import { dirname } from 'node:path';
 import type { HostKeyPolicy, SshTarget } from './target.ts';
 
 export interface KnownKey {
-  /** "ssh-ed25519" */
+  /** The key type, such as "ssh-ed25519". */
   readonly type: string;
   readonly base64: string;
   readonly marker?: '@revoked' | '@cert-authority';
-  /** "~/.ssh/known_hosts:12" */
+  /** The file and line of the entry, such as "~/.ssh/known_hosts:12". */
   readonly where: string;
 }
 
 export type KeyStanding =
   | { readonly kind: 'known' }
-  /** `authority` signs the keys of this host, but ssh2 does not support host certificates. */
+  /**
+   * `authority` is set if a certificate authority signs this host's keys. ssh2 does not support host certificates, so the key is still
+   * unknown.
+   */
   | { readonly kind: 'unknown'; readonly authority?: KnownKey }
   | { readonly kind: 'changed'; readonly known: KnownKey }
   | { readonly kind: 'revoked'; readonly known: KnownKey };
 
 type Addressed = Pick<SshTarget, 'host' | 'port' | 'hostKeys'>;
 
-/** The keys in all files under the name of the host. */
+/** Returns the keys that the known_hosts files list for the target. */
 export function knownKeysOf(target: Addressed): readonly KnownKey[] {
   return knownKeys(target.hostKeys, lookupName(target));
 }
 
-/** Like ssh(1), accepts on any port a key that is known for the name without a port. */
+/**
+ * Looks up a host key in the known_hosts files. Like ssh(1), it accepts a key on any port if the key is known for the host name without a
+ * port.
+ */
 export function standingAt(target: Addressed, key: Buffer): KeyStanding {
   const standing = standingOf(key, knownKeysOf(target));
   if (standing.kind !== 'unknown' || target.hostKeys.alias !== undefined) return standing;
@@ -35,7 +41,7 @@ export function standingAt(target: Addressed, key: Buffer): KeyStanding {
   return onDefaultPort.kind === 'known' ? onDefaultPort : standing;
 }
 
-/** Adds a key as ssh(1) does. A file that cannot be written is ignored, as there. */
+/** Appends a host key to the known_hosts file. Like ssh(1), it ignores a file that cannot be written. */
 export function rememberKey(target: Addressed, key: Buffer): void {
   const { file, hashed = false } = target.hostKeys.newKeys ?? {};
   if (file === undefined) return;
@@ -45,7 +51,7 @@ export function rememberKey(target: Addressed, key: Buffer): void {
     const line = knownHostsLine(hashed ? hashOf(name, randomBytes(20)) : name, key);
     appendFileSync(file, `${line}\n`, { mode: 0o600 });
   } catch {
-    // The key is accepted again next time.
+    // The key is not stored, so the next connection accepts it as a new key again.
   }
 }
 
@@ -78,7 +84,7 @@ export function parseKnownHosts(text: string, name: string, file: string): reado
   });
 }
 
-/** Like ssh(1), treats a key of a type not yet known as unknown, not as changed. */
+/** Compares a host key with the known keys. Like ssh(1), it treats a key of a new type as unknown, not as changed. */
 export function standingOf(key: Buffer, known: readonly KnownKey[]): KeyStanding {
   const base64 = key.toString('base64');
   const revoked = known.find((one) => one.base64 === base64 && one.marker === '@revoked');
@@ -114,7 +120,7 @@ function names(patterns: string, name: string): boolean {
   return matching.length > 0 && !matching.some((pattern) => pattern.startsWith('!'));
 }
 
-/** "|1|<salt>|<HMAC-SHA1 of the name>" */
+/** Hashes a host name for known_hosts, in the format "|1|<salt>|<HMAC-SHA1 of the name>". */
 function hashOf(name: string, salt: Buffer): string {
   return `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`;
 }

@@ -1,26 +1,26 @@
-// Asks OpenSSH's client for its configuration, so that every setting means what it means to ssh(1).
+// Reads SSH settings with `ssh -G`, so that holdfast interprets every setting exactly as ssh(1) does.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { shellQuote } from '../host.ts';
 
-/** "Match exec" may run commands of any duration. */
+/** The timeout is long because "Match exec" in an ssh_config can run slow commands. */
 const LIMIT_MS = 30_000;
 
 export interface SshQuestion {
-  /** The host as in `ssh <name>`. */
+  /** The host name as the user would type it in `ssh <name>`. */
   readonly name: string;
-  /** Path of an ssh_config; default: the user's own and the system's. */
+  /** The path of an ssh_config. By default, ssh reads the user's and the system's files. */
   readonly config?: string | undefined;
-  /** Settings that precede those of the ssh_config, such as { Port: 2222 }. */
+  /** Settings that override the ssh_config, such as { Port: 2222 }. */
   readonly options?: Readonly<Record<string, string | number | undefined>>;
 }
 
-/** By keyword in lower case; one entry for each line that `ssh -G` prints. */
+/** Looks up a setting by its lower-case keyword. Returns one value for each line that `ssh -G` prints with that keyword. */
 export type SshAnswers = (keyword: string) => readonly string[];
 
-/** @throws UsageError with OpenSSH's own words when it rejects a setting; EnvironmentError without OpenSSH */
+/** @throws UsageError with OpenSSH's message if it rejects a setting; EnvironmentError if OpenSSH is not installed */
 export function askOpenSsh(question: SshQuestion): SshAnswers {
   const lines = run(question, []).stdout.split('\n');
   return (keyword) =>
@@ -56,7 +56,7 @@ function run(
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: LIMIT_MS,
-    // Relative paths in a named file, such as Vagrant's, are relative to that file.
+    // Relative paths in an explicitly given ssh_config, such as Vagrant's, are resolved against the folder of that file.
     ...(config !== undefined && existsSync(dirname(config)) && { cwd: dirname(config) }),
   });
   if (status === 0) return { stdout, stderr };

@@ -22,7 +22,7 @@ interface Request {
   readonly name: string;
   readonly address: string;
   readonly settings: SshSettings;
-  /** Number of jump hosts in front of this one. */
+  /** How many jump hosts have been followed to get to this host. It is used to detect loops. */
   readonly depth: number;
 }
 
@@ -57,7 +57,10 @@ function targetOf({ name, address, settings, depth }: Request): SshTarget {
   };
 }
 
-/** Asks again with the address of the topology if the ssh_config has none: other settings may depend on it. */
+/**
+ * Reads the SSH settings of a host. If the ssh_config has no HostName for the host, it runs `ssh -G` again with the address from the
+ * topology, because other settings may depend on the address.
+ */
 function answersFor(name: string, address: string, settings: SshSettings): SshAnswers {
   const { config, host, port, user, jump, proxyCommand, knownHosts } = settings;
   const ask = (HostName: string | undefined): SshAnswers =>
@@ -78,7 +81,10 @@ function answersFor(name: string, address: string, settings: SshSettings): SshAn
   return isUnset && address !== name ? ask(address) : answers;
 }
 
-/** "user@bastion:2222,[10.0.0.9]": the last hop is next to the host. Each may be a Host of the ssh_config. */
+/**
+ * Resolves a ProxyJump value such as "user@bastion:2222,[10.0.0.9]" to its last hop, which connects to the host. Each hop may be a Host of
+ * the ssh_config.
+ */
 function jumpOf(text: string | undefined, { config }: SshSettings, depth: number): SshTarget | undefined {
   if (text === undefined) return undefined;
   const hops = text.split(',');

@@ -12,7 +12,7 @@ import { isSudoRefusal, sudoError } from './errors.ts';
 import { sshCommand } from './target.ts';
 
 const DIAL_LIMIT_MS = 15_000;
-/** The PATH of sudo lacks /usr/local/bin on Red Hat's systems, and that of a login may lack /usr/sbin. */
+/** This command prefix extends PATH. Under sudo, PATH lacks /usr/local/bin on Red Hat systems, and after a login it may lack /usr/sbin. */
 const WITH_USUAL_PATH = [
   'sh',
   '-c',
@@ -21,7 +21,7 @@ const WITH_USUAL_PATH = [
 ];
 
 export interface SshHostOptions {
-  /** Address on the cluster network. SSH may use a different one. */
+  /** The host's address on the cluster network. SSH may use a different address. */
   readonly address: string;
   readonly connections: SshConnections;
 }
@@ -36,8 +36,8 @@ export class SshHost extends SessionHost {
   }
 
   /**
-   * Checks login and sudo. Optional: the first command does the same.
-   * @throws HostKeyError, SshConnectError, SudoError, or UsageError when no credentials are available
+   * Checks that login and sudo work. The call is optional, because the first command makes the same checks.
+   * @throws HostKeyError, SshConnectError, SudoError, or UsageError if no credentials are available
    */
   async connect(): Promise<void> {
     if (this.#connections.target.sudo) return this.#requireSudo();
@@ -67,7 +67,7 @@ export class SshHost extends SessionHost {
   }
 
   protected override async openSession({ argv, stdin, tag, signal }: SessionRequest): Promise<Session> {
-    // Set with env(1): sshd drops variables that are not in AcceptEnv, and sudo drops all of them.
+    // The tag is set with env(1), because sshd drops variables that are not in AcceptEnv, and sudo drops all variables.
     const opening = this.#exec(['env', ...(tag === undefined ? [] : [tag]), ...WITH_USUAL_PATH, ...argv]);
     const channel = await unlessAborted(signal, opening, (late) => {
       drop(late);
@@ -111,7 +111,7 @@ export class SshHost extends SessionHost {
     return this.#connections.exec(this.#line(argv));
   }
 
-  /** Checked once per host, so that a sudo refusal is not reported as a failure of the command. */
+  /** Checks sudo once per host, so that a refusal by sudo is not reported as a failure of the command. */
   #requireSudo(): Promise<void> {
     this.#sudoCheck ??= this.#checkSudo().catch((thrown: unknown) => {
       this.#sudoCheck = undefined;
@@ -141,7 +141,7 @@ export class SshHost extends SessionHost {
   }
 }
 
-/** @param tooLate disposes of a value that arrives after the abort */
+/** @param disposeLateResult releases a result that arrives after the abort */
 async function unlessAborted<T>(
   signal: AbortSignal | undefined,
   work: Promise<T>,
@@ -172,7 +172,7 @@ function buffered(stream: Readable): Readable {
 /** Resolves when the channel is closed, after all output was read. */
 function endOf(channel: ClientChannel): Promise<SessionEnd> {
   return new Promise((resolve) => {
-    // Not "exit": that event may fire before this listener is attached.
+    // Listen for "close", because the "exit" event may fire before this listener is attached.
     channel.once('close', (code: number | null | undefined, signal?: string) =>
       resolve(
         code === undefined

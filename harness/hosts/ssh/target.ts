@@ -3,18 +3,18 @@ import { hostname, userInfo } from 'node:os';
 import { fromEnvironment } from '../../util/environment.ts';
 
 export interface SshTarget {
-  /** Name in the topology and in messages. */
+  /** The host's name in the topology and in messages. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
   readonly user: string;
-  /** Paths of keys, tried in order. A public key, or a private one with a passphrase, selects a key of the agent. */
+  /** The paths of key files, which are tried in order. A public key, or a private key with a passphrase, selects a key in the SSH agent. */
   readonly identityFiles: readonly string[];
   /** Path of the agent's socket. */
   readonly agent?: string;
-  /** IdentitiesOnly: of the agent's keys, only those in `identityFiles` are tried. */
+  /** Set by IdentitiesOnly: a key in the agent is tried only if `identityFiles` names it. */
   readonly identitiesOnly?: true;
-  /** CertificateFile is set; ssh2 does not support certificates. */
+  /** True if CertificateFile is set. ssh2 does not support certificates. */
   readonly hasCertificate?: true;
   /** Name of the environment variable that holds the password. The password itself is never stored. */
   readonly passwordFrom?: string;
@@ -30,7 +30,7 @@ export interface HostKeyPolicy {
   readonly files: readonly string[];
   /** HostKeyAlias: the name to look up instead of the address. */
   readonly alias?: string;
-  /** `StrictHostKeyChecking no`, as Vagrant writes it for its own machines. */
+  /** True for `StrictHostKeyChecking no`, which Vagrant sets for its machines. */
   readonly unchecked: boolean;
   /** `StrictHostKeyChecking accept-new`: unknown keys are accepted and added to the file. */
   readonly newKeys?: { readonly file?: string; readonly hashed: boolean };
@@ -59,13 +59,13 @@ export function expandedPath(path: string): string {
   return fromEnvironment(path.replace(/^~(?=\/|$)/, userInfo().homedir));
 }
 
-/** "admin@10.10.102.91:2222 through gate@bastion" */
+/** Returns a text such as "admin@10.10.102.91:2222 through gate@bastion". */
 export function describeTarget(target: SshTarget): string {
   const through = target.jump ? ` through ${describeTarget(target.jump)}` : '';
   return `${whereOf(target)}${through}`;
 }
 
-/** The equivalent ssh command: "ssh -p 2222 -J gate@bastion admin@10.10.102.91" */
+/** Returns the equivalent ssh command, such as "ssh -p 2222 -J gate@bastion admin@10.10.102.91". */
 export function sshCommand(target: SshTarget): readonly string[] {
   const { user, host, port, jump, proxyCommand } = target;
   return [
@@ -77,7 +77,7 @@ export function sshCommand(target: SshTarget): readonly string[] {
   ];
 }
 
-/** Outermost first, as ssh -J expects them. */
+/** Returns the chain of hops that ends at `target`, with the first hop first, as `ssh -J` expects. */
 function jumpsOf(target: SshTarget): readonly SshTarget[] {
   return [...(target.jump ? jumpsOf(target.jump) : []), target];
 }

@@ -1,4 +1,4 @@
-// Starts and stops watchdogs, one process per fault. Each has its own session, so that it survives the harness.
+// Starts and stops watchdogs, with one process per fault. Each process runs in its own session, so that it survives if holdfast dies.
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,16 +9,16 @@ import { withTimeout } from '../../util/wait.ts';
 import type { Watchdog } from '../provider.ts';
 import { stateDirectory } from '../state-directory.ts';
 
-/** Bundled into one file, so that the watchdog does not depend on this checkout. */
+/** The watchdog program is bundled into one file, so that it does not depend on this checkout. */
 const WATCHDOG = new URL('./main.ts', import.meta.url);
 const START_TIMEOUT_MS = 15_000;
-/** Fault ids are used as file names. */
+/** Fault ids are used as file names, so they may contain only these characters. */
 const ID = /^[a-z0-9-]+$/;
 
-/** The order file of a watchdog, in JSON. The watchdog ends when the file is deleted. */
+/** The content of the JSON file that tells a watchdog what to restore and when. The watchdog exits when the file is deleted. */
 export interface WatchdogOrder {
   readonly switches: PowerSwitches;
-  /** CLOCK_MONOTONIC in nanoseconds, as a decimal string. */
+  /** When to restore the hosts: a CLOCK_MONOTONIC time in nanoseconds, as a decimal string. */
   readonly dueNs: string;
 }
 
@@ -32,7 +32,7 @@ interface DetachedWatchdogOptions {
   readonly runId: string;
   /** The power switches of the given hosts. */
   readonly switchesOf: (hosts: readonly string[]) => PowerSwitches;
-  /** Default: the state folder. */
+  /** The folder for the watchdogs' files. The default is holdfast's state folder. */
   readonly folder?: string;
 }
 
@@ -54,7 +54,7 @@ export class DetachedWatchdog implements Watchdog {
     await mkdir(this.#folder, { recursive: true });
     const [orderPath, programPath] = [this.#path(id, 'json'), this.#path(id, 'mjs')];
     await writeFile(programPath, await bundleProgram(WATCHDOG));
-    // Power commands may contain passwords.
+    // Only the owner may read the file, because power commands may contain passwords.
     await writeFile(orderPath, JSON.stringify(order), { mode: 0o600 });
     try {
       await withTimeout(
@@ -92,9 +92,9 @@ function ordersOf(folder: string, runId?: string): string {
 function startDetached(argv: readonly string[], { kind }: PowerSwitches): Promise<void> {
   const child: ChildProcessByStdio<null, Readable, null> = spawn(process.execPath, argv, {
     argv0: 'holdfast-watchdog',
-    // Power commands were tried in this folder and with these variables, which may hold their passwords.
+    // The user's power commands were tested in this working directory and with this environment, which may hold their passwords.
     cwd: kind === 'commands' ? process.cwd() : '/',
-    // NODE_OPTIONS may refer to files that are deleted by the time it runs.
+    // NODE_OPTIONS may refer to files that are deleted while the watchdog still runs.
     env: { ...process.env, NODE_OPTIONS: undefined },
     detached: true,
     stdio: ['ignore', 'pipe', 'ignore'],

@@ -1,5 +1,5 @@
-// The watchdog process: restores hosts when its order is due, unless the order file is deleted before. Depends only on Node
-// and the Docker Engine's API or the power commands, because the harness may no longer exist.
+// The watchdog process restores hosts at the due time, unless its order file is deleted first. It depends only on Node.js and on the Docker
+// Engine API or the user's power commands, because holdfast may have died by then.
 import { exec } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { WatchdogOrder } from './detached-watchdog.ts';
 
 const LOOK_MS = 250;
-/** How often it checks whether the testbed still exists. */
+/** How often the watchdog checks whether the testbed still exists. */
 const LAB_LOOK_MS = 10_000;
-/** The engine may still be starting. */
+/** A failed restore is retried, because the Docker Engine may still be starting. */
 const RETRY_MS = 2_000;
 const GIVE_UP_MS = 600_000;
 const ENGINE_TIMEOUT_MS = 20_000;
@@ -26,7 +26,7 @@ if (await isDue()) await restoreAll();
 rmSync(path, { force: true });
 rmSync(process.argv[1] ?? '', { force: true });
 
-/** Returns false when the watchdog was disarmed or the hosts no longer exist. */
+/** Waits until the due time and returns true. Returns false earlier if the watchdog is disarmed or the hosts no longer exist. */
 async function isDue(): Promise<boolean> {
   let lookAtLabMs = Number(process.hrtime.bigint()) / 1e6 + LAB_LOOK_MS;
   while (existsSync(path)) {
@@ -55,7 +55,7 @@ async function restoreAll(): Promise<void> {
   }
 }
 
-/** False when the engine does not respond. */
+/** Returns whether all containers have been removed. Returns false if the Docker Engine does not respond. */
 async function isLabGone(): Promise<boolean> {
   if (switches.kind === 'commands') return false;
   const answers = await Promise.all(
@@ -66,7 +66,10 @@ async function isLabGone(): Promise<boolean> {
   return answers.every((answer) => answer?.status === 404);
 }
 
-/** Unpauses or starts a container. @returns whether it is running or no longer exists */
+/**
+ * Unpauses or starts a container.
+ * @returns true if the container is now running or no longer exists
+ */
 async function startContainer(container: string): Promise<boolean> {
   const found = await askEngine('GET', `/containers/${container}/json`);
   if (found.status === 404) return true;

@@ -7,14 +7,17 @@ import { withTimeout } from '../../util/wait.ts';
 import { CLOCK_WAYS, clockCommand, type ClockWay } from './ways.ts';
 
 const ANSWER_TIMEOUT_MS = 1_000;
-/** The host may have to try several interpreters. */
+/** This timeout is long because the host may have to try several interpreters. */
 const WAY_TIMEOUT_MS = 10_000;
-/** Enough that at least one is not delayed; together they take a few milliseconds on a local network. */
+/** With this many round trips, at least one is likely to be undelayed. Together they take a few milliseconds on a local network. */
 const EXCHANGES = 8;
-/** Missing before Linux 5.6. */
+/** This file does not exist before Linux 5.6. */
 const TIME_NAMESPACE = '/proc/self/ns/time';
 
-/** Boot id and time namespace, which identify a clock; undefined if holdfast does not run on Linux. */
+/**
+ * Returns the boot id and the time namespace, which together identify this machine's monotonic clock. Returns undefined if holdfast does
+ * not run on Linux.
+ */
 export function ownKernel(): string | undefined {
   const bootId = '/proc/sys/kernel/random/boot_id';
   if (!existsSync(bootId)) return undefined;
@@ -23,7 +26,10 @@ export function ownKernel(): string | undefined {
 }
 
 export class ClockReader {
-  /** The host's kernel, like `ownKernel`, and a part that changes with every boot, including that of a container. */
+  /**
+   * Identifies the host's current boot: its clock id in the format of `localClockId`, plus a part that also changes when a container
+   * restarts.
+   */
   boot = '';
   readonly #host: Host;
   readonly #stream: HostStream;
@@ -37,7 +43,7 @@ export class ClockReader {
   }
 
   /**
-   * Resolves when the kernel of the host is known.
+   * Starts the clock program, and resolves when the host has reported its boot id.
    * @throws HoldfastError for an unexpected answer or a timeout
    */
   static async open(host: Host, ways: readonly ClockWay[] = CLOCK_WAYS): Promise<ClockReader> {
@@ -90,7 +96,7 @@ export class ClockReader {
     return { askedNs, heardNs, beforeNs, wallNs, afterNs };
   }
 
-  /** The groups of the expected next line. */
+  /** Reads the next line, which must match `expected`, and returns the capture groups. */
   async #next(expected: RegExp, timeoutMs: number): Promise<readonly string[]> {
     const { name } = this.#host;
     const next = await withTimeout(`clock of ${name}`, timeoutMs, this.#lines.next());

@@ -17,7 +17,7 @@ import { HoldfastError } from '../../util/errors.ts';
 import { ClockReader, ownKernel } from './clock-reader.ts';
 import { type ClockWay, RESOLUTIONS } from './ways.ts';
 
-/** Valid until the host reboots. */
+/** Converts a host's timestamps to the time axis of the run. The conversion is valid until the host reboots. */
 export interface HostClock {
   /** @param ns the host's CLOCK_MONOTONIC */
   fromMonotonicNs(ns: bigint): Stamp;
@@ -41,13 +41,13 @@ export function sharedClock(clock: RunClock): HostClock {
   };
 }
 
-/** Short enough to keep the drift in between to a few milliseconds. */
+/** This interval keeps the clock drift between two measurements within a few milliseconds. */
 const INTERVAL_MS = 10_000;
 
 export interface MeasuredClocksOptions {
   readonly journal: JournalWriter;
   readonly clock: RunClock;
-  /** Allowed methods for reading a host's clock; default: all. */
+  /** The methods that may be used to read a host's clock. By default, all methods are allowed. */
   readonly ways?: readonly ClockWay[];
 }
 
@@ -69,7 +69,7 @@ export class MeasuredClocks implements HostClocks {
     return known.measure();
   }
 
-  /** Measures all clocks once more. Idempotent. */
+  /** Measures all clocks one last time and closes their streams. The call is idempotent. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     clearInterval(this.#timer);
@@ -140,7 +140,7 @@ class OneClock {
       atMs: this.#options.clock.fromMonotonicNs(measure.atNs),
       offsetNs: String(middleOf(measure)),
       uncertaintyMs: uncertaintyOf(measure),
-      // Can be negative for clocks with a resolution of only 10 ms.
+      // The round trip can come out negative if the clock has a resolution of only 10 ms.
       roundTripMs: Math.max(0, Number(measure.roundTripNs) / 1e6),
       wallAheadNs: String(measure.wallAheadNs),
       wallUncertaintyMs: Number(measure.wallUncertaintyNs) / 1e6,
@@ -182,7 +182,8 @@ class BootClock implements HostClock {
   }
 
   /**
-   * After a jump of the clock, the new offset applies. The jump is recorded, and checks treat affected timestamps as uncertain.
+   * Applies a new measurement. If the clock has jumped, the new offset replaces the old offset. The jump shows in the journal, and checks
+   * treat the affected timestamps as uncertain.
    */
   follow(measure: ClockMeasure): void {
     this.#offset = followed(this.#offset, measure) ?? begun(measure);

@@ -1,8 +1,8 @@
-// The time axis of a long watch. It goes on while the machine sleeps, unlike CLOCK_MONOTONIC on Linux.
+// The clock of a long `holdfast watch`. It keeps counting while the machine sleeps, unlike CLOCK_MONOTONIC on Linux.
 import { uptime } from 'node:os';
 import type { RunClock } from '../../util/clock.ts';
 
-/** The clocks of this machine. Only the uptime counts sleep. */
+/** One reading of this machine's monotonic clock and uptime. Only the uptime includes the time asleep. */
 interface Reading {
   readonly ns: bigint;
   readonly uptimeMs: number;
@@ -13,18 +13,21 @@ export interface Sleep {
   readonly atMs: number;
 }
 
-/** Node.js may know the uptime only in seconds. */
+/** Shorter sleeps are ignored, because Node.js may report the uptime only in whole seconds. */
 const SHORTEST_SLEEP_MS = 3_000;
-/** A process that does nothing for so long was stopped, or its virtual machine. Some systems count sleep in both clocks. */
+/**
+ * A gap this long between two readings means that the process or its virtual machine was suspended. This also detects sleep on systems
+ * where both clocks include it.
+ */
 const LONGEST_PAUSE_MS = 10_000;
 
 export class WakingClock implements RunClock {
   readonly #clock: RunClock;
   readonly #read: () => Reading;
-  /** Uptime ahead of the monotonic clock. */
+  /** How far the uptime is ahead of the monotonic clock. */
   #aheadMs: number;
   #lastNs: bigint;
-  /** For readings after `sinceNs`. */
+  /** Each entry holds the total sleep time to add to monotonic readings after `sinceNs`. */
   readonly #shifts: { readonly sinceNs: bigint; readonly byMs: number }[] = [];
   #sleeps: Sleep[] = [];
 
@@ -49,7 +52,7 @@ export class WakingClock implements RunClock {
     return this.now() - (Date.now() - epochMs);
   }
 
-  /** Those since the last call. Call it every second. */
+  /** Returns the sleep periods since the last call. Call this method every second, or the gap between calls may count as sleep. */
   takeSleeps(): readonly Sleep[] {
     this.#look();
     const sleeps = this.#sleeps;

@@ -1,8 +1,8 @@
-// How a host reports its clocks: a small program that answers every input line with "<CLOCK_MONOTONIC before> <wall clock>
-// <CLOCK_MONOTONIC after>", all in nanoseconds. Nothing has to be installed for it.
+// The methods for reading a host's clocks. Each is a small program that answers every input line with "<CLOCK_MONOTONIC before> <wall
+// clock> <CLOCK_MONOTONIC after>", all in nanoseconds. Nothing has to be installed on the host.
 import type { Resolution } from '../../record/clock-offset.ts';
 
-/** In order of preference; the first that works on the host is used. */
+/** The methods in order of preference. The first method that works on the host is used. */
 export const CLOCK_WAYS = ['perl', 'python', 'node', 'timer_list', 'uptime'] as const;
 export type ClockWay = (typeof CLOCK_WAYS)[number];
 
@@ -10,8 +10,8 @@ const EXACT = { monotonicNs: 1n, wallNs: 1n };
 const MICROSECOND = { monotonicNs: 1_000n, wallNs: 1_000n };
 
 /**
- * uptime has a resolution of 10 ms and, unlike CLOCK_MONOTONIC, includes suspended time. It still works for wall-clock
- * timestamps, because they are converted relative to the same counter.
+ * The resolution of each method. /proc/uptime has a resolution of 10 ms and, unlike CLOCK_MONOTONIC, includes suspended time. It still
+ * works for wall-clock timestamps, because they are converted relative to the same counter.
  */
 export const RESOLUTIONS: Readonly<Record<ClockWay, Resolution>> = {
   perl: EXACT,
@@ -46,12 +46,13 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', ()
 });`;
 
 /**
- * Prints the kernel, then after one input line the method, then the answers. It ends with its standard input, so nothing is left
- * behind if holdfast is killed.
+ * This script prints a "kernel" line, then after one input line the chosen method, and then the clock readings. It exits when its stdin
+ * closes, so nothing is left behind if holdfast is killed.
  *
- * - kernel: boot id, time namespace, and start of process 1 (proc(5), stat field 22), which detects restarted containers.
- * - timer_list: the kernel's own counter, to which a time namespace adds its offset (time_namespaces(7)).
- * - Without nanoseconds in date (%N), the wall clock of a shell is too coarse.
+ * - The "kernel" line has the boot id, the time namespace, and the start time of process 1 (proc(5), stat field 22), which reveals a
+ * restarted container.
+ * - /proc/timer_list shows the kernel's own counter, so the script adds the offset of the time namespace (time_namespaces(7)).
+ * - The shell methods need nanoseconds from date (%N). Without them, the wall clock is too coarse.
  */
 const SCRIPT = `
 life=$(sed 's/.*) //' /proc/1/stat 2>/dev/null | cut -d ' ' -f 20)

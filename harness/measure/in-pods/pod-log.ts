@@ -1,4 +1,4 @@
-// Reads the samples of one probe pod from its log. The pod does not notice when it cannot be read, and nothing is lost until the
+// Reads the samples of one probe pod from its log. The pod keeps sampling while its log is unreachable, and no sample is lost until the
 // kubelet rotates the log.
 import type { Api } from '../../kube/client.ts';
 import { begun, type ClockOffset, followed, uncertaintyAt } from '../../record/clock-offset.ts';
@@ -7,14 +7,14 @@ import type { RunClock, Stamp } from '../../util/clock.ts';
 import { asError, HoldfastError } from '../../util/errors.ts';
 import { type Batch, readBatches } from '../prober/pod-batches.ts';
 
-/** A pod writes four batches a second. */
+/** A probe pod writes its samples in four batches per second. */
 const BATCHES_PER_S = 4;
-/** More than a log has. */
+/** This limit is higher than the number of lines that a pod log can have. */
 const LINES_MAX = 1_000_000;
 /** The longest time that a container runtime normally takes to write a line to the log. */
 const LOG_DELAY_NS = 50_000_000n;
 
-/** What was the newest batch of the log at some moment between two readings of holdfast's clock. */
+/** One read of the log: when the request was sent and answered on holdfast's clock, and the newest batch in the answer. */
 interface Reading {
   readonly askedNs: bigint;
   readonly heardNs: bigint;
@@ -23,30 +23,30 @@ interface Reading {
 
 export interface PodLogOptions {
   readonly api: Api;
-  /** Of the pod in the API. */
+  /** The API path of the pod. */
   readonly path: string;
   readonly node: string;
   readonly definitions: readonly ProbeDefinition[];
   readonly journal: JournalWriter;
   readonly clock: RunClock;
-  /** Earlier samples do not count. */
+  /** Samples before this time are not recorded. */
   readonly fromMs: number;
 }
 
 export class PodLog {
-  /** Why it could not be read the last time. */
+  /** The error of the last attempt to read the log, or undefined if that attempt succeeded. */
   problem: string | undefined;
   readonly #options: PodLogOptions;
-  /** Of the newest batch that was read. */
+  /** The newest batch that has been read. */
   #last: Batch | undefined;
   #reading: Reading | undefined;
   #readMs = -Infinity;
   #offset: ClockOffset | undefined;
-  /** Read before the clock of the node was known. */
+  /** Batches that were read before the node's clock offset was known, and are not yet recorded. */
   #waiting: Batch[] = [];
-  /** Series that have succeeded since the container started. */
+  /** The names of the series that have succeeded since the container started. */
   readonly #working = new Set<string>();
-  /** The others, with their last failure. */
+  /** The series that have never succeeded, each with its last failure. */
   readonly #broken = new Map<string, string>();
 
   constructor(options: PodLogOptions) {
@@ -57,13 +57,13 @@ export class PodLog {
     return this.#options.node;
   }
 
-  /** Until when its samples are in the journal; -Infinity if there are none. */
+  /** The time up to which the pod's samples are in the journal, or -Infinity if none are. */
   get readUntilMs(): number {
     if (!this.#last || !this.#offset) return -Infinity;
     return this.#stamp(this.#last.t, this.#offset).atMs;
   }
 
-  /** Records what is new. Never rejects. */
+  /** Reads the log and records the new samples. This method never rejects; it sets `problem` instead. */
   async read(): Promise<void> {
     try {
       await this.#read();
@@ -73,7 +73,10 @@ export class PodLog {
     }
   }
 
-  /** Nothing more will be read. */
+  /**
+   * Records that the pod's probes have stopped.
+   * @param reason why they stopped; undefined if holdfast stopped them
+   */
   end(atMs: number, reason?: string): void {
     const { journal, node: from } = this.#options;
     const why = { ordered: reason === undefined, reason: reason ?? 'stopped by the harness' };
@@ -99,16 +102,16 @@ export class PodLog {
     this.#readMs = performance.now();
   }
 
-  /** The container has started again. The log of the former one exists until it starts once more. */
+  /** Reads the remaining samples of the previous container after a restart. Its log exists only until the next restart. */
   async #finishLife(last: Batch): Promise<void> {
     const rest = await this.#fetch('previous=true&').catch(() => []);
     this.#take(this.#newIn(rest.filter(({ life }) => life === last.life)));
     this.end(this.readUntilMs, 'its container ended');
-    // The node may have booted, which starts its clock again.
+    // The node may have rebooted, which resets its monotonic clock.
     [this.#last, this.#reading, this.#offset, this.#waiting] = [undefined, undefined, undefined, []];
   }
 
-  /** The end of the log, with all that is new. */
+  /** Fetches the tail of the log, and asks for more lines until the tail includes all unread batches. */
   async #fetch(query: string): Promise<readonly Batch[]> {
     const { api, path } = this.#options;
     const sinceS = Math.min(3_600, (performance.now() - this.#readMs) / 1_000);
@@ -121,7 +124,10 @@ export class PodLog {
     }
   }
 
-  /** The kubelet starts a new log when it has 10 MiB, by default, and the former one cannot be read. */
+  /**
+   * Adds a note to the journal if batches are missing. By default the kubelet rotates a log at 10 MiB, and the API does not serve the old
+   * log.
+   */
   #noteGap(next: Batch | undefined): void {
     if (!next || next.number <= (this.#last?.number ?? 0) + 1) return;
     const { journal, clock, node } = this.#options;
@@ -137,7 +143,10 @@ export class PodLog {
     return found.filter((one) => !this.#isKnown(one));
   }
 
-  /** The newest batch was written before the log was read, and the next one, which was not there yet, afterwards. */
+  /**
+   * Narrows down the node's clock offset. The newest batch of the previous read was written before that read, and the next batch was
+   * written after it.
+   */
   #measureClock(next: Batch | undefined): void {
     const before = this.#reading;
     if (!before || next?.number !== before.newest.number + 1) return;
@@ -174,7 +183,10 @@ export class PodLog {
     }
   }
 
-  /** Before its first success, a series only shows how a pod starts, or what the cluster does not have. */
+  /**
+   * Returns whether the sample's series has ever succeeded, and records the start of the series at its first success. Earlier failures only
+   * show that the pod is starting, or that the cluster lacks the probed feature.
+   */
   #hasWorked({ probe, ok, atMs, failure = 'other', detail = failure }: Sample): boolean {
     if (this.#working.has(probe)) return true;
     if (!ok) {

@@ -1,4 +1,4 @@
-// Brings the samples of all probe pods into the journal, now or when the API answers again.
+// Copies the samples of all probe pods into the journal. After an API outage, it catches up from the pods' logs.
 import type { V1Pod } from '@kubernetes/client-node';
 import type { Api } from '../../kube/client.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
@@ -8,11 +8,11 @@ import { letTimePass } from '../../util/wait.ts';
 import { PodLog } from './pod-log.ts';
 import { probePodsIn } from './probe-pods.ts';
 
-/** The first readings measure the clocks of the nodes. */
+/** The first reads of the logs come in quick succession, because they measure the clocks of the nodes. */
 const FIRST_INTERVAL_MS = 200;
 const FIRST_READINGS = 15;
 const INTERVAL_MS = 2_000;
-/** For the last samples, in case the API or a node does not answer at the end. */
+/** How long to wait for the last samples if the API or a node does not answer at the end. */
 const LAST_TIMEOUT_MS = 30_000;
 
 export interface PodSamplesOptions {
@@ -26,7 +26,7 @@ export interface PodSamplesOptions {
 export class PodSamples {
   readonly #options: PodSamplesOptions;
   readonly #fromMs: number;
-  /** By name of the pod. */
+  /** The log of each probe pod, by pod name. */
   readonly #logs = new Map<string, PodLog>();
   readonly #ending = new AbortController();
   readonly #work: Promise<void>;
@@ -38,7 +38,7 @@ export class PodSamples {
     this.#work = this.#readOn();
   }
 
-  /** Resolves when all samples until now are in the journal, or a note about what is missing. */
+  /** Resolves when the journal has all samples up to now, or a note that says which samples are missing. */
   async stop(): Promise<void> {
     const { journal, clock } = this.#options;
     const untilMs = clock.now();
@@ -63,14 +63,15 @@ export class PodSamples {
     const { signal } = this.#ending;
     for (let readings = 0; !signal.aborted; readings += 1) {
       await this.#read();
-      // Pods write at regular intervals. Readings at the same moments in them would not narrow the offset of the clocks.
+      // The interval has jitter because pods write at regular intervals. Reads that always fall in the same phase would not narrow down the
+      // clock offset.
       const intervalMs =
         (readings < FIRST_READINGS ? FIRST_INTERVAL_MS : INTERVAL_MS) * (0.9 + Math.random() / 5);
       await letTimePass(intervalMs, signal).catch(() => undefined);
     }
   }
 
-  /** Never rejects. */
+  /** Reads the logs of all probe pods once. This method never rejects. */
   async #read(): Promise<void> {
     const { api, namespace } = this.#options;
     try {

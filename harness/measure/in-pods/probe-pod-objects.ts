@@ -1,15 +1,18 @@
-// The objects of the probe pods in the namespace of a watch.
+// The Kubernetes objects that run the probe pods in the namespace of a `holdfast watch`.
 import type { V1DaemonSet, V1Job } from '@kubernetes/client-node';
 import { onlyOn } from '../../domain/node-affinity.ts';
 
 export const NAME = 'holdfast-probes';
-/** ConfigMap with the prober. */
+/** The name of the ConfigMap that holds the prober program. */
 export const PROGRAM = 'prober';
 const PORT = 8080;
-/** Without a sign of life from holdfast for this long, Kubernetes removes the pods. Longer outages of the API end them too. */
+/**
+ * Kubernetes removes the probe pods if holdfast has not extended their deadline for this long. A longer API outage therefore also removes
+ * them.
+ */
 const LIFE_S = 3_600;
 
-/** All probe pods answer it, so it works as long as one can be reached. */
+/** This Service selects all probe pods, so it works as long as one pod is reachable. */
 export const SERVICE = {
   apiVersion: 'v1',
   kind: 'Service',
@@ -17,14 +20,17 @@ export const SERVICE = {
   spec: { selector: { app: NAME }, ports: [{ port: PORT }] },
 };
 
-/** @param ageS of the Job. @returns a change that prolongs its life */
+/**
+ * Returns a patch that extends the deadline of the expiry Job.
+ * @param ageS the current age of the Job
+ */
 export function prolonged(ageS: number): object {
   return { spec: { activeDeadlineSeconds: Math.round(ageS) + LIFE_S } };
 }
 
 /**
- * A Job without pods, which owns the others: at its deadline, Kubernetes deletes it with all that it owns. DaemonSets have no deadline
- * of their own, and pods without an owner would stop `kubectl drain`.
+ * Returns a Job without pods that owns the DaemonSet. At the Job's deadline, Kubernetes deletes the Job and everything that it owns. A
+ * DaemonSet has no deadline of its own, and pods without an owner would block `kubectl drain`.
  */
 export function timer(): V1Job {
   const containers = [{ name: 'none', image: 'none' }];
@@ -47,7 +53,7 @@ export interface DaemonSetOptions {
   readonly ownerUid: string;
 }
 
-/** Its pods stay on nodes that are drained. */
+/** The probe pods belong to a DaemonSet so that they stay on nodes that are drained. */
 export function daemonSet({ image, nodes, ownerUid }: DaemonSetOptions): V1DaemonSet {
   const owner = { apiVersion: 'batch/v1', kind: 'Job', name: NAME, uid: ownerUid };
   const container = {
@@ -79,5 +85,5 @@ export function daemonSet({ image, nodes, ownerUid }: DaemonSetOptions): V1Daemo
   };
 }
 
-/** From Docker Hub. CRI-O may refuse names without a registry. */
+/** The image name includes the Docker Hub registry, because CRI-O may refuse names without a registry. */
 export const PROBE_IMAGE = 'docker.io/library/node:22-alpine';

@@ -18,7 +18,7 @@ const NODES_MAX = 5;
 const PROLONGATION_MS = 10 * 60_000;
 /** The nodes may have to pull the image first. */
 const START_TIMEOUT_MS = 120_000;
-/** Reasons of a waiting container. The kubelet tries again, but the cause lasts. */
+/** The waiting reasons of a container that will not start, even though the kubelet keeps retrying. */
 export const LASTING: ReadonlySet<string | undefined> = new Set([
   ...['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'],
   ...['CreateContainerConfigError', 'CreateContainerError', 'CrashLoopBackOff'],
@@ -36,7 +36,10 @@ export const POD_RIGHTS: readonly Right[] = [
   { verb: 'patch', resource: 'jobs', group: 'batch' },
 ];
 
-/** Workers first, because most clients in pods run there, and from each zone before a second one from any. */
+/**
+ * Chooses the nodes for the probe pods. Workers come first, because most clients in pods run there. Every zone gets one pod before any zone
+ * gets a second.
+ */
 export function chooseNodes(nodes: readonly V1Node[]): readonly string[] {
   const seen = new Map<string, number>();
   return nodes
@@ -64,7 +67,7 @@ export class ProbePods {
   readonly #nodes: readonly string[];
   #prolongation: NodeJS.Timeout | undefined;
 
-  /** @throws EnvironmentError if the cluster has no node for them */
+  /** @throws EnvironmentError if the cluster has no Ready Linux node for the probe pods */
   static async plan(api: Api, topology: Description): Promise<ProbePods> {
     const [nodes, kubernetes] = await Promise.all([
       listNodes(api, 'kubernetes.io/os=linux'),
@@ -87,9 +90,9 @@ export class ProbePods {
   }
 
   /**
-   * Resolves when the pods run.
-   * @returns why there is none on a node
-   * @throws EnvironmentError if none runs
+   * Creates the probe pods and waits for them to start.
+   * @returns a reason for each node on which no pod runs
+   * @throws EnvironmentError if no pod runs at all
    */
   async create(namespace: string, image: string): Promise<readonly string[]> {
     const api = this.#api;
@@ -117,7 +120,7 @@ export class ProbePods {
     return this.#running(namespace, image);
   }
 
-  /** They end with their namespace. */
+  /** Stops extending the pods' deadline. The pods are deleted later, together with their namespace. */
   stop(): void {
     clearInterval(this.#prolongation);
   }
@@ -126,7 +129,7 @@ export class ProbePods {
     let missing = this.#nodes.map((node) => `${node}: its state is unknown`);
     const look = async (): Promise<{ done: true } | { missing: string }> => {
       const pods = await probePodsIn(this.#api, namespace);
-      // A quota or a policy can refuse pods. The user may not be allowed to see that.
+      // FailedCreate events show if a quota or a policy refuses the pods. The user may lack permission to list events.
       const refusals = await listAll(this.#api, ({ core }, page) =>
         core.listNamespacedEvent({ namespace, fieldSelector: 'reason=FailedCreate', ...page }),
       ).catch(() => []);
@@ -150,7 +153,7 @@ export function probePodsIn(api: Api, namespace: string): Promise<readonly V1Pod
   return listPods(api, { namespace, labelSelector: `app=${NAME}` });
 }
 
-/** Replaced by the address of the Service, which is only known when it exists. */
+/** A placeholder in probe URLs. It is replaced by the address of the Service once the Service exists. */
 const SERVICE_HOST = 'probes.holdfast';
 
 function seriesOn(nodes: readonly string[], topology: Description, api: string): readonly ProbeDefinition[] {
@@ -169,9 +172,9 @@ function seriesOn(nodes: readonly string[], topology: Description, api: string):
 }
 
 interface PodState {
-  /** Why it does not run. */
+  /** Why the pod is not running; undefined if it is running. */
   readonly why?: string;
-  /** Whether waiting longer may help. */
+  /** True if further waiting is pointless: the pod is running, or it has a permanent error. */
   readonly isSettled: boolean;
 }
 

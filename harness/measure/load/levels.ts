@@ -1,4 +1,4 @@
-// How much the clients of --load do, and what holdfast tells them.
+// The load levels of --load, and the configuration that holdfast sends to the load clients.
 import type { ApiConnect, ClientIdentity } from '../../kube/client.ts';
 import type { LoadMeasured } from '../../record/observations.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -7,9 +7,9 @@ import { unknownName } from '../../util/suggest.ts';
 export interface LoadLevel {
   /** Requests per second, without watches. */
   readonly perS: number;
-  /** ConfigMaps of 2 KiB that exist all the time, besides the leases. */
+  /** The number of 2 KiB ConfigMaps that exist at any time. Leases are not counted. */
   readonly objects: number;
-  /** Open watches. */
+  /** The number of watches that stay open. */
   readonly watches: number;
 }
 
@@ -20,20 +20,20 @@ export const LOAD_LEVELS = {
 } as const satisfies Record<string, LoadLevel>;
 
 export interface Load extends LoadLevel {
-  /** As given: "busy" or "200/s". */
+  /** The load as the user wrote it, such as "busy" or "200/s". */
   readonly name: string;
-  /** Secrets of 2 KiB that no request touches, but etcd and the caches of apiservers keep. */
+  /** The number of 2 KiB Secrets that no request touches. They only take up space in etcd and in the apiservers' caches. */
   readonly stored: number;
 }
 
 const MOST_PER_S = 2_000;
-/** Half a gigabyte in etcd, whose default quota is two. */
+/** This many objects take half a gigabyte in etcd, whose default quota is two gigabytes. */
 export const MOST_OBJECTS = 200_000;
 
 /**
- * @param text a level, or a rate such as "200/s"
- * @param objects in all; default: those that the clients work with
- * @throws UsageError with the levels
+ * @param text the name of a level, or a rate such as "200/s"
+ * @param objects the total number of objects; by default, only the objects that the clients work with
+ * @throws UsageError that lists the levels
  */
 export function loadFrom(text: string, objects?: number): Load {
   const level = levelOf(text);
@@ -48,28 +48,28 @@ function levelOf(text: string): LoadLevel {
   const perS = Number(rate);
   if (perS < 1 || perS > MOST_PER_S)
     throw new UsageError(`load: found ${text}, expected 1/s to ${MOST_PER_S}/s`);
-  // As in the levels.
+  // Objects and watches scale with the rate, roughly as in the named levels.
   return { perS, objects: 20 * perS, watches: Math.ceil(perS / 4) };
 }
 
-/** "busy: 50 requests/s, 1000 objects, 20 watches" */
+/** Returns a text such as "busy: 50 requests/s, 1000 objects, 20 watches". */
 export function describeLoad({ name, perS, objects, stored, watches }: Load): string {
   return `${name}: ${perS} requests/s, ${objects + stored} objects, ${watches} watches`;
 }
 
-/** The first line on the standard input of the clients. They end with it. */
+/** The configuration of the load clients, sent as the first line of their stdin. The clients exit when stdin closes. */
 export interface LoadConfig extends Omit<Load, 'name'> {
-  /** Server that clients of the cluster use. */
+  /** The API URL that clients of the cluster use. */
   readonly url: string;
   readonly serverName?: string | undefined;
   readonly caPem?: string | undefined;
   readonly client: ClientIdentity;
   readonly connect?: ApiConnect | undefined;
-  /** Of a namespace that exists. */
+  /** The namespace for the clients' objects, which must already exist. */
   readonly namespace: string;
   /** The clients end by themselves after this time, even if holdfast is gone. */
   readonly maxDurationMs: number;
 }
 
-/** One line of output for every second. */
+/** The statistics that the load clients print once per second. */
 export type LoadReport = Omit<LoadMeasured, 'type' | 'atMs' | 'level' | 'perS'>;

@@ -9,7 +9,7 @@ const CLIENTS = new URL('./clients/main.ts', import.meta.url);
 export interface Clients {
   /** Resolves with the reason when the clients end by themselves. */
   readonly ended: Promise<string>;
-  /** Idempotent. */
+  /** Stops the load clients. The call is idempotent. */
   stop(): Promise<void>;
 }
 

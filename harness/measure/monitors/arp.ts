@@ -7,9 +7,9 @@ import { monitorCommand, type MonitorUpdate, MonitorView } from './monitor-view.
 import { startStreamMonitor, type Monitor, type VipMonitorOptions, type MonitoredStream } from './stream.ts';
 
 export interface ArpMonitorOptions extends VipMonitorOptions {
-  /** The host with the ARP entry. */
+  /** The host whose ARP cache is monitored. */
   readonly host: Host;
-  /** By IP address and by link-layer address, lower case with colons. */
+  /** Maps each IP address and MAC address (in lower case, with colons) to the host that owns it. */
   readonly owners: ReadonlyMap<string, { readonly host: string }>;
 }
 
@@ -44,7 +44,8 @@ export function startArpMonitor(options: ArpMonitorOptions): Promise<Monitor> {
 type Entry = Pick<ArpEntry, 'linkAddress' | 'state'>;
 export type ArpChange = Entry & Pick<MonitorUpdate, 'epochMs' | 'source'>;
 
-// iproute2 6.1, ipneigh.c: "10.10.102.21 dev eth0 lladdr 02:42:0a:0a:66:5b STALE", "Deleted 10.10.102.21 dev eth0 FAILED".
+// Matches a neighbour entry as iproute2 6.1 prints it (ipneigh.c). For example: "10.10.102.21 dev eth0 lladdr 02:42:0a:0a:66:5b STALE" or
+// "Deleted 10.10.102.21 dev eth0 FAILED".
 const ENTRY =
   /^(Deleted )?(\S+) dev \S+ .*?(?:lladdr ([0-9a-f:]{17}) .*?)?\b(NONE|INCOMPLETE|REACHABLE|STALE|DELAY|PROBE|FAILED|NOARP|PERMANENT)\b/;
 /** States without a usable link address (all except NUD_VALID in neighbour.h). */

@@ -4,11 +4,13 @@
 const GROUP_BITS = { address: '10', neigh: '4' } as const;
 
 /**
- * Starts the monitor before the snapshot, so that no change is missed. The monitor is listening once /proc/net/netlink lists
- * its process id with the group. It replaces the shell's process, so that ending the command leaves nothing behind. It also
- * ends with its standard input, because after the end of holdfast it would rarely write and so not notice the closed output.
- * @param object for `ip monitor <object>`
- * @param snapshot arguments for `ip` to print the snapshot, in the format of the monitor without timestamps
+ * Returns a command that runs `ip monitor` and prints a snapshot. The snapshot is taken only when the monitor is listening, so that no
+ * change is missed. The monitor is listening once /proc/net/netlink lists its PID with the multicast group.
+ *
+ * The monitor replaces the shell's process, so that ending the command leaves nothing behind. It is also killed when stdin closes: it
+ * writes so rarely that it would not notice a closed stdout after holdfast has exited.
+ * @param object the argument of `ip monitor <object>`
+ * @param snapshot the arguments with which `ip` prints the snapshot, in the format of the monitor without timestamps
  */
 export function monitorCommand(
   object: keyof typeof GROUP_BITS,
@@ -27,14 +29,15 @@ TZ=UTC exec ip -o -ts -4 monitor ${object} </dev/null 3<&-
   return ['sh', '-c', script, 'sh', ...snapshot];
 }
 
-/** A snapshot, or one change after it. */
+/** The initial snapshot of addresses or neighbours, or one kernel event after the snapshot. */
 export interface MonitorUpdate {
   readonly epochMs: number;
   readonly source: 'snapshot' | 'event';
   readonly entries: readonly string[];
 }
 
-// iproute2 6.1: "[2026-01-31T06:27:20.397236] Deleted 3: eth0    inet 10.10.102.21/24 scope global eth0\ …"
+// Matches an event line of iproute2 6.1. For example: "[2026-01-31T06:27:20.397236] Deleted 3: eth0    inet 10.10.102.21/24 scope global
+// eth0\ …"
 const EVENT = /^\[(\S+)\.(\d+)\] (.*)$/;
 const SNAPSHOT_START = /^snapshot (\d+\.\d+)$/;
 const SNAPSHOT_END = 'snapshot end';
@@ -71,7 +74,7 @@ export class MonitorView<Seen> {
     else if (line !== SNAPSHOT_END) this.#snapshot.push(line);
     else {
       this.hasSnapshot = true;
-      // The snapshot contains all earlier events, and possibly some later ones. Applying those again does no harm, because each
+      // The snapshot includes all earlier events, and possibly some later events. Applying a later event twice does no harm, because each
       // event contains the complete new state.
       const later = this.#early.filter(({ epochMs }) => epochMs >= this.#startEpochMs);
       return [{ epochMs: this.#startEpochMs, source: 'snapshot', entries: this.#snapshot }, ...later];

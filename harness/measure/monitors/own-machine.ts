@@ -1,4 +1,4 @@
-// Notices when this machine sleeps or changes its network, which clients on it cannot tell from an outage of the cluster.
+// Detects when this machine sleeps or changes its network. To probes on this machine, both look like an outage of the cluster.
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
@@ -7,15 +7,15 @@ import type { JournalWriter, MachineAway } from '../../record/events.ts';
 import type { WakingClock } from '../clock/waking-clock.ts';
 
 const INTERVAL_MS = 500;
-/** Any port: nothing is sent. */
+/** The port does not matter, because the route lookup sends no packets. */
 const PORT = 443;
 
 export interface OwnMachineOptions {
   readonly clock: WakingClock;
   readonly journal: JournalWriter;
-  /** Name or address of the API, or of the proxy in between. */
+  /** The name or address of the API, or of the proxy through which this machine reaches the API. */
   readonly target: string;
-  /** Default: as the kernel routes. */
+  /** Returns the source address for a destination. By default, the kernel's routing table decides. */
   readonly route?: (address: string) => Promise<string>;
 }
 
@@ -38,7 +38,10 @@ export class OwnMachine {
     await this.look();
   }
 
-  /** Never rejects: if the journal cannot be written, the samples show it. */
+  /**
+   * Checks once for sleep and network changes. This method never rejects, because a journal that cannot be written is reported when samples
+   * are recorded.
+   */
   async look(): Promise<void> {
     if (this.#isLooking) return;
     this.#isLooking = true;
@@ -53,7 +56,7 @@ export class OwnMachine {
     const route = await routeTo(this.#address);
     const [fromMs, atMs] = [this.#lastMs, clock.now()];
     this.#lastMs = atMs;
-    // A control-plane node reaches the VIP from the VIP itself while it has it.
+    // While a control-plane node holds the VIP, its source address for the VIP is the VIP itself. That is not a network change.
     if (route === this.#address || route === this.#route) return;
     if (this.#route !== undefined) this.#record({ fromMs, atMs, why: 'network' });
     this.#route = route;
@@ -64,7 +67,7 @@ export class OwnMachine {
   }
 }
 
-/** The address from which this machine would reach another one, by its routes. Sends nothing. */
+/** Returns the source address that this machine's routes choose for a destination, or "none" if there is no route. No packet is sent. */
 async function sourceTowards(address: string): Promise<string> {
   const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
   try {

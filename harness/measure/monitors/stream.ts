@@ -10,14 +10,14 @@ import type { HostClock, HostClocks } from '../clock/host-clocks.ts';
 /** Pause between attempts to reach a host that went down. */
 const RETRY_INTERVAL_MS = 500;
 const START_TIMEOUT_MS = 15_000;
-/** Time for a command to end by itself. */
+/** How long a command may take to print its summary and exit before it is killed. */
 const SUMMARY_TIMEOUT_MS = 2_000;
 /** Reading the wall clock in whole milliseconds adds an error of up to 1 ms, which can swap two close events. */
 const WALL_CLOCK_RESOLUTION_MS = 1;
 
-/** For all watches on the VIP. */
+/** The options that all monitors of the VIP share. */
 export interface VipMonitorOptions {
-  /** Without prefix length. */
+  /** The VIP, without a prefix length. */
   readonly vip: string;
   readonly journal: JournalWriter;
   readonly clock: RunClock;
@@ -26,14 +26,17 @@ export interface VipMonitorOptions {
 
 /** Reads the output of one execution of a command. */
 export interface StreamReader {
-  /** @returns whether the initial state is recorded */
+  /**
+   * Handles one line of output.
+   * @returns whether the initial state has been recorded by now
+   */
   read(line: string): boolean;
   /** @param end why the command ended; undefined if the monitor was stopped */
   finish(atMs: number, end: DescribedEnd | undefined): void;
 }
 
 interface DescribedEnd extends StreamEnd {
-  /** "<host>: <what> ended: exit code 1 <stderr>" */
+  /** A message in the form "<host>: <what> ended: exit code 1 <stderr>". */
   readonly text: string;
 }
 
@@ -44,14 +47,14 @@ export interface MonitoredStream {
   readonly argv: readonly string[];
   /** @param stamp converts the kernel's timestamps to run time */
   readonly open: (stamp: (epochMs: number) => Stamp) => StreamReader;
-  /** Set for a command that ends with a summary once it reads a line. */
+  /** Set for a command that prints a summary and exits when it reads a line on stdin. */
   readonly endsWithSummary?: true;
   /** Startup errors after which retrying is pointless. */
   readonly permanentErrors?: RegExp;
 }
 
 export interface Monitor {
-  /** Idempotent. Resolves when all output is recorded. */
+  /** Stops the monitor, and resolves when all its output is recorded. The call is idempotent. */
   stop(): Promise<void>;
 }
 
@@ -76,7 +79,7 @@ export async function startStreamMonitor(
     giveUp: (failure: Error) => void,
   ): Promise<void> => {
     while (!signal.aborted) {
-      // A host may be off. Its absence is already recorded, and the next attempt will show.
+      // An attempt may fail because the host is off. The loss of the host is already recorded, so the loop just retries.
       await watchOnce(stream, time, signal, onBegun).catch((thrown: unknown) => {
         const failure = asError(thrown);
         failures.set(stream, failure);
@@ -118,7 +121,7 @@ async function watchOnce(
   let lastLine = '';
   let hasBegun = false;
   try {
-    // Measured for every execution, because the host may have rebooted.
+    // The host's clock is measured each time the command starts, because the host may have rebooted.
     const reader = open(kernelStamps(await clocks.of(host)));
     for await (const line of stream.lines) {
       lastLine = line;
@@ -147,8 +150,8 @@ function describeEnd(command: string, end: StreamEnd): DescribedEnd {
 }
 
 /**
- * Converts the wall-clock timestamps of one stream of kernel events to run time, and preserves their order. Larger backward jumps
- * are steps of the wall clock and are kept.
+ * Returns a function that converts the wall-clock timestamps of kernel events to run time, and keeps the events in order. A backward jump
+ * beyond the measurement error is a real step of the wall clock, and is kept.
  */
 export function kernelStamps(clock: HostClock): (epochMs: number) => Stamp {
   let lastMs = -Infinity;

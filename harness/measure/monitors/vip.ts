@@ -6,7 +6,7 @@ import { startStreamMonitor, type Monitor, type VipMonitorOptions, type Monitore
 
 /**
  * Resolves when the first snapshot of every host is recorded.
- * @param options with the hosts that may hold the VIP, and what to do when one answers again
+ * @param options includes the hosts that may hold the VIP, and a callback for when a lost host answers again
  * @throws HoldfastError on timeout, with the last error of each host
  */
 export function startVipMonitor(
@@ -35,7 +35,7 @@ export function startVipMonitor(
             lost.add(host);
             journal.append({ type: 'vip.address', atMs, host: host.name, present: false, source: 'lost' });
           } else {
-            // The host is still up and may hold the VIP; the next snapshot will show.
+            // The host is still up and may hold the VIP, so only a note is recorded. The next snapshot shows its addresses.
             journal.append({ type: 'note', atMs, text: end.text });
           }
         },
@@ -48,15 +48,15 @@ export function startVipMonitor(
 
 type AddressChange = Pick<MonitorUpdate, 'epochMs' | 'source'> & { readonly present: boolean };
 
-// "Deleted 3: eth0    inet 10.10.102.21/24 scope global eth0\ …"
+// Matches an address entry. For example: "Deleted 3: eth0    inet 10.10.102.21/24 scope global eth0\ …"
 const ENTRY = /^(Deleted )?(\d+: \S+ +inet (\S+))/;
 
 /**
- * Adding an existing address is not a change.
- * @param vip without prefix length
+ * Returns a parser that reports when the VIP appears on a host or disappears. Adding an existing address is not a change.
+ * @param vip the VIP without a prefix length
  */
 export function addressView(vip: string): MonitorView<AddressChange> {
-  /** Interface and address, because an address can be on two interfaces or have two prefix lengths. */
+  /** Each entry has the interface and the address, because the VIP can be on two interfaces or have two prefix lengths. */
   const places = new Set<string>();
   let wasPresent: boolean | undefined;
   return new MonitorView(({ epochMs, entries, source }) => {

@@ -5,20 +5,21 @@ import type { VrrpAdvert } from '../../record/events.ts';
 export type WireLine =
   | { readonly kind: 'listening' }
   | { readonly kind: 'advert'; readonly epochMs: number; readonly advert: Advert }
-  /** The link address that the sender announces for the VIP. */
+  /** A gratuitous ARP packet, with the MAC address that the sender announces for the VIP. */
   | { readonly kind: 'gratuitous'; readonly epochMs: number; readonly linkAddress: string }
-  /** Printed at the end: packets that the kernel dropped from the capture. */
+  /** The number of packets that the kernel dropped from the capture, which tcpdump prints when it exits. */
   | { readonly kind: 'dropped'; readonly packets: number };
 
 type Advert = Pick<VrrpAdvert, 'source' | 'virtualRouterId' | 'priority' | 'advertIntervalS'>;
 
-// tcpdump 4.99, print-ether.c: "1795425867.862890 02:42:0a:0a:66:5b > 01:00:5e:00:00:12, ethertype IPv4 (0x0800), length 54: …"
+// Matches an Ethernet frame as tcpdump 4.99 prints it (print-ether.c). For example: "1795425867.862890 02:42:0a:0a:66:5b >
+// 01:00:5e:00:00:12, ethertype IPv4 (0x0800), length 54: …"
 const FRAME = /^(\d+\.\d+) ([0-9a-f:]{17}) > [0-9a-f:]{17}, ethertype (IPv4|ARP) [^:]*: (.*)$/;
-// print-vrrp.c: seconds in version 2, hundredths of a second ("cs") in version 3. Adverts that passed a router have "(ttl 254)"
-// before the id and do not match, because receivers discard them too (RFC 5798 section 7.1).
+// Matches a VRRP advert (print-vrrp.c). The interval is in seconds in version 2, and in hundredths of a second ("cs") in version 3. Adverts
+// that passed a router have "(ttl 254)" before the id and do not match, because receivers discard them too (RFC 5798 section 7.1).
 const ADVERT =
   /^(\d+\.\d+\.\d+\.\d+) > \S+: VRRPv[23], Advertisement, vrid (\d+), prio (\d+), .*intvl (\d+)(c?)s\b/;
-// print-arp.c; keepalived sends requests to the broadcast address, other programs replies.
+// These patterns match ARP packets (print-arp.c). keepalived announces the VIP with broadcast requests; other programs use replies.
 const ARP_REQUEST =
   /^(?:Ethernet \(len 6\), IPv4 \(len 4\), )?Request who-has (\S+?)(?: \(\S+\))? tell (\S+), /;
 const ARP_REPLY = /^(?:Ethernet \(len 6\), IPv4 \(len 4\), )?Reply (\S+) is-at ([0-9a-f:]{17}), /;
@@ -26,8 +27,8 @@ const LISTENING = /^(?:tcpdump: )?listening on /;
 const DROPPED = /^(\d+) packets? dropped by kernel/;
 
 /**
- * The capture filter: adverts, and ARP with the VIP as both sender and target address (RFC 5227 section 3). tcpdump does not
- * print the target of a reply, so only the filter can recognise gratuitous ones.
+ * Returns the tcpdump filter for VRRP adverts, and for ARP packets with the VIP as both sender and target (RFC 5227 section 3). tcpdump
+ * does not print the target of an ARP reply, so only the filter can recognise a gratuitous reply.
  */
 export function wireFilter(vip: string): string {
   const octets = vip.split('.').map((octet) => Number(octet).toString(16).padStart(2, '0'));
@@ -35,7 +36,7 @@ export function wireFilter(vip: string): string {
   return `vrrp or (arp[14:4] = ${address} and arp[24:4] = ${address})`;
 }
 
-/** @returns undefined for all other lines */
+/** Returns undefined for a line that is none of the kinds in `TcpdumpLine`. */
 export function parseWireLine(line: string, vip: string): WireLine | undefined {
   const [, epochS, link = '', ethertype, payload = ''] = FRAME.exec(line) ?? [];
   if (epochS === undefined) return parseRemark(line);

@@ -4,16 +4,16 @@ import type { ArpMonitorOptions } from './arp.ts';
 import { startStreamMonitor, type Monitor, type MonitoredStream } from './stream.ts';
 import { parseWireLine, wireFilter } from './wire-lines.ts';
 
-/** Number of other tcpdump messages to keep, for the error if it ends. */
+/** How many unparsed lines of tcpdump are kept, to explain the error if tcpdump exits. */
 const REMARKS_KEPT = 3;
-/** Missing permissions or a missing tcpdump, where retrying is pointless. */
+/** Matches errors that a retry cannot fix: missing permissions, or a missing tcpdump. */
 const FORBIDDEN = /operation not permitted|don't have permission|tcpdump: not found/i;
 
 /**
- * tcpdump reports dropped packets when it is terminated, so a background process waits for input and then terminates it.
- * tcpdump replaces the shell's process, and the background process checks that this is still the case. Its standard error is
- * needed to detect that it is listening. Without immediate mode, the kernel delays packets by a second. Without -Z, root would
- * need the user tcpdump, which a host lacks if the program was copied to it.
+ * tcpdump reports dropped packets only when it is terminated, so a background process waits for a line on stdin and then terminates it.
+ * That process first checks that the shell's PID still belongs to tcpdump. stderr is captured to detect when tcpdump is listening. Without
+ * --immediate-mode, the kernel delays packets by a second. Without -Z root, tcpdump needs the user "tcpdump", which does not exist on a
+ * host to which the program was copied.
  */
 const CAPTURE_SCRIPT = `
 device=$(ip -o route get "$1" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')

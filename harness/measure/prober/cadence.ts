@@ -2,7 +2,7 @@
 
 export interface Tick {
   readonly startNs: bigint;
-  /** Delay after the due time. */
+  /** How long after its due time the tick fired. */
   readonly lateMs: number;
   /** Number of ticks skipped before this one because the event loop was blocked. */
   readonly lost: number;

@@ -12,8 +12,8 @@ export class LineWriter {
   #pending = '';
 
   /**
-   * @param onError called when the reader has closed its end
-   * @param format changes what is written at a time
+   * @param onError called when the reader has closed its end of the pipe
+   * @param format transforms each batch of lines before it is written
    */
   constructor(fileDescriptor: number, onError: (error: Error) => void, format = (lines: string) => lines) {
     this.#format = format;
@@ -25,7 +25,7 @@ export class LineWriter {
     this.#pending += `${JSON.stringify(line)}\n`;
   }
 
-  /** @param lines complete lines of another process */
+  /** @param lines complete lines that another process has printed */
   forward(lines: string): void {
     this.#pending += lines;
   }

@@ -1,5 +1,5 @@
-// The prober: a client on the lab network that sends requests at fixed intervals and prints the results. It runs on the
-// observer as a single file without dependencies (Node ≥ 18) and ends with its standard input.
+// The prober is a client on the lab network that sends requests at fixed intervals and prints the results. It runs on the observer as a
+// single file without dependencies (Node ≥ 18), and exits when its stdin closes.
 import { once } from 'node:events';
 import { constants, setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
@@ -11,7 +11,7 @@ import { WATCH_ONLY, watchCluster } from './cluster/watch-process.ts';
 import { LineWriter } from './line-writer.ts';
 import { startProbing } from './probe.ts';
 
-/** Time limit for the last lines if the output is not read. */
+/** How long the prober waits at exit for its last lines to be written, in case the output is not being read. */
 const LAST_LINES_TIMEOUT_MS = 1000;
 
 async function main(): Promise<void> {
@@ -47,15 +47,16 @@ async function main(): Promise<void> {
   process.exit(0);
 }
 
-/** Waiting for the CPU would distort the samples. Without permission, the noise measurement shows that. */
+/** Waiting for the CPU would distort the samples. If the priority cannot be raised, the noise measurement shows the effect. */
 function raisePriority(): void {
   try {
     setPriority(constants.priority.PRIORITY_HIGHEST);
   } catch {
-    // Not permitted.
+    // The user may not raise the priority, so the prober runs at normal priority.
   }
 }
 
-// Ctrl-C and a hangup also reach this process if holdfast started it on the same terminal. holdfast decides when it ends.
+// Ctrl-C and a hangup also reach this process if holdfast started it on the same terminal. They are ignored, because holdfast decides when
+// the prober ends.
 for (const signal of ['SIGINT', 'SIGHUP']) process.on(signal, () => undefined);
 await (process.argv.includes(WATCH_ONLY) ? watchCluster() : main());

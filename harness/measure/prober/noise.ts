@@ -1,4 +1,5 @@
-// Measures the prober's own disturbances per time window, which shows how far its samples can be trusted.
+// Measures the prober's own noise, such as late timers and event loop stalls, per time window. The noise shows how far the samples can be
+// trusted.
 import { readFileSync } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { ProberLine } from '../probes/protocol.ts';
@@ -20,7 +21,7 @@ export class NoiseMeter {
     this.#lost += lost;
   }
 
-  /** Returns the window since the last call and starts the next one. */
+  /** Returns the noise since the last call, and starts the next window. */
   take(): ProberLine {
     const [from, to] = [this.#last, readCounters()];
     const windowMs = to.monotonicMs - from.monotonicMs;
@@ -51,13 +52,16 @@ export function round(value: number): number {
   return Math.round(value * 1000) / 1000;
 }
 
-/** Both clocks at the same moment, in ms. */
+/** The wall clock and the monotonic clock, read at the same moment. */
 export interface ClockReading {
   readonly wallMs: number;
   readonly monotonicMs: number;
 }
 
-/** Step of the wall clock between two readings, in whole ms. Ignores a difference of 1 ms, the resolution of Date.now(). */
+/**
+ * Returns how far the wall clock has jumped between two readings, in whole ms. A difference of 1 ms is ignored, because that is the
+ * resolution of Date.now().
+ */
 export function wallClockStepMs(from: ClockReading, to: ClockReading): number {
   const stepMs = to.wallMs - from.wallMs - (to.monotonicMs - from.monotonicMs);
   return Math.abs(stepMs) <= 1 ? 0 : Math.round(stepMs);
@@ -66,7 +70,7 @@ export function wallClockStepMs(from: ClockReading, to: ClockReading): number {
 interface Counters extends ClockReading {
   readonly atNs: bigint;
   readonly cpuMs: number;
-  /** Clock ticks of all cores. */
+  /** The CPU time of all cores together, in clock ticks. */
   readonly ticks: number;
   readonly stolen: number;
 }
@@ -78,11 +82,11 @@ function readCounters(): Counters {
   return { ...clocks, cpuMs: (user + system) / 1000, ...machineTicks() };
 }
 
-/** From the first line of /proc/stat (proc(5)); zeros if that file does not exist. */
+/** Reads the total and the stolen CPU time from the first line of /proc/stat (proc(5)). Returns zeros if that file does not exist. */
 function machineTicks(): Pick<Counters, 'ticks' | 'stolen'> {
   try {
     const [line = ''] = readFileSync('/proc/stat', 'latin1').split('\n', 1);
-    // user nice system idle iowait irq softirq steal; the remaining fields (guest) are already included in user.
+    // The fields are user, nice, system, idle, iowait, irq, softirq and steal. The remaining fields (guest) are already included in user.
     const ticks = line.trim().split(/\s+/).slice(1, 9).map(Number);
     return { ticks: ticks.reduce((sum, one) => sum + one, 0), stolen: ticks[7] ?? 0 };
   } catch {

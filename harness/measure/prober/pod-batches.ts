@@ -1,18 +1,19 @@
-// The log of a probe pod: one JSON object per line, with everything that the prober has written since the last one.
+// The log format of a probe pod. Each log line is a JSON object with a batch of everything that the prober has written since the previous
+// line.
 import { randomUUID } from 'node:crypto';
 import type { ProberLine } from '../probes/protocol.ts';
 
 export interface Batch {
-  /** Changes when the container starts again. */
+  /** A random id that changes when the container restarts. */
   readonly life: string;
-  /** From 1, without gaps. */
+  /** The sequence number of the batch, which starts at 1 and has no gaps. */
   readonly number: number;
-  /** When it was written: CLOCK_MONOTONIC of the node in nanoseconds. */
+  /** When the batch was written, as CLOCK_MONOTONIC of the node in nanoseconds. */
   readonly t: string;
   readonly lines: readonly ProberLine[];
 }
 
-/** @returns a function that makes one line of several */
+/** Returns a function that packs several lines of the prober into one numbered log line. */
 export function batches(): (lines: string) => string {
   const life = randomUUID();
   let number = 0;
@@ -22,7 +23,7 @@ export function batches(): (lines: string) => string {
   };
 }
 
-/** In the order of the log, without what else a container prints. */
+/** Returns the batches in the order of the log, and skips any other output of the container. */
 export function readBatches(log: string): readonly Batch[] {
   return log.split('\n').flatMap((line): Batch[] => {
     if (!line.startsWith('{"life":')) return [];

@@ -1,5 +1,5 @@
-// The program of a probe pod (measure/in-pods/probe-pods.ts). It has no connection to holdfast: its configuration is a file, and its samples are
-// in the log of its container until holdfast reads them, so an outage of the API loses none.
+// The program of a probe pod (measure/in-pods/probe-pods.ts). It has no connection to holdfast: it reads its configuration from a file, and
+// writes its samples to the container log. An API outage therefore loses no samples.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { ClientIdentity } from '../../kube/client.ts';
@@ -9,17 +9,17 @@ import { batches } from './pod-batches.ts';
 import { startProbing } from './probe.ts';
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** The kubelet replaces the token long before it expires. */
+/** How often the service account token is read again. The kubelet replaces the token long before it expires. */
 const RENEWAL_MS = 60_000;
-/** Of the Service to which all probe pods belong. */
+/** The port of the Service that selects all probe pods. */
 const PORT = 8080;
 
-/** Health endpoints of the API can require a login; every service account has the right to read them. */
+/** The API's health endpoints may require authentication. Every service account is allowed to read them. */
 function identity(): ClientIdentity {
   return { headers: { Authorization: `Bearer ${readFileSync(`${SERVICE_ACCOUNT}/token`, 'utf8').trim()}` } };
 }
 
-/** With the DNS server of the pod, and the domain of the cluster, which can be another one than cluster.local. */
+/** Inserts the pod's DNS server and the cluster domain into a probe URL. The domain is not always cluster.local. */
 function asInPod(url: string): string {
   const settings = readFileSync('/etc/resolv.conf', 'utf8');
   const [, server = ''] = /^nameserver\s+(\S+)/m.exec(settings) ?? [];
@@ -37,5 +37,5 @@ const output = new LineWriter(1, () => process.exit(1), batches());
 const caPem = readFileSync(`${SERVICE_ACCOUNT}/ca.crt`, 'utf8');
 const probing = await startProbing({ ...config, probes, caPem, client: identity() }, output);
 setInterval(() => probing.renew(identity()), RENEWAL_MS);
-// As the first process of its container, it would ignore this signal.
+// As PID 1 of its container, this process would ignore SIGTERM without a handler.
 process.once('SIGTERM', () => process.exit(0));

@@ -1,4 +1,4 @@
-// Runs all series.
+// Runs all series of a prober, and writes their samples to its output.
 import type { ClientIdentity } from '../../kube/client.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import type { Mark, ProberConfig, ProberLine } from '../probes/protocol.ts';
@@ -18,7 +18,7 @@ export interface Probing {
   mark(mark: Mark): Promise<void>;
   /** Replaces the credentials of authenticated probes. */
   renew(client: ClientIdentity): void;
-  /** Lets running samples finish. */
+  /** Stops probing, and resolves when the running samples have finished. */
   stop(): Promise<void>;
 }
 
@@ -82,7 +82,9 @@ export async function startProbing(config: ProberConfig, output: LineWriter): Pr
   };
 }
 
-/** Starts are spread over the interval, but in small groups, because waking up is half the cost of a sample. */
+/**
+ * The series start at different times within the interval, but in small groups, because waking up the process is half the cost of a sample.
+ */
 const SERIES_PER_SLOT = 4;
 
 function phaseNs(series: readonly Prepared[], index: number): bigint {

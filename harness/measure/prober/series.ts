@@ -5,11 +5,11 @@ import type { ProberConfig, SeenEvent } from '../probes/protocol.ts';
 import type { Tick } from './cadence.ts';
 import type { TlsMaterial } from './transport/tls-material.ts';
 
-/** The result of one request. The sample made of it gets its series, start and delay from the tick. */
+/** The result of one request. It becomes a sample when the name of the series, the start time and the lateness of the tick are added. */
 export interface Reading extends Omit<Sample, keyof Stamp | 'type' | 'probe' | 'ok' | 'lateMs'> {
-  /** Whether a part of the request may have reached the server. Not recorded. */
+  /** Whether any part of the request may have reached the server. This field is not written to the journal. */
   readonly sent?: boolean;
-  /** The response body, if the target has `keepsBody`. Not recorded. */
+  /** The response body, if the target has `keepsBody`. This field is not written to the journal. */
   readonly body?: string;
 }
 
@@ -19,15 +19,15 @@ export interface SeriesProgram {
    * latest. Called at every tick, even while earlier samples are running. Returns undefined if there was nothing to measure.
    */
   take(tick: Tick): Promise<Reading | undefined>;
-  /** Called once before the first tick, so that loading code does not delay a sample. Default: `take`. */
+  /** Called once before the first tick, so that loading code does not delay a sample. If absent, `take` is called instead. */
   warmUp?(): Promise<unknown>;
-  /** Called after the last tick, to end samples that would only wait for another one. */
+  /** Called after the last tick, to end samples that are only waiting for a later tick. */
   finish?(): void;
   /** Called after the last sample to release resources. */
   stop?(): Promise<void> | void;
 }
 
-/** Outputs an event that is not a sample. `atNs` is CLOCK_MONOTONIC; default: now. */
+/** Outputs an event that is not a sample. `atNs` is the event's CLOCK_MONOTONIC time, and defaults to now. */
 export type Say = (seen: SeenEvent, atNs?: bigint) => void;
 
 /** The inputs for creating the program of a series. */

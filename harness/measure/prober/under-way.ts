@@ -1,4 +1,4 @@
-// The samples that have begun and not ended, and which of them the end of a scenario waits for.
+// Tracks the samples in flight, and decides which of them the end of a scenario must wait for.
 import type { ProbeDefinition } from '../../record/events.ts';
 
 export interface Begun {
@@ -9,7 +9,7 @@ export interface Begun {
 export class UnderWay {
   readonly #samples = new Map<Begun, Promise<void>>();
   readonly #abandoned = new WeakSet<Begun>();
-  /** Of the pods with a result, the one that was created last. */
+  /** The start time and result of the most recently created pod whose sample has finished. */
   #lastPod: { readonly startNs: bigint; readonly ok: boolean } | undefined;
 
   /** @param record called with the result, unless the sample was abandoned */
@@ -30,9 +30,9 @@ export class UnderWay {
   }
 
   /**
-   * Waits for the samples that have begun. After the VIP has returned, a pod can stay pending for many seconds. No check depends on it
-   * if the pod before it was created after the healing and ran, so it is abandoned then.
-   * @param healedNs when the last fault was healed; undefined: every sample counts
+   * Waits for the samples in flight. After the VIP has returned, a new pod can stay pending for many seconds. If an earlier pod was created
+   * after the healing and has run, no check depends on the pending pod, so its sample is abandoned.
+   * @param healedNs when the last fault was healed; if undefined, no sample is abandoned
    * @returns the abandoned samples
    */
   async settle(healedNs?: bigint): Promise<readonly Begun[]> {

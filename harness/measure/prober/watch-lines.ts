@@ -10,7 +10,7 @@ export interface WatchEvent {
   readonly object: WatchedObject;
 }
 
-/** The fields that are used here, of objects of all kinds. */
+/** The fields of Kubernetes objects that the prober uses, for all watched kinds together. */
 export interface WatchedObject {
   readonly metadata: {
     readonly annotations?: Readonly<Record<string, string>>;
@@ -38,9 +38,9 @@ export interface WatchedObject {
       readonly reason?: string;
     }[];
   };
-  /** Set by `slim`, instead of the fields that it follows from. */
+  /** Computed by `stripUnusedFields`, which drops the fields from which it is derived. */
   readonly workload?: Workload;
-  /** Only in the Status object of an ERROR event (410: the requested version has expired). */
+  /** The HTTP status in the Status object of an ERROR event. 410 means that the requested resource version has expired. */
   readonly code?: number;
   readonly message?: string;
 }
@@ -59,13 +59,13 @@ export class WatchLines {
   }
 }
 
-/** kubelet adds it to the pods that represent its static pods. */
+/** The kubelet adds this annotation to the mirror pods that represent its static pods. */
 export const MIRROR = 'kubernetes.io/config.mirror';
 
-/** Keeps only the fields that are used. Most of a node or pod are its images, containers and managed fields. */
+/** Keeps only the fields that the prober uses. Most of the size of a node or pod is images, containers and managed fields. */
 export function slim(object: WatchedObject): WatchedObject {
   const { metadata, spec, status } = object;
-  // Elections have no status, and in old releases they are annotations.
+  // Leader-election objects have no status. Their metadata is kept whole, because old releases store the election in an annotation.
   if (!status) return { metadata, ...(spec && { spec }) };
   const { name, uid, namespace, resourceVersion, generation, deletionTimestamp, annotations } = metadata;
   if (spec?.replicas !== undefined)

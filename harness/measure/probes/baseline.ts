@@ -1,4 +1,4 @@
-// Finds the pace that a cluster carries, and applies it to series.
+// Finds the pace (probe interval and timeout) that a cluster can sustain, and applies it to the series.
 import type { Host } from '../../hosts/host.ts';
 import { FULL_PACE, type Pace, paceInWords, type PaceRequest } from '../../domain/pace.ts';
 import type { ProbeDefinition } from '../../record/observations.ts';
@@ -7,30 +7,34 @@ import { RECORDS_PER_CHANGE } from './protocol.ts';
 import { writesIn } from './selection.ts';
 
 export type Timing = Pick<Pace, 'roundTripMs' | 'usualMs'>;
-/** Sends so many requests at once, each on a new connection. Leaves out those without an answer. */
+/** Sends the given number of requests in parallel, each on a new connection, and returns the timings of the answered requests. */
 type Timer = (atOnce: number) => Promise<readonly Timing[]>;
 
 export const BASELINE_TIMEOUT_MS = 15_000;
-/** Requests to a cluster that answers faster do not queue, so no burst is tried. */
+/** If a cluster answers faster than this, its requests do not queue, so no burst is tested. */
 const FAST_MS = 50;
 /**
- * In a lab, the time of a request is CPU time. Two cores carry the full pace at 6 ms. From 9 ms they do only until the cluster
- * recovers from a fault: then requests to healthy apiservers time out.
+ * In a lab, a request's duration is mostly CPU time. Two cores sustain the full pace if a request takes 6 ms. From 9 ms on, they sustain it
+ * only until the cluster recovers from a fault: then requests to healthy apiservers time out.
  */
 const SLOW_MS_PER_CORE = 3.5;
 const BURST = 8;
 const INTERVALS_MS = [100, 200, 500, 1_000, 2_000];
 const SLOWEST_MS = 5_000;
-/** All series together cost about two new connections in each interval, and may take half of the capacity. */
+/**
+ * The interval must be this many times the cost of one new connection. All series together cost about two new connections per interval, and
+ * may use half of the cluster's capacity.
+ */
 const COSTS_PER_INTERVAL = 4;
 const LONGEST_MS = 60_000;
-/** As in the cadence of api-write. */
+/** api-write runs at half the full rate, so there is one write for this many samples. */
 const SAMPLES_PER_WRITE = 2;
 
 /**
- * Requests to a distant cluster take as long together as alone; those to a slow one queue. undefined without any answer.
- * @param sharedCores of this machine, if the cluster runs on them too
- * @param isCrowded it has more hosts than these cores are enough for
+ * Measures the API's latency and chooses a pace. A burst tells a distant cluster, where parallel requests take no longer than a single
+ * request, from a slow cluster, where they queue. Returns undefined if no request was answered.
+ * @param sharedCores the number of cores of this machine, if the cluster runs on them too
+ * @param isCrowded whether the lab has more hosts than these cores can carry
  */
 export async function findPace(
   time: Timer,
@@ -57,7 +61,7 @@ export async function findPace(
 
 const CURL = `for _ in $(seq "$1"); do curl -gsk -A ${USER_AGENT} -m ${BASELINE_TIMEOUT_MS / 1000} -o /dev/null -w '%{http_code} %{time_pretransfer} %{time_total}\\n' "$2" & done; wait`;
 
-/** Any status is an answer. */
+/** Returns a function that times requests with curl on the observer. A response with any HTTP status counts as an answer. */
 export function timerOn(observer: Host, url: string): Timer {
   return async (atOnce) => {
     const { stdout } = await observer.run(['sh', '-c', CURL, 'sh', String(atOnce), url]);
@@ -74,7 +78,7 @@ export function timerOn(observer: Host, url: string): Timer {
 export function atPace(series: ProbeDefinition, pace: Pace): ProbeDefinition {
   const { capability, task, slowMs } = series;
   if (capability === 'control') return series;
-  // These have a pace of their own, which only a slower one overrides.
+  // User-defined probes and new-pod have their own interval and timeout, which only a slower pace changes.
   if (capability === 'own' || task === 'new-pod')
     return {
       ...series,
@@ -86,9 +90,9 @@ export function atPace(series: ProbeDefinition, pace: Pace): ProbeDefinition {
     };
   const scaled = (key: keyof typeof FULL_PACE): number =>
     Math.min(LONGEST_MS, (series[key] * pace[key]) / FULL_PACE[key]);
-  // Each write waits for the one before.
+  // Each write waits for the previous write, so the round trip limits how often writes happen.
   const ofWritesMs = Math.max(SAMPLES_PER_WRITE * pace.intervalMs, 2 * pace.roundTripMs);
-  // The watch first waits for the next write, which says nothing about the cluster.
+  // A watch sample first waits for the next write. That wait is not the cluster's fault, so it is added to the timeout.
   const idleMs = task === 'watch' ? Math.max(0, ofWritesMs - SAMPLES_PER_WRITE * FULL_PACE.intervalMs) : 0;
   return {
     ...series,
@@ -103,12 +107,12 @@ export function atPace(series: ProbeDefinition, pace: Pace): ProbeDefinition {
   };
 }
 
-/** What is measured, and what that costs the API. */
+/** Returns two lines for the user: what can be measured, and how many requests per second the probes send to the API. */
 export function baselineLines(definitions: readonly ProbeDefinition[], pace: Pace): readonly string[] {
   const ofApi = definitions.filter(
     ({ capability, task }) => capability.startsWith('api') && task !== 'follow' && task !== 'watch',
   );
-  // The comparison of answers: a write, and a read through the endpoint and from each apiserver.
+  // Each change of the consistency check costs one write, one read through the endpoint, and one read from each apiserver.
   const requests = 2 + new Set(ofApi.flatMap(({ host }) => host ?? [])).size;
   const compared = {
     intervalMs: (RECORDS_PER_CHANGE * (writesIn(ofApi)?.intervalMs ?? Infinity)) / requests,

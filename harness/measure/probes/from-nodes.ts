@@ -1,12 +1,12 @@
-// The series that workers sample themselves: in a pod, or with curl (node-probes.ts) if their kubelets have a way of their own to the API.
+// Builds the series that run on workers: in a pod, or with curl (node-probes.ts) if the kubelets do not reach the API through the VIP.
 import { type Description, hostsWithRole, type KubeletAccess } from '../../domain/description.ts';
 import { releaseOf } from '../../domain/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 
-/** What a series requests; its name and cadence come from its probe and the selection. */
+/** The request that a series sends. Its name, interval and timeout are added from its probe and from the scenario's selection. */
 export type SeriesRequest = Omit<ProbeDefinition, 'name' | 'intervalMs' | 'timeoutMs'>;
 
-/** All workers of a cluster are set up alike. */
+/** A few workers are enough, because all workers of a cluster are set up alike. */
 const MOST_NODES = 3;
 
 export function fromNodes(
@@ -23,7 +23,7 @@ export function fromNodes(
   return series.slice(0, MOST_NODES);
 }
 
-/** No series without the address that they request. */
+/** Returns one series from a pod on each worker, or no series if the address is unknown. */
 export function fromEachPod(
   topology: Description,
   address: string | undefined,

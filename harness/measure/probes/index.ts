@@ -1,4 +1,4 @@
-// All probes. To add one, add an entry here.
+// The list of all built-in probes. To add a probe, add an entry here.
 import { inUrl, releaseOf } from '../../domain/facts.ts';
 import { PODS } from '../workload/new-pod.ts';
 import { fromNodes } from './from-nodes.ts';
@@ -15,13 +15,13 @@ import {
 } from './series-of.ts';
 
 /**
- * For all but the probes whose outages are compared with the failover limit. On a machine that runs a whole cluster, every request
+ * The cadence of most probes. Only the probes whose outages are compared with the failover limit run faster, because in a lab every request
  * takes CPU time from the cluster under test.
  */
 const SECONDARY_CADENCE = { intervalMs: 200, timeoutMs: 1000 } as const;
-/** For probes that explain outages instead of measuring what clients see. */
+/** The cadence of probes that explain outages instead of measuring what clients see. */
 const COMPONENT_CADENCE = { intervalMs: 500, timeoutMs: 1000 } as const;
-/** Each sample starts a program on a worker. */
+/** This cadence is slow because each sample starts curl on a worker. */
 const NODE_CADENCE = { intervalMs: 1000, timeoutMs: 1000 } as const;
 const PATIENT_CADENCE = { intervalMs: 500, timeoutMs: 10_000 } as const;
 /** Starting a pod takes about a second, and a good part of it is CPU time of its node. */
@@ -119,7 +119,7 @@ export const probes: readonly Probe[] = [
   {
     name: 'apiserver-<host>',
     cadence: SECONDARY_CADENCE,
-    // Persistent connections, because a TLS handshake is the most expensive part of a sample.
+    // These series use persistent connections, because a TLS handshake is the most expensive part of a sample.
     summary: 'GET /readyz from each apiserver directly, on one persistent connection each.',
     series: eachApiserver('readyPath'),
   },

@@ -1,5 +1,5 @@
-// Samples the API from workers, on the ways of their kubelets and pods. Workers have no Node.js, so each sample is a call of curl, with the
-// certificate of kubelet, which stays on its host.
+// Samples the API from workers, over the same routes that their kubelets and pods use. Workers have no Node.js, so each sample runs curl
+// with the kubelet's certificate, which never leaves the host.
 import { ANY_EXIT_CODE, type Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { FailureKind, ProbeDefinition, Sample } from '../../record/events.ts';
@@ -20,7 +20,6 @@ export interface NodeProbesOptions extends Omit<VipMonitorOptions, 'vip'> {
   readonly maxDurationMs: number;
 }
 
-/** Exit codes of curl. */
 const FAILURES: Readonly<Record<number, FailureKind>> = {
   7: 'refused',
   28: 'timeout',
@@ -34,9 +33,10 @@ const FAILURES: Readonly<Record<number, FailureKind>> = {
 const TRIAL_TIMEOUT_MS = 10_000;
 
 /**
- * Arguments: the kubeconfig, then for each series its number, URL, interval and timeout in seconds, and how many samples it takes. Prints a
- * line for each sample: its series, start in ms since 1970, exit code, HTTP status, and duration in seconds. Empty lines end the
- * script once its output is closed. The server's certificate is not checked, because nothing is sent to it that it could misuse.
+ * The arguments of this script are the kubeconfig, and then five values per series: its number, URL, interval in seconds, timeout in
+ * seconds, and number of samples. For each sample it prints the series number, the start in ms since 1970, curl's exit code, the HTTP
+ * status, and the duration in seconds. It also prints empty lines, so that it dies when its output is closed. The server's certificate is
+ * not checked, because the requests contain nothing that a server could misuse.
  */
 const SCRIPT = `conf=$1; shift
 value() { sed -n "s/^ *$1: *//p" "$conf" | tr -d '"' | head -n 1; }
@@ -53,8 +53,9 @@ while [ $# -gt 0 ]; do series "$@" & shift 5; done
 wait`;
 
 /**
- * Leaves out series that do not succeed at first, with a note: some networks do not offer Services to the host itself.
- * @param definitions with `from` and `kubeconfig`
+ * Starts the curl probes on the workers. A series whose first attempt fails is left out with a note, because on some networks the host
+ * itself cannot reach Services.
+ * @param definitions series that have `from` and `kubeconfig`
  */
 export async function startNodeProbes(
   testbed: Pick<Testbed, 'host'>,
@@ -75,9 +76,12 @@ export async function startNodeProbes(
   return startStreamMonitor('first samples of the API from workers', options, streams);
 }
 
-/** @returns why it failed */
+/**
+ * Takes one trial sample.
+ * @returns why it failed, or undefined if it succeeded
+ */
 async function tryOnce(host: Host, definition: ProbeDefinition): Promise<string | undefined> {
-  // A busy host is no reason to leave it out.
+  // The trial has a long timeout, so that a series is not left out just because its host is busy.
   const patient = { ...definition, intervalMs: 10, timeoutMs: TRIAL_TIMEOUT_MS / 2 };
   try {
     const options = { timeoutMs: TRIAL_TIMEOUT_MS, acceptExitCodes: ANY_EXIT_CODE };
@@ -125,7 +129,7 @@ function streamOf(
   };
 }
 
-/** undefined for anything else than a line of the script. */
+/** Parses one output line of the curl script. Returns undefined for any other line. */
 function sampleIn(
   line: string,
   probes: readonly ProbeDefinition[],

@@ -1,4 +1,4 @@
-// Probes of the user, such as checkout=https://shop.example.com/health. Their secrets are never recorded: URLs keep their references to
+// User-defined probes, such as checkout=https://shop.example.com/health. Their secrets are never recorded: URLs keep their references to
 // environment variables, and headers are left out of the record.
 import { readFile } from 'node:fs/promises';
 import { BYSTANDERS } from '../../record/capabilities.ts';
@@ -50,13 +50,16 @@ export function ownProbe({ name, url: given, ...settings }: OwnProbe): ProbeDefi
   };
 }
 
-/** Reads the value of --probe. @throws UsageError */
+/**
+ * Parses the value of --probe.
+ * @throws UsageError for an invalid name or URL
+ */
 export function parseOwnProbe(text: string): ProbeDefinition {
   const [name = '', ...url] = text.split('=');
   return ownProbe({ name, url: url.join('=') });
 }
 
-/** For the prober: with the values of environment variables, and the certificates instead of their file. */
+/** Prepares a user-defined probe for the prober: expands environment variables, and replaces the path of the CA file with its content. */
 export async function withSecrets(definition: ProbeDefinition): Promise<ProbeDefinition> {
   const { url, headers = {}, ca, capability } = definition;
   if (capability !== 'own') return definition;
@@ -69,7 +72,7 @@ export async function withSecrets(definition: ProbeDefinition): Promise<ProbeDef
   };
 }
 
-/** For the record. */
+/** Removes the headers, which may contain secrets, before a definition is written to the journal. */
 export function withoutSecrets(definition: ProbeDefinition): ProbeDefinition {
   return { ...definition, headers: {} };
 }

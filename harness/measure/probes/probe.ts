@@ -1,4 +1,4 @@
-// What a probe is, what it is given, and how scenarios select it.
+// The types that define a probe, its view of the cluster, and a scenario's selection of probes.
 import type { Description } from '../../domain/description.ts';
 import type { ProbeDefinition } from '../../record/observations.ts';
 import type { SeriesRequest } from './from-nodes.ts';
@@ -8,7 +8,7 @@ export type Cadence = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs'>;
 /** The cluster to be probed. */
 export interface ProbeContext {
   readonly topology: Description;
-  /** Service address of the workload; without it the service is not probed from pods. */
+  /** The address of the workload's Service. Without it, the Service is not probed from pods. */
   readonly serviceAddress?: string | undefined;
   /** Address of the Service "kubernetes". */
   readonly apiServiceAddress?: string | undefined;
@@ -16,19 +16,19 @@ export interface ProbeContext {
   readonly dnsAddress?: string | undefined;
   /** Whether the cluster runs the pods of the probe `new-pod`. */
   readonly runsNewPods?: boolean | undefined;
-  /** Path of the collection to which probes write. Default: that in the namespace of runs. */
+  /** The API path of the collection to which probes write. The default is the ConfigMaps in holdfast's namespace for runs. */
   readonly records?: string;
-  /** Set if holdfast may not write to the cluster: an object that exists, which the probes read instead of their own. */
+  /** Set if holdfast may not write to the cluster. The probes then read this object instead of an object of their own. */
   readonly readOnly?: ReadableObject;
 }
 
 export interface ReadableObject {
-  /** Path of its collection. */
+  /** The API path of the object's collection. */
   readonly collection: string;
   readonly name: string;
-  /** It need not exist, because it is read as a list. */
+  /** Set if the object is read through a list with a field selector, so that it need not exist. */
   readonly isListed?: true;
-  /** The user may read nothing, so /readyz has to stand for the requests of clients. */
+  /** Set if the user may not read any object. The probes then request /readyz instead. */
   readonly isForbidden?: true;
 }
 
@@ -37,11 +37,11 @@ export function pathOf({ collection, name, isListed }: ReadableObject): string {
 }
 
 export interface Probe {
-  /** `<host>` or `<node>` stands for one series per host, with its name. */
+  /** The probe's name. If it contains `<host>` or `<node>`, the probe has one series per host, with the host's name in that place. */
   readonly name: string;
-  /** One sentence; printed by `holdfast list`. */
+  /** A one-sentence description, which `holdfast list` prints. */
   readonly summary: string;
-  /** Default: FULL_PACE. */
+  /** The probe's interval and timeout. The default is FULL_PACE. */
   readonly cadence?: Cadence;
   series(context: ProbeContext): readonly SeriesRequest[];
 }
@@ -51,16 +51,19 @@ export interface Probe {
  * series ("apiserver-10-10-102-91.master"). The interval and timeout apply to all probes but new-pod and api-read-patient.
  */
 export interface ProbeSelection extends Partial<Cadence> {
-  /** Default: all. */
+  /** The probes or series to run. By default, all of them run. */
   readonly only?: readonly string[];
   readonly without?: readonly string[];
-  /** Applies to single probes or series; a series takes precedence over its probe. */
+  /** Intervals and timeouts for single probes or series, by name. The entry of a series takes precedence over the entry of its probe. */
   readonly each?: Readonly<Record<string, Partial<Cadence>>>;
 }
 
 const SELDOM = { intervalMs: 250 };
 
-/** For scenarios that test the workload: probes the API less often, because starting pods need all the cores of a small machine. */
+/**
+ * The probe selection for scenarios that test the workload. It probes the API less often, because starting pods needs all the cores of a
+ * small machine.
+ */
 export const WORKLOAD_FIRST: ProbeSelection = {
   without: ['api-vip-new-h2', 'api-vip-reused-h2', 'apiserver-<host>-livez'],
   each: {

@@ -21,21 +21,24 @@ export const LEDGER_LABEL = 'holdfast.ledger';
 export const KEY_LABEL = 'holdfast.key';
 export const RECORD_LABEL = 'holdfast.record';
 
-/** A change whose answers are compared costs a request to each apiserver, so there is one for so many records of the ledger. */
+/** The consistency check makes only one change per this many ledger records, because each change costs a request to every apiserver. */
 export const RECORDS_PER_CHANGE = 3;
 
-/** Equal for two series that differ only in their interval. */
+/** Returns a key that is equal for two series if they differ only in their interval. */
 export function withoutInterval(definition: ProbeDefinition): string {
   return JSON.stringify({ ...definition, intervalMs: undefined });
 }
 
-/** Separates two scenarios. */
+/** The message that tells the prober that one scenario has ended and the next begins. */
 export interface Mark {
   /** Id of the ledger for later writes. */
   readonly ledger: string;
-  /** Time since the last fault was healed, if pods that were created since may stay pending once one has run. */
+  /**
+   * The time since the last fault was healed. If it is set, the prober does not wait for pending pods once a pod created after the healing
+   * has run.
+   */
   readonly recoveryMs?: number | undefined;
-  /** The series from now on, if they change. Those with a task may only change their interval. */
+  /** The series to run from now on, if they change. A series with a `task` may only change its interval. */
   readonly probes?: readonly ProbeDefinition[] | undefined;
 }
 
@@ -45,15 +48,15 @@ export interface Mark {
  */
 export interface ProberConfig {
   readonly probes: readonly ProbeDefinition[];
-  /** Trusted certificates for https; default: those of Node. */
+  /** The trusted CA certificates for https. The default is Node's built-in list. */
   readonly caPem?: string | undefined;
-  /** For authenticated probes. */
+  /** The credentials of authenticated probes. */
   readonly client?: ClientIdentity | undefined;
-  /** How authenticated probes reach the API, if not at the address in their URL, or with any certificate. */
+  /** Connection options for authenticated probes, if they do not connect to the address in their URL, or accept any server certificate. */
   readonly connect?: ApiConnect | undefined;
   /** Certificates for probes of an etcd with TLS. */
   readonly etcd?: { readonly caPem: string; readonly certPem: string; readonly keyPem: string } | undefined;
-  /** Hosts by the SHA-256 fingerprint of their apiserver certificate (lower-case hex without colons). */
+  /** Maps the SHA-256 fingerprint of each apiserver certificate (lower-case hex without colons) to the name of its host. */
   readonly servers?: Readonly<Record<string, string>> | undefined;
   /** The write ledger: numbered records, each in its own ConfigMap, distributed over several keys. */
   readonly ledger?:
@@ -69,14 +72,14 @@ export interface ProberConfig {
   readonly maxDurationMs: number;
 }
 
-/** The pods that the probe `new-pod` creates. */
+/** The settings of the pods that the probe `new-pod` creates. */
 export interface NewPods {
   readonly image: string;
-  /** A ConfigMap, with which Kubernetes deletes them. */
+  /** The ConfigMap that owns the pods, so that Kubernetes deletes them when it is deleted. */
   readonly owner: { readonly name: string; readonly uid: string };
 }
 
-/** Like the series that writes the ledger: its URL is that of the collection. */
+/** The settings of the consistency check, taken from the series that writes the ledger. The URL is the URL of the collection. */
 export type AnswersConfig = Pick<ProbeDefinition, 'url' | 'serverName' | 'intervalMs' | 'timeoutMs'>;
 
 /** holdfast's own watch on nodes, pods and leases, directly on one apiserver at a time. */
@@ -86,23 +89,23 @@ export interface ClusterWatchConfig {
     readonly url: string;
     readonly serverName?: string | undefined;
   }[];
-  /** Checked in the servers' certificates instead of their addresses. */
+  /** The name to verify in the servers' certificates instead of their addresses. */
   readonly serverName?: string | undefined;
-  /** Path of the objects that leaders renew. */
+  /** The API path of the leader-election objects. */
   readonly elections: string;
-  /** Hosts by their hostname, where it differs from their name here. Leases contain hostnames. */
+  /** Maps a hostname to holdfast's name for the host, where the two differ. Leases contain hostnames. */
   readonly hostnames?: Readonly<Record<string, string>>;
-  /** Of the pace, if it is not the full one. */
+  /** The probe timeout of the pace. If it is longer than at full pace, the timeouts of the watch grow in proportion. */
   readonly timeoutMs?: number | undefined;
-  /** Path of the pods. Default: all running ones. */
+  /** The API path of the pods to watch. By default, all running pods are watched. */
   readonly pods?: string;
-  /** Watch the leases of workloads too. */
+  /** Whether to watch the leases of workloads too. */
   readonly withLeases?: boolean;
-  /** Watch Deployments and StatefulSets too. */
+  /** Whether to watch Deployments and StatefulSets too. */
   readonly withReplicas?: boolean;
-  /** Compare the answers of these servers and of the endpoint with writes. */
+  /** If set, the prober checks that the answers of these servers and of the endpoint are consistent with its writes. */
   readonly answers?: AnswersConfig | undefined;
-  /** Record the version of each apiserver that the watch connects to. */
+  /** Set to record the version of each apiserver to which the watch connects. */
   readonly withVersion?: true;
 }
 
@@ -113,11 +116,11 @@ export interface ClusterWatchConfig {
 export type ProberLine = (
   Unstamped<Sample | ProberNoise | SeenEvent | ProbesStopped> | { readonly type: 'marked' | 'settled' }
 ) & {
-  /** CLOCK_MONOTONIC of the prober's host in nanoseconds; a JSON number could not hold it. */
+  /** The CLOCK_MONOTONIC time of the prober's host, in nanoseconds. It is a string, because a JSON number could not hold it exactly. */
   readonly t: string;
 };
 
-/** What the prober notices beside its samples. */
+/** An event other than a sample that the prober reports, without its timestamp. */
 export type SeenEvent = Unstamped<
   | PendingSample
   | WatchChanged

@@ -15,35 +15,35 @@ import type { Mark, ProberConfig, ProberLine } from './protocol.ts';
 
 const PROBER = new URL('../prober/main.ts', import.meta.url);
 /**
- * A large young generation in MiB saves garbage collections, because most objects live for only one sample. It has a fixed
- * size, as growth would look like a memory leak.
+ * A large young generation (in MiB) saves garbage collections, because most objects live for only one sample. Its size is fixed, because
+ * growth would look like a memory leak.
  */
 const NEW_SPACE = ['--min-semi-space-size=16', '--max-semi-space-size=16'];
 /**
- * Uses the real-time scheduling policy (sched(7)) if permitted. On a busy machine, the default policy can delay a process by
- * tens of milliseconds whatever its nice value, which only applies within its control group.
+ * This command prefix selects the real-time scheduling policy (sched(7)) if that is permitted. On a busy machine, the default policy can
+ * delay a process by tens of milliseconds whatever its nice value, because nice only applies within a cgroup.
  */
 const PROMPTLY = ['sh', '-c', 'chrt --rr 1 true 2>/dev/null && exec chrt --rr 1 "$@"; exec "$@"', 'sh'];
 /** Time for Node to start, in addition to the longest interval and timeout. */
 const START_ALLOWANCE_MS = 15_000;
 /** Time for the last output lines, in addition to the timeout of the running samples. */
 const STOP_ALLOWANCE_MS = 3000;
-/** Between attempts to restart the prober on a host that went down. */
+/** The pause between attempts to restart the prober on a host that went down. */
 const RESTART_INTERVAL_MS = 1000;
 
 export interface ProbesOptions extends Omit<ProberConfig, 'probes'> {
   /** The observer, or the host with the probe pod. */
   readonly host: Host;
-  /** Folder for the prober on the host; the default requires root. */
+  /** The folder on the host to which the prober is uploaded. The default folder requires root. */
   readonly programs?: string | undefined;
-  /** All for the same place. */
+  /** The series to run. All of them must have the same `from`. */
   readonly definitions: readonly ProbeDefinition[];
   /** Wraps the command, for example to run the prober in a pod on the host. */
   readonly command?: (argv: readonly string[]) => readonly string[];
   readonly journal: JournalWriter;
   readonly clock: RunClock;
   readonly clocks: HostClocks;
-  /** Called at each mark with its time. */
+  /** Called with the time of each mark, as soon as the prober has confirmed it. */
   readonly onMark?: (atMs: number) => void;
 }
 
@@ -53,17 +53,16 @@ export interface RunningProbes {
   /** Replaces the credentials of authenticated probes. */
   renew(client: ClientIdentity): void;
   /**
-   * Stops all probes after their running samples. Idempotent.
-   * @throws errors of the journal
+   * Stops all probes after their running samples have finished. The call is idempotent.
+   * @throws errors from writing the journal
    */
   stop(): Promise<void>;
 }
 
 /**
- * Resolves when every probe has delivered a sample, successful or not; that of new pods may take longer. Probes in a pod are
- * restarted if they end by themselves, because faults take their hosts down. Their end and restart are recorded; there are no samples
- * in between.
- * @throws HoldfastError if the prober ends before that, WaitTimeoutError if a probe delivers none
+ * Resolves when every probe except new-pod has delivered a sample, successful or not. A prober in a pod is restarted if it ends by itself,
+ * because faults take its host down. Its end and restart are recorded, and there are no samples in between.
+ * @throws HoldfastError if the prober ends before the first samples, WaitTimeoutError if a probe delivers no sample
  */
 export async function startProbes(options: ProbesOptions): Promise<RunningProbes> {
   const bundle = await bundleProgram(PROBER);
@@ -100,9 +99,9 @@ function placeOf({ definitions }: ProbesOptions): string | undefined {
   return definitions[0]?.from;
 }
 
-/** One execution of the prober. */
+/** One running prober process, with the stream to it. */
 class Prober {
-  /** Resolves with the reason for the end once that is recorded; rejects with errors of the journal. */
+  /** Resolves with the reason why the prober ended, once that is in the journal. Rejects if the journal cannot be written. */
   readonly ended: Promise<string>;
   readonly #options: ProbesOptions;
   readonly #stream: HostStream;
@@ -159,7 +158,10 @@ class Prober {
     this.ended.catch(() => undefined);
   }
 
-  /** Records the start, once. Called at the first output, so that failed attempts to restart a prober are not recorded. */
+  /**
+   * Records the start of the prober, only once. A restarted prober calls this at its first output, so that failed restarts are not
+   * recorded.
+   */
   announce(): void {
     if (!this.#isAnnounced) this.#recordStart(this.#options.definitions);
     this.#isAnnounced = true;
@@ -170,7 +172,7 @@ class Prober {
     journal.append({ type: 'probes.started', atMs: clock.now(), probes: definitions.map(withoutSecrets) });
   }
 
-  /** Ends the prober if that fails. */
+  /** Waits for the first sample of each probe. If that fails, it stops the prober and throws. */
   async hasSampledAll(): Promise<void> {
     const { host, definitions } = this.#options;
     const endedEarly = this.ended.then((reason) => {
@@ -190,7 +192,7 @@ class Prober {
     }
   }
 
-  /** Also resolves when the prober has ended. */
+  /** Sends a mark, and waits until the earlier samples are recorded or the prober has ended. */
   async mark(mark: Mark): Promise<void> {
     const settled = Promise.race([once(this.#news, 'settled'), this.ended]);
     const probes = mark.probes && (await Promise.all(mark.probes.map(withSecrets)));
@@ -230,7 +232,7 @@ class Prober {
       }
       end ??= { ordered: false, reason: await describeEnd(this.#stream) };
     } finally {
-      // Also ends the prober if its samples can no longer be recorded.
+      // Closing the stream also stops the prober if its samples can no longer be recorded.
       await this.#stream.close();
     }
     if (this.#isAnnounced) {
@@ -263,7 +265,7 @@ class Prober {
   }
 }
 
-/** undefined for anything that is not a line of the prober, such as a message of the shell that started it. */
+/** Returns undefined for a line that does not come from the prober, such as a message of the shell that started it. */
 function parseLine(text: string): ProberLine | undefined {
   try {
     const line = JSON.parse(text) as ProberLine | null;

@@ -8,14 +8,14 @@ import { probes } from './index.ts';
 import type { Cadence, ProbeContext, ProbeSelection } from './probe.ts';
 import { withoutInterval } from './protocol.ts';
 
-/** Valid range of intervals and timeouts: the prober cannot keep shorter ones, and longer ones would measure too little. */
+/** The valid range of intervals and timeouts. The prober cannot keep shorter intervals, and longer intervals would measure too little. */
 const LEAST_MS = 10;
 const MOST_MS = 60_000;
-/** More often, starting pods would keep the nodes busy. */
+/** At a shorter interval, starting the probe's pods would keep the nodes busy. */
 const LEAST_FOR_PODS_MS = 1_000;
 
 /**
- * The selected probes of a cluster, with their intervals.
+ * Returns the selected series of a cluster, with their intervals and timeouts.
  * @throws UsageError for an unknown probe, an interval out of range, or an empty selection
  */
 export function selectProbes(
@@ -26,7 +26,7 @@ export function selectProbes(
   const all = probes.flatMap((probe) =>
     probe.series(context).map((series) => {
       const name = probe.name.replace(/<host>|<node>/, series.host ?? '');
-      // In order of precedence.
+      // `settings` is in order of precedence. The scenario's general cadence does not apply to new-pod and api-read-patient.
       const general = series.task === 'new-pod' || series.slowMs !== undefined ? undefined : selection;
       const settings = [each[name], each[probe.name], general, probe.cadence];
       const first = (key: keyof Cadence): number =>
@@ -58,8 +58,8 @@ export function selectProbes(
 }
 
 /**
- * Whether the observer's prober can change from one list to the other while it runs. Series on nodes must stay as they are. Those that
- * keep a state, such as the ledger, may only change their interval.
+ * Returns whether the observer's prober can switch between two lists of series while it runs. Series on nodes must stay the same. Series
+ * that keep state, such as the ledger, may only change their interval.
  */
 export function canSwitch(from: readonly ProbeDefinition[], to: readonly ProbeDefinition[]): boolean {
   const fixedIn = (definitions: readonly ProbeDefinition[]): string =>
@@ -72,9 +72,9 @@ export function canSwitch(from: readonly ProbeDefinition[], to: readonly ProbeDe
   return fixedIn(from) === fixedIn(to);
 }
 
-/** What a limit can be about: capabilities, and names of series. */
+/** Returns the names for which a user can set a limit on this cluster: capabilities, and names of series. */
 export function subjectsOf(topology: Description, ownProbes: readonly ProbeDefinition[]): readonly string[] {
-  // Any address will do for the probes inside pods.
+  // Only the names of the series are needed, so any address will do for the probes inside pods.
   const { address } = topology.vip;
   return subjectsIn([
     ...selectProbes({
@@ -88,7 +88,7 @@ export function subjectsOf(topology: Description, ownProbes: readonly ProbeDefin
   ]);
 }
 
-/** Of these series. */
+/** Returns the capabilities and names of these series for which a user can set a limit. */
 export function subjectsIn(definitions: readonly ProbeDefinition[]): readonly string[] {
   const names = definitions.flatMap(({ name, capability }) => [capability, name]);
   return [...new Set(names)].filter((name) => name !== 'control' && name !== 'own');
@@ -103,7 +103,7 @@ function checkCadence(name: string, cadence: Partial<Cadence>): void {
   }
 }
 
-/** The series that writes the ledger. */
+/** Returns the series that writes the ledger, if there is one. */
 export function writesIn(definitions: readonly ProbeDefinition[]): ProbeDefinition | undefined {
   return definitions.find(({ task }) => task === 'append');
 }

@@ -1,4 +1,4 @@
-// The series of the probes: their addresses on a cluster.
+// Builds the series of each built-in probe, with their URLs on a given cluster.
 import { OF_RUNS } from '../../kube/namespace.ts';
 import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { endpointUrl, etcdUrl, inUrl, isHealthSecret, releaseOf, serverNameOf } from '../../domain/facts.ts';
@@ -9,11 +9,11 @@ import { PROBE_OBJECT, recordsIn } from '../workload/ledger.ts';
 import { fromEachPod, type SeriesRequest } from './from-nodes.ts';
 import { pathOf, type Probe, type ProbeContext, type ReadableObject } from './probe.ts';
 
-/** From fixtures/manifests/logapi.yaml. */
+/** This port must match fixtures/manifests/logapi.yaml. */
 const LOGAPI_SERVICE_PORT = 8080;
 const GREETING = '/api/log/greeting';
 const DNS_PORT = 53;
-/** Exists in every cluster with DNS. */
+/** This name exists in every cluster that has a cluster DNS. */
 const DNS_NAME = 'kubernetes.default.svc.cluster.local';
 
 export function throughVip(topology: Description, path: string): Pick<SeriesRequest, 'url' | 'serverName'> {
@@ -30,7 +30,7 @@ export function clientOfVip(how: Pick<ProbeDefinition, 'connection' | 'httpVersi
         readOnly && !readOnly.isForbidden ? pathOf(readOnly) : releaseOf(topology).readyPath,
       ),
       ...how,
-      // Newer apiservers answer an anonymous HTTP/2 request and then close the connection with GOAWAY.
+      // HTTP/2 probes authenticate, because newer apiservers close the connection with GOAWAY after an anonymous HTTP/2 request.
       ...((how.httpVersion === '2' || isHealthSecret(topology)) && { authenticated: true }),
       capability: 'api',
     },
@@ -73,7 +73,7 @@ export function eachApiserver(endpoint: 'readyPath' | 'livePath'): Probe['series
 }
 
 export function eachEtcdMember({ topology }: ProbeContext): readonly SeriesRequest[] {
-  // Its certificate may be valid only for the name that its apiserver uses.
+  // An etcd member's certificate may be valid only for the name that its local apiserver uses.
   const localUrl = topology.cluster.etcd.tls && topology.cluster.etcd.localUrl;
   const isGrpcOnly = topology.cluster.etcd.httpUrl !== undefined;
   return hostsWithRole(topology, 'etcd').map(({ name, address }) => ({

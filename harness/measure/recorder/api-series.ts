@@ -1,4 +1,4 @@
-// What the API alone tells of a cluster, and which series can measure it with the rights of the user.
+// Describes a cluster through its API alone, and finds the series that can measure it with the user's permissions.
 import type { VersionInfo } from '@kubernetes/client-node';
 import { call, isListable, areWatchable, listNodes, sendTo, StatusError } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -27,13 +27,13 @@ export interface WatchedCluster {
   readonly topology: Description;
   readonly pace: Pace;
   readonly definitions: readonly ProbeDefinition[];
-  /** undefined if the user may not see what happens. */
+  /** The settings of the cluster watch. It is undefined if the user may not list nodes, pods and leases, or the server has no HTTP/2. */
   readonly clusterWatch: ClusterWatchConfig | undefined;
-  /** What is not measured, and why. */
+  /** Notes for the user on what is not measured, and why. */
   readonly notes: readonly string[];
 }
 
-/** Exists in every cluster. */
+/** The Service "kubernetes" exists in every cluster. */
 const READABLE = { collection: '/api/v1/namespaces/default/services', name: 'kubernetes' };
 const SYSTEM_PODS = '/api/v1/namespaces/kube-system/pods';
 
@@ -45,7 +45,8 @@ export async function findWatchedCluster(
   const { server, config, client } = access;
   const tls = tlsMaterial({ ...config, probes: [], maxDurationMs: 0 });
   const version = await versionOf(access);
-  // Credentials only go to the server itself, or to one that proves to belong to its cluster.
+  // Apiservers are probed directly only if they can be verified with the cluster's CA, so that the user's credentials never go to a
+  // stranger.
   const isDirect = server.caPem !== undefined && config.connect === undefined;
   const [apiservers, readOnly] = await Promise.all([
     isDirect ? apiserversOf(client) : undefined,
@@ -83,13 +84,13 @@ export async function findWatchedCluster(
   };
 }
 
-/** The same series with the login of the user. */
+/** Adapts an authenticated series to the user's kubeconfig: its login can expire, and the endpoint may have a TLS server name. */
 export function withLogin(series: ProbeDefinition, { serverName }: ApiServer): ProbeDefinition {
   if (!series.authenticated) return series;
   return { ...series, loginExpires: true, ...(series.host === undefined && { serverName }) };
 }
 
-/** @throws EnvironmentError */
+/** @throws EnvironmentError if the API does not answer, or rejects the credentials */
 async function versionOf({ client, server: { context, url } }: ApiAccess): Promise<string> {
   try {
     return (await sendTo<VersionInfo>(client, 'GET', '/version')).gitVersion;
@@ -113,7 +114,7 @@ async function versionOf({ client, server: { context, url } }: ApiAccess): Promi
   }
 }
 
-/** The first that the user may read. */
+/** Returns the first of a few candidate objects that the user may read. */
 async function readableObject({ client, server: { namespace } }: ApiAccess): Promise<ReadableObject> {
   const own = ['services', 'configmaps', 'pods'].map(
     (kind) =>
@@ -143,7 +144,7 @@ async function paceOf(all: readonly ProbeDefinition[], tls: TlsMaterial, wanted:
 }
 
 async function sampleOnce(series: ProbeDefinition, tls: TlsMaterial): Promise<Reading | undefined> {
-  // A persistent connection would stay open.
+  // The trial uses a new connection, because a persistent connection would stay open afterwards.
   const definition = { ...series, connection: 'new' as const };
   const [program] = programsFor([
     { definition, config: { probes: [], maxDurationMs: 0 }, tls, say: () => undefined },
@@ -153,7 +154,7 @@ async function sampleOnce(series: ProbeDefinition, tls: TlsMaterial): Promise<Re
   return reading;
 }
 
-/** Why a series does not work before anything has happened; undefined if one of its attempts succeeds. */
+/** Tries a series before the measurement starts. Returns why it fails, or undefined if an attempt succeeds. */
 async function problemOf(
   definition: ProbeDefinition,
   tls: TlsMaterial,
@@ -164,7 +165,7 @@ async function problemOf(
   const isTelling =
     reading?.status === 429 || (definition.capability === 'apiserver' && reading?.status === 500);
   if (reading?.failure === undefined || isTelling) return undefined;
-  // Often this machine has no way to single apiservers.
+  // A series to a single apiserver is not retried, because this machine often has no route to it.
   if (attempts > 1 && definition.host === undefined) return problemOf(definition, tls, attempts - 1);
   return failureInWords(reading, definition.timeoutMs);
 }
@@ -175,7 +176,7 @@ interface Apiservers {
 }
 
 async function apiserversOf(api: Api): Promise<Apiservers | undefined> {
-  // The user may not be allowed to read these.
+  // Errors are ignored, because the user may not be allowed to read EndpointSlices or nodes.
   const [slice, nodes] = await Promise.all([
     call(api, ({ discovery }) =>
       discovery.readNamespacedEndpointSlice({ namespace: 'default', name: 'kubernetes' }),
@@ -191,7 +192,7 @@ async function apiserversOf(api: Api): Promise<Apiservers | undefined> {
   return { port, hosts: addresses.map((address) => ({ name: nameOf(address), address, roles: ['master'] })) };
 }
 
-/** Nothing is known of its hosts, except the addresses of apiservers that answer. */
+/** Describes a cluster of which only the API is known. Its only hosts are the addresses of its apiservers, if they are given. */
 export function describeThroughApi(
   { context, url }: ApiServer,
   version: string,
@@ -221,8 +222,8 @@ export function describeThroughApi(
 }
 
 /**
- * Directly on the apiservers that can be reached, because the endpoint is under test. It comes last, because an upgrade may replace all
- * of them.
+ * Configures the cluster watch. It connects directly to the reachable apiservers, because the endpoint is under test. The endpoint is the
+ * last resort, because an upgrade may replace all apiservers.
  */
 async function clusterWatchFor(
   { client, server: { url, serverName } }: ApiAccess,

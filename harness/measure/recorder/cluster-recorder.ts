@@ -14,35 +14,38 @@ import { type Processes, startCpuMonitor } from './cpu.ts';
 import { type Measurement, startMeasurement } from './through-hosts.ts';
 import { Windows } from './windows.ts';
 
-/** How long nothing may fail before a fault, at full pace. */
+/** How long all probes must have succeeded before a fault is injected, at full pace. */
 const BASELINE_MS = 3_000;
-/** Of the slowest series: one more than the check baseline-load requires. */
+/** The baseline must cover this many samples of the slowest series, which is one more than the check baseline-load requires. */
 const BASELINE_SAMPLES = 6;
-/** If something still fails then, the scenario begins anyway, and its baseline shows it. */
+/**
+ * The longest wait for a clean baseline, in multiples of its length. If probes still fail then, the scenario begins anyway, and its
+ * baseline shows the failures.
+ */
 const BASELINES_AT_MOST = 4;
-/** Longer than any scenario, unless `--for` prolongs it. */
+/** This duration is longer than any scenario. The value of `--for` is added to it. */
 const LONGEST_MS = 30 * 60_000;
 
 export interface WindowRequest {
-  /** Since when the cluster has been in the state in which the scenario finds it. */
+  /** The time since which the cluster has been in the scenario's starting state. */
   readonly fromMs: number;
   /** Which probes the scenario needs, and how often. */
   readonly probes: ProbeSelection;
-  /** Set if the scenario has changed the cluster, so that no other measurement fits. */
+  /** Set if the scenario has changed the cluster, so that the running measurement cannot be reused. */
   readonly isChanged?: boolean | undefined;
   /** holdfast's other processes, whose CPU use is measured. */
   readonly processes: Processes;
 }
 
-/** How a scenario measures. */
+/** The interface through which a scenario opens and closes its window in the measurement. */
 export interface Measuring {
-  /** What is known of the cluster at this moment, from the events of the window. */
+  /** The current state of the cluster, as far as the events of the window show it. */
   readonly live: LiveState;
   /** Resolves when the window is open and has a baseline. */
   open(request: WindowRequest): Promise<void>;
   /**
-   * Resolves when the last event of the window is in the journal. Does nothing without a window.
-   * @param healedMs when the last fault was healed, if pods that were created since may stay pending
+   * Resolves when the last event of the window is in the journal. Does nothing if no window is open.
+   * @param healedMs when the last fault was healed; if set, pods that were created since then may be left pending
    */
   close(healedMs?: number): Promise<void>;
 }
@@ -51,20 +54,20 @@ export interface ClusterRecorderOptions {
   readonly testbed: Testbed;
   readonly journal: JournalWriter;
   readonly clock: RunClock;
-  /** From `--for`. */
+  /** The value of `--for`. */
   readonly durationMs?: number | undefined;
-  /** Added by the user. */
+  /** The probes that the user has defined. */
   readonly ownProbes?: readonly ProbeDefinition[];
-  /** Default: the full one. */
+  /** The intervals and timeouts that the cluster can sustain. The default is the full pace. */
   readonly pace?: Pace | undefined;
-  /** Of the pods that a probe creates. */
+  /** The image of the pods that the probe `new-pod` creates. */
   readonly podImage?: string | undefined;
 }
 
 interface Running {
   readonly selection: string;
   readonly isChanged: boolean;
-  /** When every probe had delivered a sample. */
+  /** The time at which every probe had delivered its first sample. */
   readonly startedMs: number;
   readonly windows: Windows;
   readonly measurement: Measurement;
@@ -76,7 +79,7 @@ export class ClusterRecorder implements Measuring {
   readonly #journal: JournalWriter;
   #cluster: Promise<Cluster> | undefined;
   #running: Promise<Running> | undefined;
-  /** Between two windows. */
+  /** The cleanup of dead connections that runs between two windows. */
   #cleaning: Promise<void> | undefined;
   /** Ends the measurements that last as long as the window. */
   #closeWindow: (() => Promise<void>) | undefined;
@@ -91,7 +94,7 @@ export class ClusterRecorder implements Measuring {
     };
   }
 
-  /** Starts the probes that the next scenario needs, unless they run already. Errors appear when its window opens. */
+  /** Starts the probes that the next scenario needs, unless they are already running. Errors are thrown later, when the window opens. */
   prepare(probes: ProbeSelection = {}): void {
     this.#measuring(probes).catch(() => undefined);
   }
@@ -106,7 +109,7 @@ export class ClusterRecorder implements Measuring {
     this.#closeWindow = startCpuMonitor({ testbed, journal: this.#journal, clock, processes: all });
   }
 
-  /** @param next the probes of the next scenario, to which the measurement changes if it can */
+  /** @param next the probes of the next scenario; the running measurement switches to them if it can */
   async close(healedMs?: number, next?: ProbeSelection): Promise<void> {
     const { clock } = this.#options;
     const [starting, closeWindow] = [this.#running, this.#closeWindow];
@@ -128,7 +131,10 @@ export class ClusterRecorder implements Measuring {
     await closed;
   }
 
-  /** Dead connections from earlier faults would cause failures in the next scenario. On attached clusters, only those of the probes go. */
+  /**
+   * Removes dead connections of earlier faults, which would cause failures in the next scenario. On an attached cluster, only the probes'
+   * connections are removed.
+   */
   async #clean(): Promise<void> {
     const { testbed } = this.#options;
     const { topology } = testbed.descriptor;
@@ -146,7 +152,7 @@ export class ClusterRecorder implements Measuring {
     await running?.measurement.stop();
   }
 
-  /** The running measurement, or a new one if it does not fit. */
+  /** Returns the running measurement, or replaces it if it does not fit the requested probes. */
   async #measuring(probes: ProbeSelection, isChanged = false): Promise<Running> {
     const before = this.#running;
     const next = (async () => {
@@ -182,7 +188,10 @@ export class ClusterRecorder implements Measuring {
     return { selection: JSON.stringify(selection), isChanged, startedMs, windows, measurement };
   }
 
-  /** Waits until nothing has failed for a while. @returns the beginning of that time */
+  /**
+   * Waits until no probe has failed for the length of a baseline.
+   * @returns when that period began
+   */
   async #baseline(windows: Windows, fromMs: number): Promise<number> {
     const { clock, pace, ownProbes = [] } = this.#options;
     const ofPace = (BASELINE_MS * (pace?.intervalMs ?? 0)) / FULL_PACE.intervalMs;

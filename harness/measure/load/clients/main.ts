@@ -7,10 +7,10 @@ import { Workload } from './workload.ts';
 
 const TICK_MS = 50;
 const REPORT_MS = 1_000;
-/** Requests under way at most, in seconds of work: a server that hangs must not collect them. */
+/** Limits the requests in flight to this many seconds' worth, so that they do not pile up on a server that hangs. */
 const BACKLOG_S = 1;
 
-/** Two significant digits, so that reports stay small. */
+/** Rounds to two significant digits, so that the latency histograms in reports stay small. */
 function rounded(ms: number): number {
   return Number(ms.toPrecision(2));
 }
@@ -82,6 +82,7 @@ async function main(): Promise<void> {
   }, REPORT_MS);
 }
 
-// Ctrl-C and a hangup also reach this process if holdfast started it on the same terminal. holdfast decides when it ends.
+// Ctrl-C and a hangup also reach this process if holdfast started it on the same terminal. They are ignored, because holdfast decides when
+// the load ends.
 for (const signal of ['SIGINT', 'SIGHUP']) process.on(signal, () => undefined);
 await main();

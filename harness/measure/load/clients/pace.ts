@@ -1,9 +1,9 @@
-// Keeps the load within what the machine carries, which in a lab also runs the whole cluster.
+// Lowers the request rate when this machine runs out of CPU time. In a lab, the same machine also runs the whole cluster.
 import { readFileSync } from 'node:fs';
 
-/** With less idle time, the clients do less. */
+/** If the idle share of the CPU falls below this value, the clients slow down. */
 const LEAST_IDLE = 0.1;
-/** With more, they do more again. */
+/** If the idle share of the CPU rises above this value, the clients speed up again. */
 const ENOUGH_IDLE = 0.25;
 const LEAST_SHARE = 0.1;
 
@@ -12,7 +12,7 @@ export class Pace {
   readonly #idleShare: () => number | undefined;
   #perS: number;
 
-  /** @param idleShare of all cores since the last call; undefined: unknown */
+  /** @param idleShare returns the idle share of all cores since its last call, or undefined if that is unknown */
   constructor(wantedPerS: number, idleShare = idleShareOf()) {
     this.#wantedPerS = wantedPerS;
     this.#perS = wantedPerS;
@@ -23,7 +23,7 @@ export class Pace {
     return this.#perS;
   }
 
-  /** Called every second. */
+  /** Adjusts the request rate to the idle CPU time. It is called every second. */
   adapt(): void {
     const idle = this.#idleShare() ?? 1;
     const factor = idle < LEAST_IDLE ? 0.7 : idle > ENOUGH_IDLE ? 1.2 : 1;
@@ -32,7 +32,10 @@ export class Pace {
   }
 }
 
-/** From /proc/stat (proc_stat(5)): user, nice, system, idle, iowait … Processes with a low priority give way. */
+/**
+ * Returns a function that reads the idle share of the CPU from /proc/stat (proc_stat(5): user, nice, system, idle, iowait …). Time of
+ * low-priority processes counts as idle, because they yield to others.
+ */
 function idleShareOf(): () => number | undefined {
   let before: readonly number[] = [];
   return () => {

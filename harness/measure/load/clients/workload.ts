@@ -1,40 +1,41 @@
-// What the clients do, in the proportions of a cluster at work: most requests renew leases, a third changes objects, some list them.
+// The requests of the load clients, in the proportions of a working cluster: most renew leases, a third change objects, and a few list
+// objects.
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ApiAnswer, KubeClient } from '../../../kube/client.ts';
 import type { LoadConfig } from '../levels.ts';
 
 type Work = 'renew' | 'create' | 'change' | 'list';
 
-/** One round. A kubelet renews its lease every 10 s. */
+/** The sequence of requests that the clients repeat. Lease renewals dominate, because each kubelet renews its lease every 10 s. */
 const ROUND: readonly Work[] = [
   ...['renew', 'renew', 'create', 'renew', 'renew', 'change', 'renew', 'renew', 'create', 'renew'],
   ...['renew', 'renew', 'create', 'renew', 'renew', 'change', 'renew', 'renew', 'create', 'list'],
 ] as readonly Work[];
 const KUBELETS_PER_REQUEST = 6;
-/** Of a ConfigMap. */
+/** The 2 KiB payload of each ConfigMap and Secret. */
 const CONTENT = 'x'.repeat(2_048);
 const TIMEOUT_MS = 5_000;
 const CONNECTIONS = 50;
 const RETRY_MS = 1_000;
-/** Objects that are created at the same time in the beginning. etcd writes those that arrive together to its disk at once. */
+/** How many objects are created in parallel at the start. etcd commits writes that arrive together in one disk write. */
 const AT_ONCE = 50;
 
 export class Workload {
   readonly #requests: KubeClient;
-  /** With connections of their own, so that they do not take those of requests. */
+  /** Watches have their own client, so that they do not use up the connections of other requests. */
   readonly #watches: KubeClient;
   readonly #config: LoadConfig;
   readonly #maps: string;
   readonly #leases: string;
   readonly #secrets: string;
   readonly #kubelets = new Set<number>();
-  /** Numbers of the objects that exist, the oldest first. */
+  /** The numbers of the existing ConfigMaps, oldest first. */
   readonly #numbers: number[] = [];
   #turn = 0;
   #created = 0;
-  /** Secrets that exist. */
+  /** How many Secrets have been created. */
   #stored = 0;
-  /** Requests under way. */
+  /** How many requests to create a ConfigMap are in flight. */
   #creating = 0;
 
   constructor(config: LoadConfig) {
@@ -92,7 +93,10 @@ export class Workload {
     for (let watch = 0; watch < this.#config.watches; watch += 1) void keepOpen();
   }
 
-  /** Sends the next request. @returns whether the API has done what it asks */
+  /**
+   * Sends the next request.
+   * @returns whether the request succeeded
+   */
   async next(): Promise<boolean> {
     this.#turn += 1;
     const work = ROUND[this.#turn % ROUND.length];
@@ -103,7 +107,7 @@ export class Workload {
       const changed = { data: { changed: String(this.#turn) } };
       return isGood(this.#requests.requestOnce('PATCH', `${this.#maps}/${nameOf(oldest)}`, changed), 404);
     }
-    // Informers list from the cache.
+    // resourceVersion=0 reads from the apiserver's cache, as informers do.
     return isGood(this.#requests.requestOnce('GET', `${this.#maps}?resourceVersion=0`));
   }
 
@@ -136,7 +140,7 @@ export class Workload {
     return isCreated;
   }
 
-  /** Deletes the oldest. The next turn creates another one, because then there are too few. */
+  /** Deletes the oldest ConfigMap. The next "create" turn finds one too few, and creates a new ConfigMap. */
   async #replace(): Promise<boolean> {
     const oldest = this.#numbers.shift();
     if (oldest === undefined) return this.#create();

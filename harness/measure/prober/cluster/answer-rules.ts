@@ -1,19 +1,20 @@
-// The rules for right answers, for one client. Changes are made one after another, and numbered in that order.
+// The consistency rules for the API's answers to one client. The writer makes its changes one after another, and numbers them in that
+// order.
 import type { WrongAnswer } from '../../../record/workloads.ts';
 
 export type Breach = Pick<WrongAnswer, 'rule' | 'detail'>;
 
-/** Each object is created, updated and deleted. */
+/** The watch events of one test object, in order: it is created, updated and deleted. */
 export const STEPS = ['ADDED', 'MODIFIED', 'DELETED'] as const;
-/** A watch that lags behind so many consistent reads of its own connection is not merely slow. */
+/** If a watch delivers nothing during this many consistent reads on its own connection, it has missed changes and is not merely slow. */
 const PATIENCE = 100;
 const REMEMBERED = 100;
 
 export interface Acknowledged {
   readonly change: number;
-  /** Of the object. A deletion has none in its answer, so it is the lowest possible one. */
+  /** The revision of the written object. The answer to a deletion has no revision, so the lowest possible revision is assumed. */
   readonly revision: number;
-  /** Of all writes so far. It is higher than `revision` if etcd has gone back in time. */
+  /** The highest revision of all writes so far. It is higher than `revision` if etcd has gone back in time. */
   readonly highest: number;
 }
 
@@ -21,7 +22,10 @@ function inWords(change: number): string {
   return `the ${['creation', 'update', 'deletion'][change % STEPS.length] ?? ''} of object ${Math.floor(change / STEPS.length)}`;
 }
 
-/** @param ofObject undefined if the list does not contain it */
+/**
+ * Checks whether a list is older than an acknowledged write.
+ * @param objectRevision undefined if the list does not contain the object
+ */
 export function staleRead(
   { change, revision, highest }: Acknowledged,
   ofList: number,
@@ -34,9 +38,12 @@ export function staleRead(
   return [{ rule, detail: `revision ${ofObject}, after ${inWords(change)} was acknowledged` }];
 }
 
-/** What a watch has delivered, and what it still owes. It outlasts connections, as the cache of a controller does. */
+/**
+ * Tracks which changes a watch has delivered and which are still expected. The state survives reconnects, as the cache of a controller
+ * does.
+ */
 export class WatchAccount {
-  /** Where the watch continues. */
+  /** The revision from which the watch resumes. */
   revision: number;
   readonly #owed = new Set<number>();
   #delivered: number[] = [];
@@ -46,12 +53,12 @@ export class WatchAccount {
     this.revision = revision;
   }
 
-  /** Before the write, because its event can overtake its answer. */
+  /** Marks a change as expected. Call this before the write, because the watch event can arrive before the answer to the write. */
   expect(change: number): void {
     this.#owed.add(change);
   }
 
-  /** The write was not acknowledged, so it may arrive or not. */
+  /** Stops expecting a change whose write was not acknowledged. Its event may or may not arrive. */
   forgive(change: number): void {
     this.#owed.delete(change);
   }
@@ -69,7 +76,7 @@ export class WatchAccount {
     return this.#missedBefore(change, `before ${what}`);
   }
 
-  /** @param change that a read on the connection of the watch has shown; undefined if the read failed */
+  /** @param change the change that a read on the watch's connection has just shown; undefined if the read failed */
   afterRead(change: number | undefined): Breach[] {
     this.#lag = change === undefined ? 0 : this.#lag + 1;
     if (change === undefined || this.#lag < PATIENCE) return [];

@@ -1,4 +1,5 @@
-// Are answers right? Creates, updates and deletes objects through the endpoint, and reads and watches them there and on each apiserver.
+// Checks that the API's answers are consistent. One client creates, updates and deletes objects through the endpoint. The objects are read
+// and watched both through the endpoint and on each apiserver.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ENDPOINT } from '../../../record/workloads.ts';
@@ -19,13 +20,13 @@ interface Shared {
   readonly say: Say;
   readonly timeoutMs: number;
   readonly collection: string;
-  /** Value of the label, and start of the names. The objects that failed writes leave are removed like records of the ledger. */
+  /** The label value and name prefix of the test objects. Objects that failed writes leave behind are cleaned up like ledger records. */
   readonly id: string;
 }
 
 type Server = ClusterWatchConfig['servers'][number];
 
-/** Until the signal is aborted. Failed requests are outages, which the series measure. */
+/** Runs until the signal is aborted. Failed requests are not reported here, because the probes measure outages. */
 export async function compareAnswers(
   { servers, serverName, answers }: ClusterWatchConfig & { readonly answers: AnswersConfig },
   tls: TlsMaterial,
@@ -69,7 +70,7 @@ export async function compareAnswers(
 class Client {
   readonly server: Server;
   counts = { reads: 0, changes: 0 };
-  /** undefined until a read has shown where a watch can begin. */
+  /** The state of the watch. It is undefined until a read has returned a revision from which the watch can start. */
   account: WatchAccount | undefined;
   readonly #shared: Shared;
   #session: H2Session | undefined;
@@ -80,7 +81,10 @@ class Client {
     this.#shared = shared;
   }
 
-  /** Never repeated. @returns the revision, except for a deletion */
+  /**
+   * Makes one change, and never retries it.
+   * @returns the new revision, or undefined for a deletion
+   */
   async write(change: number): Promise<number | undefined> {
     const { collection, id, timeoutMs } = this.#shared;
     const [name, step] = [this.#nameOf(change), STEPS[change % STEPS.length]];
@@ -150,7 +154,7 @@ class Client {
       this.#session = undefined;
       this.#isWatching = false;
       this.account?.afterRead(undefined);
-      // The server does not have the revision, and has said so: clients then list again.
+      // The server has answered that it does not have the revision. Like any client, start again with a list.
       if (/HTTP status (410|504)/.test(reason)) this.account = undefined;
     });
     return (this.#session = session);

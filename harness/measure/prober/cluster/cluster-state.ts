@@ -32,12 +32,15 @@ export class ClusterState {
   };
   readonly #hostnames: Readonly<Record<string, string>>;
 
-  /** @param hostnames hosts by their hostname, where it differs */
+  /** @param hostnames maps a hostname to holdfast's name for the host, where the two differ */
   constructor(hostnames: Readonly<Record<string, string>> = {}) {
     this.#hostnames = hostnames;
   }
 
-  /** @returns changes; nothing for outdated objects */
+  /**
+   * Applies one watch event.
+   * @returns the resulting changes, which are empty if the object is older than the known state
+   */
   apply(kind: Kind, { type, object }: Pick<WatchEvent, 'type' | 'object'>): Seen[] {
     if (type === 'DELETED') return this.#remove(kind, nameOf(object));
     const found = seenOf(kind, object, this.#hostnames);
@@ -47,7 +50,7 @@ export class ClusterState {
     const version = Number(object.metadata.resourceVersion ?? 0);
     if (known && version < known.version) return [];
     const { uid } = object.metadata;
-    // A StatefulSet gives a new pod the name of the old one.
+    // A new UID under a known name is a new pod: a StatefulSet reuses the names of its pods.
     if (kind === 'pod' && known && known.uid !== uid)
       return [...this.#remove(kind, name), ...this.apply(kind, { type, object })];
     const seen = known ? withFirstLoop(found, known.seen) : found;
@@ -57,7 +60,10 @@ export class ClusterState {
     return isSame ? [] : [seen];
   }
 
-  /** @returns changes compared with a complete list, including deleted objects */
+  /**
+   * Replaces the known objects of a kind with a complete list.
+   * @returns the changes, including deletions
+   */
   replace(kind: Kind, objects: readonly WatchedObject[]): Seen[] {
     const names = new Set(objects.map(nameOf));
     const gone = [...this.#known[kind].keys()].filter((name) => !names.has(name));
@@ -85,7 +91,7 @@ export class ClusterState {
   }
 }
 
-/** Restarts during the measurement do not make a pod one that was restarting before. */
+/** Keeps a pod's first `loopedAt`, so that restarts during the measurement do not look like a crash loop that existed before. */
 function withFirstLoop(seen: Seen, before: Seen): Seen {
   if (seen.type !== 'pod' || before.type !== 'pod') return seen;
   return 'loopedAt' in seen || 'loopedAt' in before ? { ...seen, loopedAt: before.loopedAt } : seen;
@@ -108,7 +114,10 @@ function staticPod({ spec, status }: WatchedObject): Pick<PodState, 'version' | 
   return { version, ...(started !== undefined && { started }) };
 }
 
-/** undefined for a lease that is not used for leader election, and for pods of a probe. */
+/**
+ * Converts an API object to the event that describes its state. Returns undefined for objects that are not tracked, such as the pods of a
+ * probe and unrelated leases.
+ */
 function seenOf(
   kind: Kind,
   object: WatchedObject,

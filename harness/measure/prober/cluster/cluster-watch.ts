@@ -1,5 +1,5 @@
-// holdfast's own watch on nodes, pods and leader-election leases. It connects directly to one apiserver, and to the next if
-// that one fails, but never through the VIP, which is under test.
+// holdfast's own watch on nodes, pods and leader-election leases. It connects directly to one apiserver, and moves to the next apiserver on
+// failure. It never uses the VIP, because the VIP is under test.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ALL_LEASES } from '../../../domain/heartbeats.ts';
 import { SCALED } from '../../../domain/owners.ts';
@@ -15,21 +15,21 @@ import type { TlsMaterial } from '../transport/tls-material.ts';
 import { slim, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
 import { ClusterState, type Kind } from './cluster-state.ts';
 
-/** Finished pods can outnumber the others, and pods that wait for a node are not ready anywhere. */
+/** Only running pods are watched. Finished pods can outnumber them, and pending pods are not ready anyway. */
 const RUNNING_PODS = '/api/v1/pods?fieldSelector=status.phase%3DRunning';
-/** Some megabytes: a node takes up to 30 kB. */
+/** A page of this many objects takes a few megabytes, because a node object takes up to 30 kB. */
 const PAGE = 250;
 
 export interface ClusterWatchTiming extends Omit<H2SessionOptions, 'url' | 'tls'> {
-  /** For each page of a list of nodes or pods. */
+  /** The timeout for each page of a list of nodes or pods. */
   readonly pageTimeoutMs: number;
-  /** For the list of leases, which is short. */
+  /** The timeout for the list of leader-election leases, which is short. */
   readonly leaseTimeoutMs: number;
-  /** Pauses while no apiserver accepts connections. They cost nobody anything. */
+  /** The back-off while no apiserver accepts connections. It can be short, because refused attempts put no load on the cluster. */
   readonly unreachable: BackOff;
-  /** Pauses after an apiserver accepted the connection but did not serve the watch. */
+  /** The back-off after an apiserver has accepted the connection but has not served the watch. */
   readonly busy: BackOff;
-  /** A watch that ends earlier counts as a failed attempt. */
+  /** A watch that stays open for less than this time counts as a failed attempt. */
   readonly stableMs: number;
   /** Leases are renewed every two seconds. After this time without an event, either there is no leader or the watch is dead. */
   readonly leaseSilenceMs: number;
@@ -77,9 +77,8 @@ type Server = ClusterWatchConfig['servers'][number];
 type ObjectList = List<WatchedObject>;
 
 /**
- * Outputs cluster.watch events when the watch opens and closes, and node, pod and lease events for changes, with their arrival
- * time. The next watch continues where the last one ended. Only if the apiservers no longer have that version, nodes and pods are
- * listed again.
+ * Emits cluster.watch events when the watch opens and closes, and a node, pod or lease event with its arrival time for each change. A new
+ * watch resumes at the last resource version. Nodes and pods are listed again only if the apiservers may no longer have that version.
  */
 export class ClusterWatcher {
   readonly #config: ClusterWatchConfig;
@@ -91,7 +90,7 @@ export class ClusterWatcher {
   readonly #state: ClusterState;
   readonly #stopping = new AbortController();
   readonly #ended: Promise<void>;
-  /** The last version of each kind that has arrived. */
+  /** The last resource version that has arrived for each kind of object. */
   readonly #versions = new Map<Kind, string>();
   #session: H2Session | undefined;
   #blindSince = process.hrtime.bigint();
@@ -125,7 +124,7 @@ export class ClusterWatcher {
     await this.#ended;
   }
 
-  /** Never rejects. */
+  /** Watches one apiserver after another until it is stopped. This method never rejects. */
   async #run(): Promise<void> {
     const { servers } = this.#config;
     const { signal } = this.#stopping;
@@ -137,7 +136,7 @@ export class ClusterWatcher {
       const session = this.#connect(server);
       const watchedMs = await this.#watch(server, session);
       if (watchedMs !== undefined && watchedMs >= stableMs) failures = 0;
-      // The version may have expired, or belong to a database that was replaced.
+      // After a short-lived watch, list again: the resource version may have expired, or belong to a database that was replaced.
       else if (watchedMs !== undefined) this.#versions.clear();
       failures += 1;
       const pauses = session.isConnected ? busy : unreachable;
@@ -151,10 +150,13 @@ export class ClusterWatcher {
     return this.#session;
   }
 
-  /** Resolves when the watch on this server has ended. @returns how long it was open, if it was */
+  /**
+   * Resolves when the watch on this server has ended.
+   * @returns how many milliseconds the watch was open, or undefined if it never opened
+   */
   async #watch(server: Server, session: H2Session): Promise<number | undefined> {
     try {
-      // Leases first: their short list shows whether the server can read from etcd.
+      // Leases are listed first, because their short list shows quickly whether the server can read from etcd.
       const lists: Partial<Record<Kind, ObjectList | undefined>> = {
         lease: await this.#list(session, 'lease'),
       };
@@ -217,15 +219,15 @@ export class ClusterWatcher {
     }
     if (object.metadata.resourceVersion !== undefined)
       this.#versions.set(kind, object.metadata.resourceVersion);
-    // A bookmark only has a version, so that it does not expire while nothing changes.
+    // A bookmark only advances the resource version, so that the version does not expire while nothing changes.
     if (type === 'BOOKMARK') return;
     if (kind === 'lease') this.#lastLeaseNs = atNs;
     for (const seen of this.#state.apply(kind, event)) this.#say(seen, atNs);
   }
 
   /**
-   * An apiserver that has lost etcd still answers PINGs and keeps its watches open. A list with quorum distinguishes that from
-   * a cluster without leaders, where no lease is renewed either.
+   * Ends the session if its watch has stalled. An apiserver that has lost etcd still answers PINGs and keeps its watches open. A quorum
+   * read distinguishes that case from a cluster without leaders, in which no lease is renewed either.
    */
   async #watchForSilence(session: H2Session): Promise<void> {
     const { leaseSilenceMs, eventAllowanceMs } = this.#timing;
@@ -259,7 +261,7 @@ export class ClusterWatcher {
     });
   }
 
-  /** undefined if a watch can continue from the known version. */
+  /** Lists the objects of a kind, or returns undefined if the watch can resume from a known resource version. */
   async #listUnknown(session: H2Session, kind: Kind): Promise<ObjectList | undefined> {
     return this.#versions.has(kind) ? undefined : this.#list(session, kind);
   }

@@ -1,4 +1,5 @@
-// Runs the watch on the cluster, and the comparison of answers, in a process of its own: parsing the lists of a large cluster would delay samples.
+// Runs the cluster watch and the consistency check of API answers in a separate process, because parsing the lists of a large cluster would
+// delay samples.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -11,16 +12,16 @@ import { tlsMaterial } from '../transport/tls-material.ts';
 import { compareAnswers } from './answers.ts';
 import { ClusterWatcher } from './cluster-watch.ts';
 
-/** Makes the prober run only the watch. */
+/** The command-line flag that makes the prober run only the cluster watch. */
 export const WATCH_ONLY = '--watch-only';
-/** The prober's real-time policy is for samples only. */
+/** This command prefix runs a child with the normal scheduling policy. The prober's real-time policy is meant only for taking samples. */
 export const ORDINARILY = [
   'sh',
   '-c',
   'chrt --other 0 true 2>/dev/null && exec chrt --other 0 "$@"; exec "$@"',
   'sh',
 ];
-/** Pages of a list live only until they are parsed. */
+/** A small young generation is enough, because each page of a list is garbage as soon as it is parsed. */
 const NODE_OPTIONS = ['--max-semi-space-size=4'];
 const RESTART_INTERVAL_MS = 5000;
 const END_TIMEOUT_MS = 1000;
@@ -68,7 +69,7 @@ function start({ caPem, client, connect, clusterWatch }: ProberConfig, output: L
   const [, program = ''] = process.argv;
   const argv = [...ORDINARILY, process.execPath, ...NODE_OPTIONS, program, WATCH_ONLY];
   const child = spawn(argv[0] as string, argv.slice(1), { stdio: ['pipe', 'pipe', 'inherit'] });
-  // Also reported by its end.
+  // A spawn error can be ignored here, because the "close" event reports the failure too.
   child.on('error', () => undefined);
   child.stdin.on('error', () => undefined);
   child.stdin.write(`${JSON.stringify({ caPem, client, connect, clusterWatch })}\n`);
@@ -81,7 +82,7 @@ function start({ caPem, client, connect, clusterWatch }: ProberConfig, output: L
   return child;
 }
 
-/** The main function of that process. It ends with its standard input. */
+/** The main function of the cluster watch process. The process exits when its stdin closes. */
 export async function watchCluster(): Promise<void> {
   const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
   const config = JSON.parse(String((await input.next()).value)) as ProberConfig;

@@ -1,4 +1,4 @@
-// What a pod shows of its workload: the owner, and how its containers have ended.
+// Extracts workload information from a pod: its owner, and how its containers have terminated.
 import { isApplication, type OwnedPod, ownerOf } from '../../../domain/owners.ts';
 import type { Workload } from '../../../record/workloads.ts';
 
@@ -18,7 +18,7 @@ export interface ContainerStatus {
 export interface WorkloadPod extends OwnedPod {
   readonly status?: {
     readonly containerStatuses?: readonly ContainerStatus[];
-    /** Sidecars are among them. */
+    /** The statuses of init containers, which include sidecars. */
     readonly initContainerStatuses?: readonly ContainerStatus[];
     readonly conditions?: readonly {
       readonly type: string;
@@ -28,7 +28,7 @@ export interface WorkloadPod extends OwnedPod {
   };
 }
 
-/** After a life of this length, kubelet forgets earlier crashes too. */
+/** After a container has run for this long, the kubelet also forgets its earlier crashes. */
 const STABLE_MS = 600_000;
 const LOOP_ALLOWANCE_MS = 30_000;
 
@@ -59,7 +59,10 @@ export function workloadOf(pod: WorkloadPod, nowMs = Date.now()): Workload | und
   };
 }
 
-/** Its last life was short, and the present one is not much longer yet. "Unknown" is the end of its host. */
+/**
+ * Returns whether a container is likely to crash again: its last run was short, and its current run is not yet much longer. The reason
+ * "Unknown" means that the host went down, which is not a crash.
+ */
 function isDueAgain({ startedAt, finishedAt, reason }: Ending, nowMs: number): boolean {
   const endedMs = Date.parse(finishedAt ?? '');
   const lifeMs = endedMs - Date.parse(startedAt ?? '');

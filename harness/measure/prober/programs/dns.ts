@@ -7,7 +7,7 @@ import { type Ask, limited, type Settle } from '../transport/limited.ts';
 
 const HEADER_BYTES = 12;
 
-/** Errors returned by the server itself. */
+/** The error codes that mean that the DNS server did answer, but with an error. */
 const ANSWERS: ReadonlySet<string | undefined> = new Set([
   'ENOTFOUND',
   'ENODATA',
@@ -18,8 +18,8 @@ const ANSWERS: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /**
- * The resolver of a C library has a new source port for each query. Those of nginx and Envoy keep theirs, and with it the server that
- * connection tracking has chosen.
+ * Returns a sampler that sends one DNS query. A "new" connection uses a new source port for each query, like the resolver of a C library. A
+ * "reused" connection keeps its port, like the resolvers of nginx and Envoy, so connection tracking keeps sending it to the same server.
  * @throws Error for a URL other than dns://<address>:<port>/<name>
  */
 export function dnsAsk({ url, timeoutMs, connection }: ProbeDefinition): Ask {
@@ -29,7 +29,7 @@ export function dnsAsk({ url, timeoutMs, connection }: ProbeDefinition): Ask {
   }
   if (connection === 'reused') return fromOnePort(new URL(`dns://${server}`), name, timeoutMs);
   return limited(timeoutMs, (settle) => {
-    // No retries, and a timeout longer than that of the sample, which applies instead.
+    // The resolver does not retry, and its timeout is longer than the sample's, so that only the sample's timeout applies.
     const resolver = new Resolver({ timeout: 2 * timeoutMs, tries: 1 });
     resolver.setServers([server]);
     let isAnswered = false;
@@ -43,7 +43,10 @@ export function dnsAsk({ url, timeoutMs, connection }: ProbeDefinition): Ask {
   });
 }
 
-/** Node's resolver closes its socket between queries, so the message is written out (RFC 1035, section 4.1). */
+/**
+ * Sends all queries from one source port. Node's resolver closes its socket between queries, so this function builds the DNS message itself
+ * (RFC 1035, section 4.1).
+ */
 function fromOnePort(server: URL, name: string, timeoutMs: number): Ask {
   const labels = name.split('.').flatMap((label) => [label.length, ...Buffer.from(label)]);
   const afterId = [1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, 1, 0, 1];

@@ -1,4 +1,4 @@
-// Asks an etcd member whose client port speaks only gRPC, as in k3s, RKE2 and Talos. The numbers of fields are those of etcd's rpc.proto.
+// Probes an etcd member whose client port serves only gRPC, as in k3s, RKE2 and Talos. The field numbers come from etcd's rpc.proto.
 import http2, { type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { SeenEvent } from '../../probes/protocol.ts';
@@ -18,7 +18,7 @@ const READ = Buffer.from('\n\x06health', 'latin1');
 const STATUS = { header: 1, leader: 4, raftTerm: 6, errors: 8 };
 const MEMBER_ID = 2;
 
-/** Healthy is what etcd's own check calls so: a consistent read works, and there is no alarm. */
+/** A member counts as healthy under the same rule as in etcd's own health check: a consistent read works, and no alarm is active. */
 export function byGrpc(setting: SeriesSetting): EtcdQuestions {
   const read = caller(setting, '/etcdserverpb.KV/Range', READ);
   const askStatus = caller(setting, '/etcdserverpb.Maintenance/Status', Buffer.alloc(0));
@@ -52,7 +52,10 @@ interface Answer {
   readonly message?: Buffer;
 }
 
-/** Calls on one connection, which is replaced after a timeout or an error. Never rejects. */
+/**
+ * Returns a function that makes a gRPC call and never rejects. All calls share one connection, which is replaced after a timeout or an
+ * error.
+ */
 function caller(
   { definition, tls }: SeriesSetting,
   path: string,
@@ -60,7 +63,7 @@ function caller(
 ): (startNs: bigint) => Promise<Answer> {
   const open = opener(definition, tls, { ALPNProtocols: ['h2'] });
   const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' };
-  // Not compressed, and its length.
+  // The gRPC frame starts with a zero byte (not compressed) and the message length in four bytes.
   const body = Buffer.concat([Buffer.from([0, 0, 0, 0, request.length]), request]);
   let kept: { readonly session: ClientHttp2Session; readonly socket: Socket } | undefined;
   return (startNs) => {
@@ -80,7 +83,7 @@ function caller(
       const giveUp = (ending: Partial<Reading>): void => {
         settle(ending);
         if (kept === connection) kept = undefined;
-        // Deferred, because destroying a session within its own callback corrupts the heap of Node 20.
+        // The session is destroyed later, because destroying it within its own callback corrupts the heap in Node 20.
         setImmediate(() => [connection.session, connection.socket].forEach((one) => one.destroy()));
       };
       const timer = setTimeout(() => giveUp({ failure: 'timeout' }), leftMs(startNs, definition.timeoutMs));
@@ -104,7 +107,9 @@ function caller(
   };
 }
 
-/** Of a message of Protocol Buffers, as far as they are numbers and bytes. Of repeated ones, the last. */
+/**
+ * Decodes the varint and length-delimited fields of a Protocol Buffers message, by field number. For a repeated field, the last value wins.
+ */
 function fieldsOf(message: Buffer): ReadonlyMap<number, bigint | Buffer> {
   const fields = new Map<number, bigint | Buffer>();
   let at = 0;

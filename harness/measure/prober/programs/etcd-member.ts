@@ -5,7 +5,6 @@ import { msSince, type RequestTarget } from '../transport/exchange.ts';
 import { requestTo, targetOf } from '../transport/target.ts';
 import { type Account, byGrpc, type EtcdQuestions } from './etcd-grpc.ts';
 
-/** Minimum time between two status requests. */
 const ACCOUNT_INTERVAL_MS = 1000;
 
 /**
@@ -57,8 +56,8 @@ function byHttp(setting: SeriesSetting): EtcdQuestions {
 }
 
 /**
- * Parses the response of etcd's gRPC gateway (etcdserverpb.StatusResponse), which has 64-bit numbers as strings and, without a
- * leader, "0" or no field. Returns undefined for anything else.
+ * Parses the status response of etcd's gRPC gateway (etcdserverpb.StatusResponse). The gateway writes 64-bit numbers as strings. Without a
+ * leader, the leader field is "0" or absent. Returns undefined for any other body.
  */
 function accountIn(body: string): Account | undefined {
   try {

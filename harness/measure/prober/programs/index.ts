@@ -22,7 +22,7 @@ export interface Prepared {
   readonly program: SeriesProgram;
 }
 
-/** The programs of a prober. A series keeps its program and its connections if only its interval changes. */
+/** Creates and caches the program of each series. A series keeps its program and its connections if only its interval changes. */
 export class Programs {
   readonly #setting: Omit<SeriesSetting, 'definition'>;
   readonly #known = new Map<string, SeriesProgram>();
@@ -49,7 +49,10 @@ export class Programs {
   }
 }
 
-/** Returns the programs in the order of the settings. They are created together because those of the ledger share a book. */
+/**
+ * Returns one program for each setting, in the same order. The programs are created together, because the ledger's writer and watch share
+ * one `LedgerRecordTracker`.
+ */
 export function programsFor(settings: readonly SeriesSetting[]): readonly SeriesProgram[] {
   const book = new LedgerBook();
   return settings.map((setting) => {

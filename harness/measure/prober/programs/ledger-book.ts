@@ -1,4 +1,4 @@
-// Times of each ledger record: written, acknowledged and delivered. Shared by the writer and the watch.
+// Tracks when each ledger record was written, acknowledged and delivered. The ledger's writer and watch share this state.
 
 /** How long records are kept; they are needed for a few seconds only. */
 const MEMORY_NS = 60_000_000_000n;
@@ -11,11 +11,14 @@ interface Page {
 }
 
 export class LedgerBook {
-  /** With consecutive record numbers. */
+  /** The recent records, in order and with consecutive numbers. */
   readonly #pages: Page[] = [];
   #last = 0;
 
-  /** @returns the record number, starting at 1 without gaps */
+  /**
+   * Registers the start of a write.
+   * @returns the record number; numbers start at 1 and have no gaps
+   */
   begin(atNs: bigint): number {
     const oldest = this.#pages[0];
     if (oldest && atNs - oldest.beganNs > MEMORY_NS) this.#pages.shift();
@@ -29,7 +32,10 @@ export class LedgerBook {
     if (page) page.acknowledgedNs = atNs;
   }
 
-  /** @returns the start of the write; undefined for an unknown or already delivered record */
+  /**
+   * Marks a record as delivered by the watch.
+   * @returns when its write started, or undefined for an unknown or already delivered record
+   */
   deliver(record: number, atNs: bigint): bigint | undefined {
     const page = this.#page(record);
     if (!page || page.deliveredNs !== undefined) return undefined;
@@ -37,12 +43,12 @@ export class LedgerBook {
     return page.beganNs;
   }
 
-  /** The records started at or after this time. */
+  /** Returns the records whose write started at or after this time. */
   since(atNs: bigint): readonly Page[] {
     return this.#pages.slice(this.#pages.findLastIndex(({ beganNs }) => beganNs < atNs) + 1);
   }
 
-  /** An undelivered record that was acknowledged in [fromNs, toNs). */
+  /** Returns the number of an undelivered record that was acknowledged in [fromNs, toNs), if there is such a record. */
   overdue(fromNs: bigint, toNs: bigint): number | undefined {
     return this.#pages.find(
       ({ acknowledgedNs, deliveredNs }) =>

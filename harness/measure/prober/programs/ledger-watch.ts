@@ -1,4 +1,4 @@
-// Watches the ledger: does a new change reach a client that watches?
+// Watches the ledger to measure whether a new change reaches a watching client.
 import { LEDGER_LABEL, RECORD_LABEL } from '../../probes/protocol.ts';
 import type { Reading, SeriesProgram, SeriesSetting } from '../series.ts';
 import { msBetween, msSince } from '../transport/exchange.ts';
@@ -7,7 +7,7 @@ import type { WatchEvent } from '../watch-lines.ts';
 import type { LedgerBook } from './ledger-book.ts';
 import { followWatch } from './watch-stream.ts';
 
-/** Minimum time between the starts of two attempts to open the watch; more at a slow pace. */
+/** The minimum time between the starts of two attempts to open the watch. A slow pace makes the time longer. */
 const ATTEMPT_INTERVAL_MS = 100;
 
 interface Waiting {
@@ -30,7 +30,7 @@ interface Waiting {
 export class LedgerWatch implements SeriesProgram {
   readonly #setting: SeriesSetting;
   readonly #book: LedgerBook;
-  /** The records of every ledger, because a mark starts another one. */
+  /** The watch path selects the records of every ledger id, because each mark starts a new ledger. */
   readonly #path: string;
   readonly #waiting = new Set<Waiting>();
   /** Ends the running watch. */
@@ -66,7 +66,7 @@ export class LedgerWatch implements SeriesProgram {
     });
   }
 
-  /** Without further writes, a sample that has seen none waits in vain. */
+  /** Drops the samples that have not seen a write yet, because no more writes will follow. */
   finish(): void {
     for (const waiting of this.#waiting) {
       if (this.#book.since(waiting.startNs).length === 0) this.#settle(waiting, undefined);
@@ -141,7 +141,7 @@ export class LedgerWatch implements SeriesProgram {
   #onEvent({ type, object }: WatchEvent): void {
     const nowNs = process.hrtime.bigint();
     if (type === 'ERROR') {
-      // The version has expired. Without a version, the watch starts with all existing records.
+      // The resource version has expired. Without a version, the next watch starts with all existing records.
       if (object.code === 410) this.#version = undefined;
       this.#close(`ERROR ${object.code ?? ''} ${object.message ?? ''}`.trim());
       return;

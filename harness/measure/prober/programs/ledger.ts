@@ -20,7 +20,8 @@ export function ledgerProgram(setting: SeriesSetting, book: LedgerBook): SeriesP
   if (!ledger) throw new Error(`${definition.name} requires a ledger in the configuration`);
   const { pathname } = new URL(definition.url);
   const plain = targetOf(setting);
-  // When the VIP moves, all connections die. If each key found that out in its turn, a moment would look like an outage of several intervals.
+  // The connections opened since the last reset; all others are replaced. When the VIP moves, all connections die. If each key discovered
+  // that only at its own next write, a short outage would seem to last several intervals.
   let sinceReset = new WeakSet<Connection>();
   const target: RequestTarget = {
     ...plain,
@@ -51,7 +52,7 @@ export function ledgerProgram(setting: SeriesSetting, book: LedgerBook): SeriesP
       const unexpected = { failure: 'other', detail: 'successful response without the record' } as const;
       return { ...outcome, ...(isUnexpected && unexpected), append };
     },
-    // Opens the connections without writing, because a record without a sample would look like an error.
+    // The warm-up opens the connections without writing, because a record without a sample would look like an error.
     warmUp: () => {
       const request = requestTo(withCredentials(definition, tls), posix.dirname(pathname));
       return Promise.all(asks.map((ask) => ask(process.hrtime.bigint(), request)));

@@ -7,9 +7,12 @@ import { type Ask, onOneConnection } from '../transport/connections.ts';
 import { msSince, type RequestTarget } from '../transport/exchange.ts';
 import { requestTo, targetOf, withCredentials } from '../transport/target.ts';
 
-/** For each request. The time limit of the sample is that for the pod. Controllers wait longer than the clients of other probes. */
+/**
+ * The timeout of each API request; the sample's timeout applies to the start of the pod. It is longer than in other probes, because
+ * controllers wait longer too.
+ */
 const REQUEST_TIMEOUT_MS = 5_000;
-/** Adds up to this to the time that is measured. */
+/** Polling adds up to this much to the measured start time of a pod. */
 const LOOK_MS = 100;
 
 interface PodStatus {
@@ -17,8 +20,8 @@ interface PodStatus {
 }
 
 /**
- * The request that creates a pod is not repeated: like any other request, it fails if the API does. Afterwards, only the pod counts,
- * and not whether each look at it succeeds.
+ * The request that creates a pod is not retried, so the sample fails if the API is down. After that, only the pod's start counts, and
+ * failed status requests are ignored.
  */
 export function newPodProgram(setting: SeriesSetting): SeriesProgram {
   const { definition, config, tls } = setting;
@@ -53,7 +56,7 @@ export function newPodProgram(setting: SeriesSetting): SeriesProgram {
       await sleep(LOOK_MS);
       const { status = {} } = podIn(await send(ask, `${pathname}/${name}`, 'GET'));
       phase = status.phase ?? phase;
-      // A program that ends immediately has run, too.
+      // A pod whose program has already exited successfully has started too.
       if (phase === 'Running' || phase === 'Succeeded') return {};
       if (phase === 'Failed') return { failure: 'other', detail: status.message ?? 'the pod failed' };
     }
@@ -78,7 +81,7 @@ export function newPodProgram(setting: SeriesSetting): SeriesProgram {
       void remove(name, ask);
       return reading;
     },
-    // Opens a connection without creating anything.
+    // The warm-up deletes a pod that does not exist, which opens a connection without creating anything.
     warmUp: () => send(onOneConnection(target), `${pathname}/${newPodName('none')}`, 'DELETE'),
     stop: async () => {
       await Promise.all([...left].map((name) => remove(name)));

@@ -1,17 +1,17 @@
-// Keeps a watch open, as controllers do. Needs no writes, unlike the watch on the ledger.
+// Keeps a watch open, as controllers do. Unlike the watch on the ledger, this probe needs no writes.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Reading, SeriesProgram, SeriesSetting } from '../series.ts';
 import { leftMs, msSince } from '../transport/exchange.ts';
 import { H2Session } from '../transport/h2-session.ts';
 
-/** Minimum time between the starts of two attempts to open the watch; more at a slow pace. */
+/** The minimum time between the starts of two attempts to open the watch. A slow pace makes the time longer. */
 const ATTEMPT_INTERVAL_MS = 100;
 
 interface Watch {
   readonly session: H2Session;
-  /** Resolves when the server delivers events. */
+  /** Resolves when the server has accepted the watch. */
   readonly opened: Promise<void>;
-  /** The connection did not answer, so all its samples fail. */
+  /** Set when the connection has not answered in time. All samples that wait on it then fail. */
   isSilent: boolean;
   isOver: boolean;
 }
@@ -62,7 +62,7 @@ export class OpenWatch implements SeriesProgram {
     this.#watch?.session.end('the probe was stopped');
   }
 
-  /** The last watch, or a new one if that has ended. */
+  /** Returns the current watch, or opens a new watch if it has ended and the retry interval has passed. */
   #current(): Watch {
     const last = this.#watch;
     const apartMs = Math.max(ATTEMPT_INTERVAL_MS, this.#setting.definition.intervalMs);
@@ -74,7 +74,7 @@ export class OpenWatch implements SeriesProgram {
     const limits = { connectTimeoutMs: timeoutMs, pingIntervalMs: timeoutMs, pingTimeoutMs: timeoutMs };
     const session = new H2Session({ url: origin, tls, serverName, ...limits });
     const opened = new Promise<void>((resolve) =>
-      // Without a version, newer apiservers need a feature that etcd 3.4 lacks.
+      // resourceVersion=0 is needed, because without it newer apiservers rely on a feature that etcd 3.4 lacks.
       session.watch(`${pathname}?watch=1&resourceVersion=0`, () => undefined, resolve),
     );
     const watch: Watch = { session, opened, isSilent: false, isOver: false };

@@ -1,4 +1,4 @@
-// Probes of the user that are no HTTP requests: a TCP port, or a command.
+// Samplers for user-defined probes that are not HTTP requests: a TCP connection, or a command.
 import { spawn } from 'node:child_process';
 import { setPriority } from 'node:os';
 import { ORDINARILY } from '../cluster/watch-process.ts';
@@ -7,7 +7,7 @@ import { describeFailure } from '../transport/exchange.ts';
 import { type Ask, limited } from '../transport/limited.ts';
 import { opener } from '../transport/target.ts';
 
-/** Succeeds when the port accepts a connection. */
+/** A sample succeeds if the port accepts a connection. */
 export function tcpAsk({ definition, tls }: Pick<SeriesSetting, 'definition' | 'tls'>): Ask {
   const open = opener(definition, tls);
   return limited(definition.timeoutMs, (settle) => {
@@ -17,7 +17,7 @@ export function tcpAsk({ definition, tls }: Pick<SeriesSetting, 'definition' | '
   });
 }
 
-/** Succeeds with exit code 0. The output is not recorded, because it may contain secrets. */
+/** A sample succeeds if the command exits with code 0. The output is not recorded, because it may contain secrets. */
 export function commandAsk({ url, timeoutMs }: SeriesSetting['definition']): Ask {
   const [program, ...words] = [...ORDINARILY, 'sh', '-c', url.slice('exec:'.length)];
   return limited(timeoutMs, (settle) => {
@@ -30,7 +30,7 @@ export function commandAsk({ url, timeoutMs }: SeriesSetting['definition']): Ask
       try {
         if (child.pid !== undefined) work(child.pid);
       } catch {
-        // It has ended.
+        // The process has already exited.
       }
     };
     withProcess((pid) => setPriority(pid, 0));

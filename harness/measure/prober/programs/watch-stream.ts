@@ -11,14 +11,14 @@ import { opener } from '../transport/target.ts';
 import type { Answerer, TlsMaterial } from '../transport/tls-material.ts';
 import { type WatchEvent, WatchLines } from '../watch-lines.ts';
 
-/** Makes the new owner of an address reset connections to the previous one, so that they do not hang. */
+/** TCP keep-alives make the new holder of the VIP reset connections to the previous holder, so that they do not hang. */
 const TCP_KEEPALIVE_MS = 1000;
 
 export interface WatchStreamOptions {
-  /** Its timeout limits the time until the start of the response. */
+  /** The probe definition. Its timeout applies only until the response headers arrive. */
   readonly definition: ProbeDefinition;
   readonly tls: TlsMaterial;
-  /** Includes the query. */
+  /** The request path, including the query string. */
   readonly path: string;
   readonly signal: AbortSignal;
   /** Called before the first event. */
@@ -28,11 +28,11 @@ export interface WatchStreamOptions {
 
 export interface WatchEnd {
   readonly reason: string;
-  /** How long a busy server asked to be left in peace. */
+  /** The delay that a busy server has requested with Retry-After. */
   readonly retryAfterMs?: number | undefined;
 }
 
-/** Resolves with the end or failure. Never rejects. */
+/** Runs a watch, and resolves with the reason when it ends or fails. This function never rejects. */
 export async function followWatch(options: WatchStreamOptions): Promise<WatchEnd> {
   const { definition, tls, path, signal, onOpened, onEvent } = options;
   const socket = opener(definition, tls)();

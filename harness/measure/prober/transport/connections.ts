@@ -17,13 +17,13 @@ interface Waiting {
 const NO_TURN = 'timed out while waiting for the connection';
 
 /**
- * Sends one request at a time, like any HTTP/1.1 client. Samples with the default request that become due in the meantime share
- * the next request, because a server that is merely slower than the interval must not cause failures through queueing. Samples
- * with their own request wait for their turn, but not longer than their timeout.
+ * Returns a function that sends one request at a time on a persistent connection, like any HTTP/1.1 client. Samples with the default
+ * request that become due in the meantime share the next request, so that a server which is merely slower than the interval causes no
+ * failures through queueing. Samples with their own request wait for their turn, but not longer than their timeout.
  *
- * The timeout of a waiting sample starts when it is sent, because the connection worked until then. The end of the connection
- * fails all waiting samples, so that the next one starts on a new connection with its full timeout. With only the rest of their
- * timeouts, samples would never succeed if the server recovers slowly.
+ * The timeout of a waiting sample starts when its request is sent, because the connection worked until then. If the connection ends, all
+ * waiting samples fail, so that the next sample starts on a new connection with its full timeout. Samples that had only the rest of their
+ * timeouts would never succeed while a server recovers slowly.
  */
 export function onOneConnection(target: RequestTarget): Ask {
   const queue: Waiting[] = [];

@@ -1,4 +1,5 @@
-// One request on an HTTP/1.1 connection, with its own timeout: duration of each phase, answering host, and kind of failure.
+// Sends one request on an HTTP/1.1 connection with its own timeout. The result has the duration of each phase, the answering host, and the
+// kind of failure.
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { FailureKind } from '../../../record/events.ts';
@@ -12,24 +13,27 @@ export interface RequestTarget {
   /** Starts a new connection. */
   open(): Connection;
   readonly request: string;
-  /** Whether the client has another certificate by now. Default: never. */
+  /**
+   * Returns whether the connection must be replaced, for example because the client certificate was renewed. If absent, connections never
+   * become outdated.
+   */
   isOutdated?(connection: Connection): boolean;
-  /** Time limit from the start of a sample. */
+  /** The timeout, counted from the start of a sample. */
   readonly timeoutMs: number;
-  /** A status, or text in the body; default: any 2xx status. */
+  /** The expected HTTP status, or a text that the body must contain. By default, any 2xx status is a success. */
   readonly expects?: number | string;
-  /** As Go does, repeat a GET whose kept connection ends before any answer. */
+  /** Whether to retry a GET if its reused connection ends before any response, as Go's HTTP client does. */
   readonly repeats?: boolean;
-  /** Return the response body for any status. */
+  /** Set to return the response body for any status. */
   readonly keepsBody?: true;
   answererOf(socket: TLSSocket): Answerer | undefined;
 }
 
 export interface Connection {
   readonly socket: Socket;
-  /** Set after the handshake. */
+  /** Identifies the answering host. It is set after the TLS handshake. */
   answerer?: Answerer | undefined;
-  /** The client's certificate. */
+  /** The client certificate with which the connection was opened. */
   readonly certPem?: string | undefined;
 }
 
@@ -44,7 +48,9 @@ const KIND_BY_CODE: ReadonlyMap<string | undefined, FailureKind> = new Map([
   ['ETIMEDOUT', 'timeout'],
 ]);
 
-/** Never rejects. Closes the socket, except after a complete response that keeps the connection open. */
+/**
+ * Sends one request and reads its response; never rejects. The socket is closed afterwards, unless a complete response allows keep-alive.
+ */
 export function exchange(
   connection: Connection,
   target: RequestTarget,
@@ -110,7 +116,10 @@ class Exchange {
     this.#readOn(false);
   };
 
-  /** @returns whether the response is complete or invalid */
+  /**
+   * Parses the bytes received so far.
+   * @returns true if the response is complete or invalid, which ends the exchange
+   */
   #readOn(ended: boolean): boolean {
     try {
       const response = readResponse(this.#text, ended);
@@ -164,7 +173,7 @@ class Exchange {
   }
 }
 
-/** Remaining time of a sample, rounded up because timers ignore fractions of a millisecond. */
+/** Returns the time until a sample times out. It is rounded up, because timers ignore fractions of a millisecond. */
 export function leftMs(startNs: bigint, timeoutMs: number): number {
   return Math.max(1, Math.ceil(timeoutMs - msSince(startNs)));
 }
@@ -177,7 +186,7 @@ export function msBetween(fromNs: bigint, toNs: bigint): number {
   return Number(toNs - fromNs) / 1e6;
 }
 
-/** undefined for a phase that was not completed. */
+/** Returns the duration of a phase of a request, or undefined if the phase was not completed. */
 export function phaseMs(fromNs: bigint | undefined, toNs: bigint | undefined): number | undefined {
   return fromNs === undefined || toNs === undefined ? undefined : msBetween(fromNs, toNs);
 }

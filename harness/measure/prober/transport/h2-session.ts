@@ -11,9 +11,9 @@ import type { TlsMaterial } from './tls-material.ts';
 export interface H2SessionOptions {
   readonly url: string;
   readonly tls: TlsMaterial;
-  /** Checked in the certificate instead of the address. */
+  /** The name to verify in the server's certificate instead of its address. */
   readonly serverName?: string | undefined;
-  /** Time limit for connect and handshakes. */
+  /** The timeout for the TCP connection and the handshakes. */
   readonly connectTimeoutMs: number;
   /** Interval of PING frames (RFC 9113 section 6.7). */
   readonly pingIntervalMs: number;
@@ -21,18 +21,18 @@ export interface H2SessionOptions {
   readonly pingTimeoutMs: number;
 }
 
-/** Bytes that a server may send before they are confirmed. With the default of 64 KiB, a list takes many round trips. */
+/** The HTTP/2 flow-control window. With the default of 64 KiB, a large list would take many round trips. */
 const WINDOW = 2 ** 21;
 
-/** Each sample sends one, and a distant server answers many samples later. */
+/** The limit is high because each sample sends a PING, and a distant server answers many samples later. */
 const MOST_PINGS = 10_000;
 
 export class H2Session {
-  /** Resolves with the reason for the end. Never rejects. */
+  /** Resolves with the reason why the session ended. This promise never rejects. */
   readonly ended: Promise<string>;
   /** Whether a server accepted the connection. */
   isConnected = false;
-  /** How long the server asked to be left in peace with its last answer. */
+  /** The delay that the server requested with Retry-After in its last response. */
   retryAfterMs: number | undefined;
   readonly #session: ClientHttp2Session;
   readonly #options: H2SessionOptions;
@@ -52,7 +52,7 @@ export class H2Session {
     const limit = this.#after(options.connectTimeoutMs, 'not connected');
     this.#session.once('connect', () => {
       this.#clear(limit);
-      // On a busy machine, the connection can be ready just after its time limit.
+      // On a busy machine, the connection can become ready just after its timeout has ended the session.
       if (this.#over) return;
       this.isConnected = true;
       this.#session.setLocalWindowSize(WINDOW);
@@ -63,13 +63,13 @@ export class H2Session {
     this.#session.once('close', () => this.end('connection closed'));
   }
 
-  /** Closes the connection with all its streams. Only the first reason counts. */
+  /** Closes the connection and all its streams. If it is called several times, the first reason is kept. */
   end(reason: string): void {
     this.#over = true;
     this.#settleEnd(reason);
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers.clear();
-    // Deferred, because destroying a session within its own callback corrupts the heap of Node 20.
+    // The session is destroyed later, because destroying it within its own callback corrupts the heap in Node 20.
     setImmediate(() => this.#session.destroy());
   }
 
@@ -81,7 +81,7 @@ export class H2Session {
     return this.send('GET', path, timeoutMs);
   }
 
-  /** Like `get`. */
+  /** Sends a request with an optional JSON body. Results and errors are the same as for `get`. */
   async send(method: string, path: string, timeoutMs: number, object?: object): Promise<unknown> {
     const stream = this.#request(path, method);
     if (object) stream.end(JSON.stringify(object));
@@ -102,7 +102,7 @@ export class H2Session {
     }
   }
 
-  /** Resolves when the server has answered; never if it does not. */
+  /** Sends a PING, and resolves when the server answers. The promise stays pending if there is no answer. */
   answered(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#over) return;
@@ -112,7 +112,7 @@ export class H2Session {
     });
   }
 
-  /** The end of a watch ends the session, because new lists are needed to find the missed events. */
+  /** Starts a watch. When the watch ends, the whole session ends, so that the caller reconnects and catches up on missed events. */
   watch(path: string, onEvent: (event: WatchEvent) => void, onOpened?: () => void): void {
     const stream = this.#request(path);
     const lines = new WatchLines();

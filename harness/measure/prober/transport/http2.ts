@@ -1,4 +1,4 @@
-// GET requests over HTTP/2 (RFC 9113), either on a new connection each or concurrently on a persistent one.
+// Sends GET requests over HTTP/2 (RFC 9113), either each on a new connection or concurrently on a persistent connection.
 import http2, { type ClientHttp2Session, type ClientHttp2Stream, type OutgoingHttpHeaders } from 'node:http2';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -12,7 +12,7 @@ interface Http2Target {
   open(): Socket;
   readonly origin: string;
   readonly headers: OutgoingHttpHeaders;
-  /** The client's certificate. */
+  /** The current client certificate. */
   readonly certPem: string | undefined;
   readonly timeoutMs: number;
   answererOf(socket: TLSSocket): Answerer | undefined;
@@ -20,24 +20,24 @@ interface Http2Target {
 
 type Ending = Pick<Reading, 'failure' | 'detail' | 'status'>;
 
-/** Maximum length kept of an error response. */
+/** How many characters of a response body are kept to explain an error. */
 const REASON_LENGTH = 4096;
 
 /**
- * Sends one request; its timeout starts at `startNs`. Never rejects.
+ * Returns a function that sends one request and never rejects. The request's timeout starts at `startNs`.
  *
- * On a persistent connection, requests run concurrently, and the end of the connection fails all of them.
+ * On a persistent connection, requests run concurrently, and all of them fail when the connection ends.
  *
- * A request that times out closes the connection if nothing was received since the request started, because then the peer is
- * gone. client-go takes up to 45 s to notice that (a ping after 30 s of silence, and 15 s for its answer), and until then every
- * request on the dead connection fails. If another response arrived in the meantime, only the request is cancelled.
+ * A request that times out closes the connection if nothing was received since the request started, because then the peer is gone.
+ * client-go takes up to 45 s to notice that (a ping after 30 s of silence, and 15 s for its answer), and until then every request on the
+ * dead connection fails. If another response arrived in the meantime, only the request is cancelled.
  */
 export function http2Ask({ definition, tls }: SeriesSetting): (startNs: bigint) => Promise<Reading> {
   const { origin, host, pathname, search } = new URL(definition.url);
   const target: Http2Target = {
     open: opener(definition, tls, { ALPNProtocols: ['h2'] }),
     origin,
-    // The credentials can change.
+    // These are getters because the credentials can be renewed.
     get headers() {
       return {
         ':method': 'GET',
@@ -97,7 +97,7 @@ class Http2Connection {
     return !this.#ended && !(this.#session?.closed ?? false);
   }
 
-  /** undefined if the server has sent GOAWAY and certainly not processed the request (RFC 9113 section 6.8). */
+  /** Returns undefined if the server has sent GOAWAY and has certainly not processed the request (RFC 9113 section 6.8). */
   async ask(startNs: bigint): Promise<Reading | undefined> {
     const request = new Http2Request(startNs, this.#target.timeoutMs, () => this.#onTimeout(request));
     this.#requests.add(request);
@@ -115,17 +115,17 @@ class Http2Connection {
     };
   }
 
-  /** Accepts no further requests. Running ones still get their answers. */
+  /** Stops accepting new requests. Running requests still get their responses. */
   leave(): void {
     this.#session?.close();
   }
 
-  /** Also ends all running requests. */
+  /** Closes the connection, and fails all running requests. */
   end(ending: Ending): void {
     if (this.#ended) return;
     this.#ended = true;
     for (const request of this.#requests) request.settle(ending);
-    // Deferred, because destroying a session within its own callback corrupts the heap of Node 20.
+    // The session is destroyed later, because destroying it within its own callback corrupts the heap in Node 20.
     setImmediate(() => {
       this.#session?.destroy();
       this.#socket.destroy();
@@ -209,7 +209,7 @@ class Http2Request {
       .on('close', () => this.settle({ failure: 'reset', detail: `stream closed (code ${stream.rstCode})` }));
   }
 
-  /** Idempotent: only the first call counts. */
+  /** Completes the request with a result. Later calls are ignored. */
   settle(ending: Ending): void {
     const resolve = this.#resolve;
     if (!resolve) return;

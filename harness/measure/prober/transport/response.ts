@@ -2,7 +2,7 @@
 
 export interface Response {
   readonly status: number;
-  /** The server will close the connection. */
+  /** Whether the server will close the connection after this response. */
   readonly closes: boolean;
 }
 
@@ -11,7 +11,7 @@ const LINE_END = '\r\n';
 const CHUNKED = /\r\ntransfer-encoding:.*chunked/i;
 
 /**
- * @param text received so far, as latin1
+ * @param text the bytes received so far, decoded as latin1
  * @param ended whether the peer has closed the connection
  * @returns undefined while the response is incomplete
  * @throws Error for anything but an HTTP/1 response
@@ -40,7 +40,7 @@ export function readResponse(text: string, ended: boolean): Response | undefined
 
 /**
  * Decodes the body of a complete response.
- * @param text as latin1
+ * @param text the bytes of the response, decoded as latin1
  */
 export function bodyOf(text: string): string {
   const headLength = text.indexOf(HEAD_END);
@@ -50,7 +50,7 @@ export function bodyOf(text: string): string {
   return Buffer.from(bytes, 'latin1').toString('utf8');
 }
 
-/** undefined while the last chunk is missing. */
+/** Splits a chunked body into its chunks. Returns undefined until the last chunk has arrived. */
 function chunksOf(text: string, bodyStart: number): readonly string[] | undefined {
   const chunks: string[] = [];
   let position = bodyStart;

@@ -1,4 +1,4 @@
-// TLS sockets with a cheaper check of the peer's certificate.
+// Opens TLS sockets that verify the peer's certificate with less CPU time than tls.connect does.
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import tls, { type ConnectionOptions, type PeerCertificate, type TLSSocket } from 'node:tls';
@@ -11,7 +11,7 @@ import tls, { type ConnectionOptions, type PeerCertificate, type TLSSocket } fro
  * once, so it is cached.
  */
 export function connectSecurely(options: ConnectionOptions & { readonly host: string }): TLSSocket {
-  // Another name than the address can be expected in the certificate.
+  // The certificate may have to match a server name instead of the address.
   const { servername: name = options.host, ...rest } = options;
   const socket: TLSSocket = tls.connect({
     ...rest,
@@ -26,7 +26,7 @@ export function connectSecurely(options: ConnectionOptions & { readonly host: st
   return socket;
 }
 
-/** Passed by Node to checkServerIdentity, which ignores it. */
+/** Node passes this placeholder to checkServerIdentity, which ignores it. */
 const UNUSED = {} as PeerCertificate & tls.DetailedPeerCertificate;
 
 function mismatch(certificate: X509Certificate | undefined, host: string): Error | undefined {

@@ -10,7 +10,7 @@ import type { RequestTarget } from './exchange.ts';
 import { connectSecurely } from './secure-socket.ts';
 import type { TlsMaterial } from './tls-material.ts';
 
-/** An HTTP/1.1 GET of the definition's URL. */
+/** Returns the target for an HTTP/1.1 GET of the definition's URL. */
 export function targetOf({ definition, tls }: Pick<SeriesSetting, 'definition' | 'tls'>): RequestTarget {
   const { pathname, search } = new URL(definition.url);
   const openSocket = opener(definition, tls);
@@ -32,17 +32,17 @@ export function targetOf({ definition, tls }: Pick<SeriesSetting, 'definition' |
 
 type Request = Pick<ProbeDefinition, 'url' | 'connection'> & Pick<ClientIdentity, 'headers'>;
 
-/** With the headers that authenticate a request at this moment: credentials are renewed. */
+/** Adds the current authentication headers to a definition. Call it for each request, because credentials can be renewed. */
 export function withCredentials(definition: ProbeDefinition, { client }: TlsMaterial): Request {
   if (!definition.authenticated || !client.headers) return definition;
   return { ...definition, headers: { ...definition.headers, ...client.headers } };
 }
 
 /**
- * An HTTP/1.1 request (RFC 9112) to the server of a series.
- * @param path with the query
- * @param json the body
- * @param method default: POST with a body, else GET
+ * Formats an HTTP/1.1 request (RFC 9112) to the server of a series.
+ * @param path the path, including the query string
+ * @param json the request body
+ * @param method defaults to POST if there is a body, and to GET otherwise
  */
 export function requestTo(
   { url, connection, headers = {} }: Request,

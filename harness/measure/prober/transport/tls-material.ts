@@ -3,27 +3,29 @@ import { createSecureContext, rootCertificates, type SecureContext, type TLSSock
 import type { ApiConnect, ClientIdentity } from '../../../kube/client.ts';
 import type { ProberConfig } from '../../probes/protocol.ts';
 
-/** The host with the certificate of a connection, or "unknown" for as long as no host is known to have it. */
+/** Returns the name of the host that owns the connection's server certificate, or "unknown" while no host is known to own it. */
 export type Answerer = () => string;
 
 /** The certificates of the configuration, parsed once because that is slow. */
 export interface TlsMaterial {
   /**
-   * @param as the client certificate to present: none, for the API, or for etcd, which also has its own trusted certificates. own: none,
-   * and the public certificate authorities are trusted as well
-   * @param ca trusted as well, for `own`
+   * @param as selects the client certificate: "anonymous" presents none, "client" presents the certificate for the API, and "etcd" presents
+   * the certificate for etcd and trusts etcd's CA. "own" is for user-defined probes: it presents none, and also trusts the public CAs.
+   * @param ca an additional CA certificate to trust, only for "own"
    */
   contextFor(as: 'anonymous' | 'client' | 'etcd' | 'own', ca?: string): SecureContext;
   /**
-   * Call it once per connection, after the handshake. undefined if the configuration names no servers.
-   * @param owner the host whose apiserver was dialled directly. A new certificate is then known as its own: k0s makes one at every boot.
+   * Identifies the host behind a connection. Call it once per connection, after the handshake. Returns undefined if the configuration names
+   * no servers.
+   * @param owner the host whose apiserver was dialled directly. An unknown certificate is then assigned to this host, because k0s creates a
+   * new certificate at every boot.
    */
   answererOf(socket: TLSSocket, owner?: string): Answerer | undefined;
-  /** Of authenticated requests. */
+  /** The credentials of authenticated requests. */
   readonly client: ClientIdentity;
   /** Replaces the identity of later requests. Connections with the former certificate are outdated. */
   renew(client: ClientIdentity): void;
-  /** For connections of authenticated requests. */
+  /** The connection options of authenticated requests. */
   readonly connect: ApiConnect;
 }
 
