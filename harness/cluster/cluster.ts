@@ -33,8 +33,8 @@ import { readKeepalived } from './survey/keepalived-reader.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
 /**
- * Prints the addresses of nodes that fail a request. Each request has its own connection, because kube-proxy picks a pod per connection:
- * with one of six backends dead, forty requests all succeed only once in 1500 times.
+ * A script that prints the addresses of the nodes on which a logapi request fails. Each request has its own connection, because kube-proxy
+ * picks a pod per connection: with one of six backends dead, forty requests all succeed only once in 1500 times.
  */
 const ASK_LOGAPI = `port=$1; shift
 for node in "$@"; do
@@ -54,7 +54,7 @@ interface ControlPlanePods extends PodStates {
 export interface PodContainers {
   readonly pod: string;
   readonly host: string;
-  /** As far as the API knows them. */
+  /** The IDs of the pod's containers, as reported in the pod's status. */
   readonly ids: readonly string[];
 }
 
@@ -65,12 +65,12 @@ export interface Replicas {
 
 export class Cluster {
   readonly testbed: Testbed;
-  /** The same, for scenario files that use this name, and for the steps that build a lab. */
+  /** An alias of `testbed`, used by scenario files and by the steps that build a lab. */
   readonly lab: Testbed;
   readonly topology: Description;
   readonly credentials: KubeCredentials;
   readonly #release: ReleaseFacts;
-  /** One for each apiserver. */
+  /** A direct client for each apiserver. */
   readonly clients: readonly { readonly host: string; readonly client: KubeClient }[];
   #hostnames: Readonly<Record<string, string>> | undefined;
 
@@ -86,7 +86,7 @@ export class Cluster {
     }));
   }
 
-  /** Connects to a running cluster; one reachable master is enough. */
+  /** Connects to a running cluster. One reachable control-plane node is enough. */
   static async attach(testbed: Testbed): Promise<Cluster> {
     const masters = hostsWithRole(testbed.descriptor.topology, 'master').map((plan) =>
       testbed.host(plan.name),
@@ -112,7 +112,7 @@ export class Cluster {
   async controlPlanePods(): Promise<ControlPlanePods> {
     const { components } = this.topology.cluster;
     const namespaces = new Set(['kube-system', ...components.flatMap(({ namespace }) => namespace ?? [])]);
-    // Not all pods of kube-system, of which large clusters have several on every node.
+    // Pods are listed per control-plane node, because kube-system in a large cluster has several pods on every node.
     const lists = [...namespaces].flatMap((namespace) =>
       this.masters.map(async ({ name }) => {
         const found = await this.#ask((api) =>
@@ -131,13 +131,13 @@ export class Cluster {
     return { ...controlPlanePods(this.topology, seen), containers };
   }
 
-  /** Node → when its kubelet last reported to the API, in milliseconds since 1970. */
+  /** Returns the time of each node's last kubelet heartbeat, in milliseconds since 1970, by node name. */
   async heartbeatsMs(): Promise<ReadonlyMap<string, number>> {
     const renewed = await this.#ask((api) => listAt<RenewedObject>(api, this.#release.heartbeats));
     return new Map(renewed.map((item) => [item.metadata?.name ?? '', lastHeartbeatMs(item)]));
   }
 
-  /** Nodes whose NodePort fails at least one of several logapi requests from the observer. */
+  /** Returns the workers whose NodePort fails at least one of several logapi requests from the observer. */
   async nodesWithoutLogapi(nodePort = LOGAPI_NODE_PORT): Promise<readonly string[]> {
     const nodes = hostsWithRole(this.topology, 'node');
     const argv = ['sh', '-c', ASK_LOGAPI, 'sh', String(nodePort), ...nodes.map(({ address }) => address)];
@@ -145,7 +145,7 @@ export class Cluster {
     return nodes.filter(({ address }) => stdout.split('\n').includes(address)).map(({ name }) => name);
   }
 
-  /** Asks through the VIP, from the observer, whether the API can serve clients. Returns curl's error, or undefined when the API answers. */
+  /** Checks the API's readiness through the VIP, from the observer. Returns curl's error, or undefined if the API responds. */
   async vipError(): Promise<string | undefined> {
     const url = `${endpointUrl(this.topology)}${this.#release.readyPath}`;
     // If the endpoint requires authentication, HTTP 401 or 403 also proves that the API answers.
@@ -160,7 +160,7 @@ export class Cluster {
     return exitCode === 0 ? undefined : stderr.trim();
   }
 
-  /** Masters whose apiserver does not answer that it is ready. */
+  /** Returns the control-plane nodes whose apiserver is unreachable or not ready. */
   async mastersNotReady(): Promise<readonly string[]> {
     const silent = await filterAsync(this.clients, async ({ client }) => {
       const answer = await client.request('GET', this.#release.readyPath).catch(() => undefined);
@@ -175,7 +175,7 @@ export class Cluster {
     return { wanted: logapi?.spec?.replicas ?? 0, available: logapi?.status?.availableReplicas ?? 0 };
   }
 
-  /** Replicas of kube-dns in its current variant; undefined when it is not deployed. */
+  /** Counts the replicas of the cluster DNS, whether it is a Deployment or a DaemonSet. Returns undefined if it is not deployed. */
   async dnsReplicas(): Promise<Replicas | undefined> {
     const listOf = <List>(kind: string): Promise<List | undefined> =>
       this.#find(
@@ -194,7 +194,8 @@ export class Cluster {
     ];
     if (replicas.length === 0) return undefined;
     const sum = (index: 0 | 1): number => replicas.reduce((total, one) => total + (one[index] ?? 0), 0);
-    // Only a controller-manager that leads updates these numbers. After a power cut, kubelet reports the pods before that.
+    // Ready pods are counted too: after a power cut, kubelet updates the status of the pods before a controller-manager becomes leader and
+    // updates the replica counts.
     const pods = await this.#ask((api) =>
       listPods(api, { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' }),
     );
@@ -202,17 +203,17 @@ export class Cluster {
     return { wanted: sum(0), available: Math.min(sum(1), ready) };
   }
 
-  /** Endpoints of healthy etcd members. */
+  /** Returns the endpoints of the healthy etcd members. */
   etcdHealthy(): Promise<readonly string[]> {
     return healthyEtcdEndpoints(this.testbed);
   }
 
-  /** The host of etcd's leader, if there is one. */
+  /** Returns the name of the host that runs the etcd leader, or undefined if there is no leader. */
   etcdLeader(): Promise<string | undefined> {
     return etcdLeaderOf(this.testbed);
   }
 
-  /** The master that holds a leader-election lease. */
+  /** Returns the control-plane node that holds the given leader-election lease. */
   async leaseHolder(lease: string): Promise<string | undefined> {
     const found = await this.#find<RenewedObject>(electionPath(this.#release, rowOf(this.topology), lease));
     if (!found) throw new EnvironmentError(`no lease ${lease}: its leader is unknown`);
@@ -220,7 +221,7 @@ export class Cluster {
     return hostname === undefined ? undefined : ((await this.hostsByHostname())[hostname] ?? hostname);
   }
 
-  /** Deletes the leases of leaders that have ended, so that the next ones need not wait until they expire. */
+  /** Deletes the leases of a stopped controller-manager and scheduler, so that the next leaders need not wait for the leases to expire. */
   async endLeadership(): Promise<void> {
     for (const lease of ['kube-controller-manager', 'kube-scheduler']) {
       await sendTo(this, 'DELETE', `${this.#release.elections}/${lease}`).catch(unless(404));
@@ -228,20 +229,20 @@ export class Cluster {
   }
 
   /**
-   * Hostname of each master → its host. Leader election uses hostnames, which can differ from node names (kubelet
-   * --hostname-override).
+   * Maps the hostname of each control-plane node to its name in the topology. Leader election uses hostnames, which can differ from node
+   * names (kubelet --hostname-override).
    */
   async hostsByHostname(): Promise<Readonly<Record<string, string>>> {
     if (this.#hostnames) return this.#hostnames;
     const hostnames = await hostnamesOf(this.masters);
-    // Cached only when complete: an unreachable master may answer next time.
+    // Only a complete result is cached, because an unreachable host may respond next time.
     if (Object.keys(hostnames).length === this.masters.length) this.#hostnames = hostnames;
     return hostnames;
   }
 
   /**
-   * SHA-256 fingerprint of each apiserver's certificate, lower-case hex without colons → host. undefined when they share one, as in
-   * the design document, or when one cannot be read.
+   * Maps the SHA-256 fingerprint of each apiserver's certificate (lower-case hex without colons) to its host. Returns undefined if
+   * apiservers share a certificate, or if a certificate cannot be read.
    */
   async apiserverFingerprints(): Promise<Readonly<Record<string, string>> | undefined> {
     const { hosts: plans } = this.topology;
@@ -256,7 +257,7 @@ export class Cluster {
     return hosts.size === this.masters.length ? Object.fromEntries(hosts) : undefined;
   }
 
-  /** The cluster IP of a service; undefined when it does not exist. */
+  /** Returns the cluster IP of a Service, or undefined if the Service does not exist. */
   async serviceAddress(namespace: string, name: string): Promise<string | undefined> {
     const service = await this.#ask((api) =>
       call(api, ({ core }) => core.readNamespacedService({ namespace, name })).catch(unless(404)),
@@ -269,7 +270,10 @@ export class Cluster {
     return this.#ask(async (client, host) => ({ ...(await client.request(method, path, body)), host }));
   }
 
-  /** For what is asked only once: if no apiserver answers within the short timeout, which suits polling, all get the usual one. */
+  /**
+   * An API client for one-off requests. If no apiserver responds within the short timeout that suits polling, the request is retried on all
+   * apiservers with the default timeout.
+   */
   get patient(): Api {
     return {
       request: (...asked) =>
@@ -285,8 +289,8 @@ export class Cluster {
   }
 
   /**
-   * The VRRP instances of the VIP, from the current keepalived.conf of each master; none without keepalived.
-   * @param hosts that have just been inspected; otherwise the files are read now
+   * Reads the VRRP instances of the VIP from the current keepalived.conf of each control-plane node. The list is empty without keepalived.
+   * @param hosts recent host states, whose copies of keepalived.conf are used instead of reading the files again
    */
   async vrrpInstances(hosts?: HostStates): Promise<readonly VrrpInstance[]> {
     if (!hasVrrp(this.topology)) return [];
@@ -298,7 +302,10 @@ export class Cluster {
     for (const { client } of this.clients) client.close();
   }
 
-  /** Direct, because the VIP is under test, and through the observer, because this machine cannot reach a lab's network. */
+  /**
+   * The client connects directly to the apiserver, because the VIP is under test. It tunnels through the observer, because this machine
+   * cannot reach a lab's network.
+   */
   #clientOf({ address }: Host, limit?: { readonly timeoutMs: number }): KubeClient {
     const way = { from: this.testbed.observer, serverName: serverNameOf(this.topology), ...limit };
     return clientOn({ address, port: this.topology.cluster.apiPort }, this.credentials, way);
@@ -308,7 +315,7 @@ export class Cluster {
     return this.#ask((client) => findAt<T>(client, path));
   }
 
-  /** Tries the masters one after the other until one answers. */
+  /** Sends a request to one apiserver after another until it succeeds. */
   async #ask<T>(question: (client: KubeClient, host: string) => Promise<T>): Promise<T> {
     const errors: unknown[] = [];
     for (const { client, host } of this.clients) {
@@ -326,17 +333,17 @@ interface WithTopology {
   readonly topology: PublicTopology;
 }
 
-/** The cluster as scenarios get it. */
+/** The type of the cluster object that scenarios receive. */
 export type PublicCluster = Cluster &
   WithTopology &
   Readonly<Record<'lab' | 'testbed', { readonly descriptor: WithTopology }>>;
 
-/** Changes only the type: a cluster with hosts is a lab or is attached, so its record has the whole topology. */
+/** The cast is safe: a cluster with hosts is a lab or an attached cluster, and the descriptors of both contain the whole topology. */
 export function publicCluster(cluster: Cluster): PublicCluster {
   return cluster as PublicCluster;
 }
 
-/** Leaves out hosts that do not answer. */
+/** Maps each hostname (`uname -n`) to the host's name in the topology. Unreachable hosts are left out. */
 async function hostnamesOf(hosts: readonly Host[]): Promise<Readonly<Record<string, string>>> {
   const entries = hosts.map(async (host) => {
     try {

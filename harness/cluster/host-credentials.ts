@@ -1,4 +1,4 @@
-// The administrator's credentials, from the kubeconfig of a control-plane node. They stay in memory.
+// Reads the administrator's credentials from the kubeconfig of a control-plane node. The credentials are kept in memory only.
 import type { Host } from '../hosts/host.ts';
 import type { KubeCredentials } from '../kube/client.ts';
 import { KUBECONFIG } from '../domain/facts.ts';
@@ -26,7 +26,10 @@ export async function readCredentials(master: Host): Promise<KubeCredentials> {
   return { caPem, certPem, keyPem };
 }
 
-/** From the first master that answers. @throws HoldfastError with one master's error */
+/**
+ * Reads the credentials from the first control-plane node that responds.
+ * @throws HoldfastError if all nodes fail, with the error of the first node
+ */
 export async function readAnyCredentials(masters: readonly Host[]): Promise<KubeCredentials> {
   try {
     return await Promise.any(masters.map(readCredentials));

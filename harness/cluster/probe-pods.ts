@@ -1,17 +1,17 @@
-// The idle pods from which the prober accesses services as a pod would.
+// Runs commands in the probe pods: idle pods from which the prober reaches Services the way a workload would.
 import type { Host } from '../hosts/host.ts';
 
-/** Finds the pod's first process; see fixtures/manifests/probe-pods.yaml. */
+/** A command that prints the PID of the probe pod's main process; see fixtures/manifests/probe-pods.yaml. */
 const PROCESS = 'pgrep -n -f "^node .* holdfast-client$"';
 
-/** Runs a program of the host inside its probe pod, which mounts it at the same path. */
+/** Wraps a command so that it runs inside the host's probe pod. The pod mounts the host's program at the same path. */
 export function inProbePod(argv: readonly string[]): readonly string[] {
   const script = `pid=$(${PROCESS}) || { echo "no probe pod runs here" >&2; exit 1; }
 exec nsenter --target "$pid" --mount --net --pid -- /usr/bin/"$@"`;
   return ['sh', '-c', script, 'sh', ...argv];
 }
 
-/** Runs a program of the host with the network of its probe pod. */
+/** Wraps a command so that it runs on the host, but in the network namespace of the probe pod. */
 export function inProbePodNetwork(argv: readonly string[]): readonly string[] {
   return ['sh', '-c', `exec nsenter --target "$(${PROCESS})" --net -- "$@"`, 'sh', ...argv];
 }

@@ -1,4 +1,4 @@
-/** Title → text, from the output of a script that starts each section with a line "@@ <title>". */
+/** Splits a script's output at lines of the form "@@ <title>", and returns the text of each section by title. */
 export function sectionsOf(output: string): ReadonlyMap<string, string> {
   const sections = output.split(/^@@ /m).slice(1);
   return new Map(

@@ -1,4 +1,4 @@
-// Asks every apiserver directly what clients would ask of it after a failover.
+// Sends each apiserver, directly, the requests that clients would send to it after a failover.
 import type * as k8s from '@kubernetes/client-node';
 import { call, findAt } from '../../kube/calls.ts';
 import type { Api, ApiConnection, KubeClient } from '../../kube/client.ts';
@@ -9,10 +9,10 @@ import { extensionQuestions } from './extensions.ts';
 import { ask, kubeletQuestions, LOGIN, type Question, secretQuestion, tokenQuestion } from './questions.ts';
 
 export interface ApiserverAccess {
-  /** Any apiserver that works. */
+  /** A client for any working apiserver. */
   readonly api: Api;
   readonly apiservers: readonly Apiserver[];
-  /** Names and addresses by which clients know the API. */
+  /** The DNS names and IP addresses that clients use to reach the API. */
   readonly endpointNames: readonly string[];
   readonly clientOf: (
     server: Apiserver,
@@ -21,18 +21,18 @@ export interface ApiserverAccess {
 }
 
 const MOST_KUBELETS = 16;
-/** Requests at a time, to each apiserver. */
+/** The number of concurrent requests to each apiserver. */
 const SOCKETS = 8;
 const TIMEOUT_MS = 3_000;
-/** The same if a request has failed that another apiserver has answered. */
+/** The longer timeout for TLS handshakes and for retries of failed requests. */
 const PATIENT_MS = 5_000;
 const READY: Question = { kind: 'ready', about: '', path: '/readyz' };
 
 interface Greeted {
   readonly server: Apiserver;
-  /** For each name. */
+  /** The result of the TLS handshake for each name of the API. */
   readonly certificates: readonly Answer[];
-  /** One for which its certificate is valid. Without one, it gets no credentials. */
+  /** A name for which the apiserver's certificate is valid. If there is no such name, no credentials are sent to this apiserver. */
   readonly serverName: string | undefined;
 }
 
@@ -57,7 +57,7 @@ export async function askApiservers(
       const client = access.clientOf(server, { serverName });
       const question = await coverage.part(`tokens from ${server.host}`, () =>
         tokenQuestion(server.host, client).catch(async (thrown: unknown) => {
-          // That it is not ready is a finding, and explains the missing token.
+          // An apiserver that is not ready cannot issue a token. That state is reported separately, so the error is dropped.
           if ((await ask(client, READY)).outcome !== 'failed') throw thrown;
           return undefined;
         }),
@@ -136,7 +136,7 @@ async function greetAll({
   return Promise.all(apiservers.map(greet));
 }
 
-/** A request that waited for a connection would use up its time. */
+/** Runs at most one request per socket, because a request that waits for a free socket would use up its timeout. */
 async function askAll(client: KubeClient, questions: readonly Question[]): Promise<readonly Answer[]> {
   const answers: Answer[] = [];
   const queue = questions.entries();
@@ -153,13 +153,13 @@ interface Round {
   readonly all: readonly (readonly Answer[])[];
 }
 
-/** One lost request is no defect. */
+/** Retries suspicious failures with a longer timeout, so that one lost request is not reported as a defect. */
 async function confirmed(
   { clientOf }: ApiserverAccess,
   { server, serverName }: Greeted,
   { questions, own, all }: Round,
 ): Promise<readonly Answer[]> {
-  // Then a silent kubelet may be due to the way to the apiserver.
+  // If other requests also got no response, a kubelet's timeout may be caused by the connection to the apiserver.
   const isSlow = own.some(({ kind, outcome }) => kind !== 'kubelet' && outcome === 'silent');
   const doubtful = questions.filter(({ nodes }, index) => {
     const { outcome = 'ok' } = own[index] ?? {};

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Continues host.sh: what the next boot of a host would change.
+# Shell functions that detect what the next boot of a host would change or break. They depend on host.sh.
 # shellcheck disable=SC2034 # name and started are those of host.sh
 
 is_started_by_another() {
@@ -9,7 +9,7 @@ is_started_by_another() {
   return 1
 }
 
-# required_files UNIT: a name may have spaces, or be a pattern.
+# required_files UNIT: reports the files that a unit requires but that do not exist. A file name may contain spaces or be a glob.
 required_files() (
   IFS=
   property "$1" EnvironmentFiles,ExecStartPre |
@@ -18,7 +18,7 @@ required_files() (
   done
 )
 
-# unit NAME: one that is active.
+# unit NAME: reports what would prevent an active systemd unit from starting again.
 unit() {
   state=$(systemctl is-enabled "$1")
   case $state in disabled | enabled-runtime) is_started_by_another "$1" || fact unit "$1" "$state" ;; masked) fact unit "$1" masked ;; esac
@@ -59,7 +59,8 @@ other_units() {
   done
 }
 
-# The rules for incoming packets that a boot restores: a ban that is not in force, or a permission that is not saved.
+# Compares the saved iptables INPUT rules, which a boot restores, with the live rules. Reports a saved DROP or REJECT rule that is not live,
+# or a live ACCEPT rule that is not saved.
 saved_firewall() {
   for file in /etc/iptables/rules.v4 /etc/sysconfig/iptables; do
     [ -f $file ] || continue
@@ -72,13 +73,13 @@ saved_firewall() {
   done
 }
 
-# images NAME…: those of static pods.
+# images NAME…: reports the images of static pods that are missing from containerd's store.
 images() {
   stored=$(timeout 5 ctr --namespace k8s.io images list --quiet) && [ -n "$stored" ] || return 0
   for image; do echo "$stored" | grep -qF "${image#*@}" || fact image "$image"; done
 }
 
-# Only the standard plugins: add-ons such as Calico install their own at each start.
+# Reports missing CNI binaries. Only the standard plugins are checked, because add-ons such as Calico install their own at each start.
 network_plugins() {
   settings=$(containerd config dump | tr -d "\"',[]")
   folders=$(echo "$settings" | sed -nE 's/^ *bin_dirs? = //p' | xargs)
@@ -95,7 +96,7 @@ host_name() {
   case ${written%%.*} in '' | localhost | "${now%%.*}") ;; *) fact hostname "$written" ;; esac
 }
 
-# fstab FOLDER…: those with data of the cluster.
+# fstab FOLDER…: reports entries of /etc/fstab that would enable swap, block the boot, or hide one of the given data folders.
 fstab() {
   content /etc/fstab | while read -r source target type options _; do
     case ,$options, in *,noauto,*) continue ;; esac
@@ -112,7 +113,7 @@ fstab() {
   done
 }
 
-# data_folder PATH: that of etcd.
+# data_folder PATH: reports if etcd's data folder is on a tmpfs, or on a mount that a boot would not restore.
 data_folder() {
   findmnt -n -o TARGET,FSTYPE -T "$1" | tail -n 1 | while read -r target type; do
     if [ "$type" = tmpfs ]; then
@@ -124,7 +125,8 @@ data_folder() {
   done
 }
 
-# As in sysctl.d(5): ordered by name, and /etc hides a file of the same name. systemd reads /etc/sysctl.conf only through a link there.
+# sysctls KEY…: reports enabled sysctls that a boot would not enable again. As in sysctl.d(5), files apply in order of name, and a file in
+# /etc overrides a file of the same name. systemd reads /etc/sysctl.conf only through a link in sysctl.d.
 sysctls() {
   files=$(printf '%s\n' /etc/sysctl.d/*.conf /usr/lib/sysctl.d/*.conf | awk -F / '!seen[$NF]++ { print $NF, $0 }' | LC_ALL=C sort | cut -d ' ' -f 2)
   for key; do
@@ -140,7 +142,7 @@ sysctls() {
   done
 }
 
-# ports PORT…: those that an outgoing connection may take while their program restarts.
+# ports PORT…: reports unreserved ports in the ephemeral range, which an outgoing connection could take while their program restarts.
 ports() {
   range=$(xargs < /proc/sys/net/ipv4/ip_local_port_range) && reserved=$(cat /proc/sys/net/ipv4/ip_local_reserved_ports) || return 0
   free=$(printf '%s\n' "$@" | awk -v range="$range" -v reserved="$reserved" '
@@ -169,7 +171,8 @@ configured_in() {
     /etc/NetworkManager /run/NetworkManager/system-connections /etc/rc.local | head -n 1
 }
 
-# addresses VIP USED…: a container gets its first address from its engine.
+# addresses VIP USED…: reports a statically configured VIP, and addresses in use that a boot would not restore. A container's primary
+# address is skipped, because the container engine assigns it.
 addresses() {
   file=$([ -z "$1" ] || configured_in "$1/[0-9]+")
   [ -z "$file" ] || fact fixed-vip "$1" "$file"

@@ -1,19 +1,20 @@
-// The certificates that the programs of a cluster use. Private keys never leave the host.
+// Reads the certificates that the Kubernetes components and etcd use on a host. Private keys never leave the host.
 import { X509Certificate } from 'node:crypto';
 import type { Host } from '../../hosts/host.ts';
 import type { UsedCertificate } from '../../domain/inspection.ts';
 import { sectionsOf } from '../sections.ts';
 
 const PROGRAMS = 'kube-apiserver|kube-controller-manager|kube-scheduler|kubelet|etcd';
-/** Beside those in use: an expired one locks out those who could repair the cluster. */
+/** The admin kubeconfigs are checked although no process uses them: an expired certificate there locks out the administrator. */
 const KUBECONFIGS = '/etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf';
-/** k3s and MicroK8s run everything in one process, which has no flags for these files. */
+/** k3s and MicroK8s run all components in one process whose flags do not name the certificates, so their folders are read directly. */
 const MICROK8S = '/var/snap/microk8s/current/certs';
 const K3S = '/var/lib/rancher/k3s/server/tls';
 
 /**
- * Prints the certificates in all files that the programs name in their flags, variables (etcd) and configuration files. The files are
- * read as the process sees them. "data" precedes a certificate in base64. Processes in another network namespace belong to workloads.
+ * A script that prints the certificates in all files that the components name in their flags, environment variables (etcd) and
+ * configuration files. It reads each file through the process's root, and prefixes base64-encoded certificates with "data". It skips
+ * processes in other network namespaces, which belong to workloads.
  */
 const SCRIPT = `shown=' '
 show() {
@@ -37,7 +38,7 @@ export async function certificatesOn(host: Host): Promise<readonly UsedCertifica
   return [...sectionsOf(stdout)].flatMap(([path, text]) => usedCertificate(`${host.name}:${path}`, text));
 }
 
-/** The certificate of a program comes first in its file. Of several authorities, the one that is valid for longest counts. */
+/** Picks the relevant certificate of a file: the leaf certificate, which comes first, or in a CA bundle the CA that expires last. */
 export function usedCertificate(where: string, text: string): readonly UsedCertificate[] {
   const decoded = text.replaceAll(/^data (.+)$/gm, (_, data: string) =>
     Buffer.from(data, 'base64').toString(),

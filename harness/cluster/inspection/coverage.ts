@@ -1,4 +1,5 @@
-// Keeps track of how far a running cluster could be checked. Each part is checked on its own, because half of a cluster may be down.
+// Records which parts of a running cluster were checked and which could not be. Each part is read separately, because half of the cluster
+// may be down.
 import { StatusError } from '../../kube/calls.ts';
 import { type Gap, ifRead, type SectionName, type Unread } from '../../domain/snapshot.ts';
 import { explainError } from '../../util/errors.ts';
@@ -15,24 +16,33 @@ export class Coverage {
     this.#place = place;
   }
 
-  /** The same lists, for gaps in one section, or in none. */
+  /** Returns a view that shares this object's lists and labels new gaps with the given snapshot section and host. */
   of(section: SectionName | undefined, host?: string): Coverage {
     return new Coverage(this, { ...(section && { section }), ...(host !== undefined && { host }) });
   }
 
-  /** @param text a part, and the access that it needs */
+  /**
+   * Records a part that was skipped for lack of access.
+   * @param text the name of the part and the access that it needs
+   */
   needs(text: string): Unread {
     this.gaps.push({ text, needsAccess: true, ...this.#place });
     return { unread: text };
   }
 
-  /** @param text a part, and why it could not be read */
+  /**
+   * Records a part that could not be read.
+   * @param text the name of the part and the reason
+   */
   failed(text: string): Unread {
     this.gaps.push({ text, needsAccess: false, ...this.#place });
     return { unread: text };
   }
 
-  /** @param right without which the API refuses it: "list nodes" */
+  /**
+   * Runs `work`, and records a gap instead of throwing if it fails.
+   * @param right the RBAC permission to report after HTTP 403, such as "list nodes"
+   */
   async read<T>(name: string, work: () => Promise<T>, right?: string): Promise<T | Unread> {
     try {
       return await work();
@@ -44,7 +54,10 @@ export class Coverage {
     }
   }
 
-  /** Like `read`, for a part that the rest of its section can do without. @returns undefined if it fails */
+  /**
+   * Like `read`, but for an optional part of a section.
+   * @returns undefined if the part could not be read
+   */
   async part<T extends object>(
     name: string,
     work: () => Promise<T | undefined>,
@@ -54,7 +67,7 @@ export class Coverage {
   }
 }
 
-/** Evenly spread, and the same each time. */
+/** Picks a deterministic, evenly spaced sample of the items. */
 export function sampleOf<T>(all: readonly T[], most: number): readonly T[] {
   if (all.length <= most) return all;
   const chosen = Array.from({ length: most }, (_, index) =>
@@ -63,7 +76,7 @@ export function sampleOf<T>(all: readonly T[], most: number): readonly T[] {
   return all.filter((_, index) => chosen.includes(index));
 }
 
-/** "5 kubelets", "a sample of 16 of 500 kubelets" */
+/** Returns a text such as "5 kubelets" or "a sample of 16 of 500 kubelets". */
 export function sampleInWords(taken: number, all: number, noun: string): string {
   return taken < all ? `a sample of ${taken} of ${count(all, noun)}` : count(all, noun);
 }

@@ -1,4 +1,5 @@
-// Version, size, quota and alarms of etcd: through its JSON gateway, where each host queries its own member, or as the API shows them.
+// Reads the version, size, quota and alarms of etcd. With host access, each host queries its own member through the JSON gateway; otherwise
+// the data comes from the Kubernetes API.
 import type { Testbed } from '../../hosts/provider.ts';
 import { StatusError } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -14,13 +15,13 @@ interface Status {
   readonly dbSizeInUse: string;
 }
 
-/** Its name changed in v1.26 and v1.28. */
+/** Matches the apiserver's metric for the size of the etcd database. The metric was renamed in v1.26 and again in v1.28. */
 const SIZE =
   /^(?:etcd_db_total_size_in_bytes|apiserver_storage_db_total_size_in_bytes|apiserver_storage_size_bytes)\{[^}]*\} (\S+)$/gm;
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
 
 /**
- * @param away hosts that would only cost a timeout
+ * @param away unreachable hosts, which are skipped to avoid waiting for a timeout
  * @throws HoldfastError if a host cannot run a command
  */
 export async function readEtcdStatus(testbed: Testbed, away: readonly string[] = []): Promise<EtcdStatus> {
@@ -38,7 +39,7 @@ export async function readEtcdStatus(testbed: Testbed, away: readonly string[] =
   };
 }
 
-/** @returns the size of the database, from the metrics of an apiserver */
+/** Reads the size of the etcd database from the metrics of an apiserver. */
 export async function readDatabaseSize(api: Api): Promise<{ readonly sizeBytes: number }> {
   const answer = await api.request('GET', '/metrics');
   if (answer.status !== 200) throw new StatusError('GET', '/metrics', answer);
@@ -47,7 +48,7 @@ export async function readDatabaseSize(api: Api): Promise<{ readonly sizeBytes: 
   return { sizeBytes };
 }
 
-/** As the static pods of its members describe it. */
+/** Derives the status of etcd from the image versions and flags of its static pods. */
 export function etcdStatusIn(
   programs: readonly ProgramFacts[],
   size: { readonly sizeBytes: number } | undefined,
@@ -65,7 +66,7 @@ export function etcdStatusIn(
   return { members, alarms: [], ...(size && { database: { host: 'etcd', version: '', ...size, ...quota } }) };
 }
 
-/** undefined if the member does not answer. */
+/** Reads the status of the etcd member on a host. Returns undefined if the member does not respond. */
 async function askMember(
   testbed: Testbed,
   host: string,

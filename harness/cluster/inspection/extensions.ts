@@ -1,4 +1,4 @@
-// Questions that an apiserver has to pass on: to aggregated APIs and admission webhooks.
+// Builds the checks that an apiserver must forward to aggregated APIs and admission webhooks.
 import type * as k8s from '@kubernetes/client-node';
 import { call, reasonOf, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -8,7 +8,7 @@ import { type Coverage, sampleInWords, sampleOf } from './coverage.ts';
 import type { Question } from './questions.ts';
 import { endpointsOf, hasRule, listWebhooks, type Webhook } from './webhooks.ts';
 
-/** Of each of the two kinds. */
+/** At most this many aggregated APIs are checked, and at most this many webhooks. */
 const MOST = 12;
 const POD = { containers: [{ name: 'none', image: 'none' }] };
 const LABELS = { app: 'holdfast' };
@@ -50,7 +50,8 @@ async function apiQuestions(api: Api, coverage: Coverage): Promise<readonly Ques
       about: `${group}/${version}`,
       nodes: await nodesOf(api, service),
     } as const;
-    // An apiserver that cannot reach it marks it as unavailable for all, so only the second question shows which one that is.
+    // An apiserver that cannot reach the aggregated API marks it as unavailable for all apiservers. Only the request through the service
+    // proxy shows which apiserver has the problem.
     return [
       { ...subject, path: `/apis/${group}/${version}` },
       { ...subject, ...throughProxy(service) },
@@ -83,7 +84,10 @@ async function webhookQuestions(api: Api, coverage: Coverage): Promise<readonly 
 
 type Way = Pick<Question, 'path' | 'body' | 'problem'>;
 
-/** A denial is an answer too. undefined if no dry run would show that the webhook is out of reach. */
+/**
+ * Builds a dry-run request that triggers the webhook. A denial counts as success, because it proves that the webhook is reachable. Returns
+ * undefined if no dry run would reveal an unreachable webhook.
+ */
 function dryRun(
   webhook: Webhook,
   namespaces: readonly k8s.V1Namespace[],
@@ -106,7 +110,7 @@ function dryRun(
 
 type Service = k8s.ApiregistrationV1ServiceReference;
 
-/** Any answer of the pod shows that the apiserver reaches it. */
+/** Builds a request through the apiserver's service proxy. Any response from the pod proves that the apiserver can reach it. */
 function throughProxy({ namespace = '', name = '', port = 443 }: Service): Way {
   return {
     path: `/api/v1/namespaces/${namespace}/services/https:${name}:${port}/proxy/healthz`,

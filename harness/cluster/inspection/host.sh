@@ -1,33 +1,33 @@
 #!/bin/sh
-# Functions that read a host for hidden defects, and change nothing; hosts.ts calls them. Each prints facts: a line of fields between tabs.
-# Keys and passwords stay on the host.
+# Read-only shell functions that inspect a host for hidden defects; hosts.ts calls them. Each function prints facts, one per line, with
+# tab-separated fields. Keys and passwords never leave the host.
 
 LEARNED='proto (bgp|bird|ospf|zebra|[0-9])'
 HOST_NAME=$(uname -n)
 
-# The hosts of a lab share a few cores, so frequent functions start few processes.
+# The hosts of a lab share a few CPU cores, so frequently called functions avoid starting processes.
 fact() { printf %s "$1" && shift && { [ $# = 0 ] || printf '\t%s' "$@"; } && echo; }
 has() { command -v "$1" > /dev/null; }
 content() { sed -e 's/[[:space:]]*$//' -e '/^[[:space:]]*#/d' -e '/^$/d' "$@"; }
 property() { systemctl show -p "$2" "$1" | cut -d = -f 2-; }
 in_container() { [ -e /run/systemd/container ]; }
 
-# needs PROGRAM…: without them, checks find nothing.
+# needs PROGRAM…: reports missing tools, without which the checks would silently find nothing.
 needs() { for tool; do has "$tool" || fact lacks "$tool"; done; }
 
-# program NAME PID: the one that the following calls are about.
+# program NAME PID: selects the program that the following function calls inspect.
 program() {
   name=$1 pid=$2 root='' started=''
   [ -n "$pid" ] || return 0
   root=/proc/$pid/root
-  # Both figures are rounded down.
+  # Two seconds are added, because the boot time and the process's start time are both rounded down.
   started=$(($(sed -n 's/^btime //p' /proc/stat) + $(sed 's/.*) //' "/proc/$pid/stat" | cut -d ' ' -f 20) / 100 + 2))
   fact runs "$name"
 }
 
 is_changed() { [ -n "$started" ] && [ "$(stat -L -c %Y "$1")" -gt "$started" ]; }
 
-# volatile PATH: programs fill their own folders in /run at each start.
+# volatile PATH: reports a file that a reboot would delete. Subfolders of /run are ignored, because programs refill them at each start.
 volatile() {
   case $(readlink -f "$1") in
     /run/systemd/system/* | /tmp/* | /dev/shm/*) ;;
@@ -38,7 +38,7 @@ volatile() {
   fact volatile "$name" "$1"
 }
 
-# named_file FLAG PATH ROOT ADDRESS
+# named_file FLAG PATH ROOT ADDRESS: reports the state, checksums and certificates of a file that a flag of the program names.
 named_file() {
   file=$3$2
   [ -e "$file" ] || file=$2
@@ -48,7 +48,7 @@ named_file() {
   [ -z "$started" ] || [ "${size_and_time#* }" -le "$started" ] || state=changed
   plain=$(content "$file" | sha256sum) && neutral=$plain
   IFS= read -r first < "$file"
-  # Most are certificates and keys, which name no host and no other file.
+  # The second checksum ignores the host's own address and name. It is skipped for PEM files, the most common case, which contain neither.
   case $first in -----BEGIN*) ;; *) neutral=$(content -e "s/$4//g" -e "s/$HOST_NAME//g" "$file" | sha256sum) ;; esac
   fact file "$name" "$1" "$2" $state "$plain" "$neutral" \
     "$(awk '/^-----BEGIN CERTIFICATE-----/, /^-----END CERTIFICATE-----/ { if (++lines <= 200) printf "%s|", $0 }' "$file")"
@@ -61,13 +61,15 @@ named_file() {
   [ "$1" != kubeconfig ] || kubeconfig "$2" "$file"
 }
 
-# key_pair CERTIFICATE KEY: a program that reloads them keeps the last pair that matched.
+# key_pair CERTIFICATE KEY: reports a key that does not match its certificate. The running program hides this, because it keeps the last
+# matching pair.
 key_pair() {
   [ -n "$pid" ] && certified=$(openssl x509 -in "$root$1" -noout -pubkey) && held=$(openssl pkey -in "$root$2" -passin pass: -pubout) || return 0
   [ "$certified" = "$held" ] || fact refused "$name" "$2" "it is not the key of $1"
 }
 
-# serves CERTIFICATE client|server [ADDRESS]: connections that are open hide a new certificate that is unfit.
+# serves CERTIFICATE client|server [ADDRESS]: reports a certificate that is not valid for this purpose or address. Established connections
+# hide such a certificate.
 serves() {
   [ -n "$pid" ] || return 0
   ! openssl x509 -in "$root$1" -noout -purpose | grep -q "^SSL $2 : No" || fact refused "$name" "$1" "it is not valid for a $2"
@@ -82,7 +84,7 @@ pem() {
   case $path in /*) cat "$path" || cat "$root$path" ;; ?*) cat "${conf%/*}/$path" ;; esac
 }
 
-# server_in PATH FILE: fails unless that kubeconfig has exactly one.
+# server_in PATH FILE: reports the server of a kubeconfig. Fails unless the kubeconfig has exactly one server.
 server_in() {
   conf=$2
   [ "$(grep -c '^ *server:' "$conf")" = 1 ] || return 1
@@ -91,7 +93,7 @@ server_in() {
   fact server "$name" "$1" "$server" "$(getent ahosts "$target" | cut -d ' ' -f 1 | sort -u | xargs)"
 }
 
-# Kubeconfigs that the API does not show: those of network plugins, and those in the Secrets of pods. Their logins are not used.
+# Reports the servers in the kubeconfigs of network plugins and in the Secrets that pods mount. The credentials in these files are not used.
 other_kubeconfigs() {
   find /etc/cni/net.d /var/lib/kubelet/pods/*/volumes/kubernetes.io~secret -type f -size -64k -exec grep -l '^clusters:' {} + | nl | while read -r number file; do
     [ "$number" -le 20 ] || { fact sampled 'the first 20 kubeconfigs of pods and network plugins' && break; }
@@ -103,11 +105,11 @@ other_kubeconfigs() {
   done
 }
 
-# kubeconfig PATH FILE: its server, and whether its login works. A standby may never have needed it.
+# kubeconfig PATH FILE: reports the server of a kubeconfig, and tests its credentials, which a standby may never have used.
 kubeconfig() {
   server_in "$1" "$2" || return 0
   has curl && grep -q client-certificate "$conf" && grep -q certificate-authority "$conf" || return 0
-  # What only its own role allows; 404 is a permission too.
+  # Request something that only the component's own role may read. HTTP 404 also proves that the request was authorized.
   case $name in
     kube-scheduler) asked=api/v1/namespaces/default/pods/none ;;
     kube-controller-manager) asked=api/v1/namespaces/default/serviceaccounts/none ;;
@@ -137,33 +139,35 @@ own_kubeconfig() {
   [ -z "$conf" ] || kubeconfig "$conf" "$root$conf"
 }
 
-# own_file PATH [CHECK…]: a file that the program reads without a flag. The check fails if it would refuse the file.
+# own_file PATH [CHECK…]: reports a change, since the program started, to a file that it reads by default. CHECK is a command that fails if
+# the file is invalid.
 own_file() {
   file=$1 && shift
   [ -f "$file" ] && is_changed "$file" || return 0
   if [ $# -gt 0 ] && has "$1" && ! "$@" > /dev/null; then fact refused "$name" "$file" "$* fails"; else fact changed "$name" "$file"; fi
 }
 
-# proxy_servers FILE
+# proxy_servers FILE: reports the enabled backend servers in an HAProxy or nginx configuration.
 proxy_servers() {
   [ -n "$pid" ] && [ -f "$1" ] || return 0
   fact proxy "$name" "$1" "$(content "$1" | grep -w server | grep -vwE 'disabled|down' | grep -oE '[[:alnum:]._-]+:[0-9]+' | xargs)"
 }
 
-# Programs that pass a port on to the servers in their command.
+# Reports port forwarders (socat, systemd-socket-proxyd) and the servers in their command lines.
 forwarders() {
   { pgrep -ax socat; pgrep -ax systemd-socket-; } | grep -iE 'listen|proxyd' | while read -r _ command words; do
     fact proxy "${command##*/}" "$command" "$(echo "$words" | grep -oE '[[:alnum:]._-]+:[0-9]+( |,|$)' | tr -d , | xargs)"
   done
 }
 
-# Routes that no routing protocol would replace, and name servers.
+# Reports the DNS servers, and the gateways of routes that no routing protocol manages.
 gateways() {
   ip route show | grep -vE "$LEARNED" | awk '$2 == "via" { to[$1] = to[$1] " " $3 } END { for (one in to) print "gateway\t" one "\t" substr(to[one], 2) }'
   fact gateway DNS "$(sed -n 's/^nameserver *//p' /etc/resolv.conf | xargs)"
 }
 
-# keepalived_state CONF INTERFACE SCRIPT…: from its log, because running a check script may have effects.
+# keepalived_state CONF INTERFACE SCRIPT…: reports problems with keepalived's interface and check scripts. The results of the scripts come
+# from the log, because running a script may have side effects.
 keepalived_state() {
   [ -n "$pid" ] || return 0
   log=$(timeout 5 journalctl --unit keepalived --since "@$((started - 3))" --lines 500 --output short-unix)
@@ -183,14 +187,15 @@ keepalived_state() {
   done
 }
 
-# check_servers COMMAND: the servers that a check of keepalived names, unless it also asks its own host.
+# check_servers COMMAND: reports the servers that a keepalived check script names, unless the script also checks localhost.
 check_servers() {
   script=${1%% *}
   asked=$({ echo "$1" && grep -qI . "$root$script" && content "$root$script"; } | grep -oE '[[:alnum:]._-]+:[0-9]+' | xargs)
   case $asked in *localhost* | *127.0.0.1*) ;; *) fact proxy keepalived "$script" "$asked" ;; esac
 }
 
-# rule_for ADDRESS PORT: the first rule that decides by nothing else, or the policy. Only rules of INPUT itself are read.
+# rule_for ADDRESS PORT: prints the first iptables rule that matches new TCP connections to this address and port without further
+# conditions, or else the policy. Only the INPUT chain is read.
 rule_for() {
   iptables -w 2 -S INPUT | awk -v to="$1/32" -v port="$2" '
     /^-P/ { policy = $0; next }
@@ -212,14 +217,16 @@ rule_for() {
     END { print policy }'
 }
 
-# vip_rules VIP PORT ADDRESS: those that treat the VIP worse than the own address have no effect until the host has the VIP.
+# vip_rules VIP PORT ADDRESS: reports a firewall rule that blocks the VIP but not the host's own address. Such a rule goes unnoticed until
+# the host takes over the VIP.
 vip_rules() {
   rule=$(rule_for "$1" "$2")
   case $rule in *DROP* | *REJECT*) ;; *) return 0 ;; esac
   [ "$rule" = "$(rule_for "$3" "$2")" ] || iptables -w 2 -S | grep -qE "[^!] -d $1/32 .*ACCEPT" || fact vip-rule "$rule"
 }
 
-# vip_device CONF INTERFACE VIP: on a standby, the route to the VIP shows on which network its clients are.
+# vip_device CONF INTERFACE VIP: reports if keepalived would put the VIP on the wrong interface. On a standby, the route to the VIP shows
+# which interface faces the clients.
 vip_device() {
   device=$(content "$1" | sed -nE "s|^(.*[{[:space:]])?$3(/[0-9]+)?[[:space:]]([^#!]*[[:space:]])?dev +([^ }]+).*|\4|p" | head -n 1)
   used=$(ip -oneline route get "$3" | sed -n "s/^$3 dev \([^ ]*\).*/\1/p")
@@ -227,7 +234,7 @@ vip_device() {
   [ "$used" = "${device:-$2}" ] || fact vip-device "${device:-$2}" "$used"
 }
 
-# way_to_vip VIP: what leads this host to the same address wherever the VIP is.
+# way_to_vip VIP: reports permanent ARP entries, static routes and NAT rules that send this host's traffic for the VIP to a fixed host.
 way_to_vip() {
   link=$(ip neighbour show to "$1" nud permanent | sed -n 's/.*lladdr \([^ ]*\).*/\1/p')
   [ -z "$link" ] || fact way 'permanent ARP entry' "$(ip neighbour show | grep -F "$link" | cut -d ' ' -f 1 | xargs)"

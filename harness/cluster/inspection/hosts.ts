@@ -21,9 +21,9 @@ import { versionIn } from './objects.ts';
 const FUNCTIONS = [new URL('host.sh', import.meta.url), new URL('boot.sh', import.meta.url)];
 const WITH_FLAGS = [...CONTROL_PLANE, 'etcd', 'kube-vip', 'kubelet'] as const;
 const NAMES_FILE = /(file|config|certificate|key|authority)$/;
-/** The program writes these, or starts without them. */
+/** Matches flags whose file may be missing, because the program creates the file or starts without it. */
 const OPTIONAL = /bootstrap|log|lock|cloud-config/;
-/** The flag of a certificate → that of its key. */
+/** Maps each certificate flag to the flag of the matching private key. */
 const KEY_FLAGS = {
   'tls-cert-file': 'tls-private-key-file',
   'kubelet-client-certificate': 'kubelet-client-key',
@@ -33,7 +33,7 @@ const KEY_FLAGS = {
   'peer-cert-file': 'peer-key-file',
 };
 const SYSCTLS = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables', 'net.ipv4.ip_nonlocal_bind'];
-/** Of kubelet, controller-manager and scheduler. */
+/** The default ports of kubelet, kube-controller-manager and kube-scheduler. */
 const CONTROLLER_PORTS = [10_250, 10_257, 10_259];
 export const HAPROXY = '/etc/haproxy/haproxy.cfg';
 export const NGINX = '/etc/nginx/nginx.conf';
@@ -58,7 +58,7 @@ export async function inspectHost(subject: Subject): Promise<InspectedHost> {
     shellQuote(['needs', ...toolsFor(subject.topology, found)]),
     'fact end',
   ];
-  // In one block, so that no command reads the rest of the script.
+  // The calls form one block with stdin closed, so that no command consumes the rest of the script.
   const stdin = [
     ...(await Promise.all(FUNCTIONS.map((file) => readFile(file, 'utf8')))),
     MAIN_PROCESS,
@@ -99,7 +99,7 @@ function toolsFor(topology: Description, found: readonly Pick<ProgramFacts, 'fla
   ];
 }
 
-/** With the settings that are variables, or in etcd's file. */
+/** Returns the flags of a program, including settings from environment variables (etcd, kube-vip) and from etcd's configuration file. */
 function flagsOn(survey: HostSurvey, name: ProcessName): ProgramFacts['flags'] | undefined {
   const program = programOn(survey, name) ?? (name === 'kube-apiserver' ? survey.loggedApiserver : undefined);
   const kubeconfig = name === 'kubelet' ? survey.kubeletAccess?.kubeconfig : undefined;
@@ -130,7 +130,7 @@ function programCalls({ host, survey }: Subject, name: ProcessName, flags: Progr
   return [
     about(name),
     ...files.map(({ flag, path }) => {
-      // A container keeps a mounted file that was replaced on the host, until its next start.
+      // Mounted files are read on the host, because a container sees the old version of a replaced file until it restarts.
       const isMounted = Object.keys(mounts).some((mount) => path.startsWith(mount));
       return `${shellQuote(['named_file', flag, onHost(pod, path)])} "${isMounted ? '' : '$root'}" ${shellQuote([host.address])}`;
     }),
@@ -156,7 +156,9 @@ function purposeCalls(flags: ProgramFacts['flags']): string[] {
   );
 }
 
-/** Programs without flags of interest. */
+/**
+ * Returns the shell calls that inspect keepalived, load balancers, containerd, kube-proxy and other programs whose flags are not analyzed.
+ */
 function helperCalls({ topology, instance, survey, host }: Subject): string[] {
   const scripts = (instance?.trackScripts ?? []).map(
     ({ name, command }) => `${name}=${command.split(' ')[0] ?? ''}`,
@@ -171,7 +173,7 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
     mayHoldVip
       ? shellQuote(['vip_rules', topology.vip.address, String(endpointPort(topology)), host.address])
       : '',
-    // A reload starts a new process.
+    // The newest process is inspected (pgrep -n), because a reload starts a new process.
     `program haproxy "$(pgrep -nx haproxy)"; proxy_servers ${HAPROXY}; own_file ${HAPROXY} haproxy -c -f ${HAPROXY}`,
     `program nginx "$(pgrep -nx nginx)"; proxy_servers ${NGINX}`,
     survey.units.includes('containerd')
@@ -190,7 +192,10 @@ function helperCalls({ topology, instance, survey, host }: Subject): string[] {
   ];
 }
 
-/** @param settings of all programs, in which addresses of the host may appear */
+/**
+ * Returns the shell calls that check what a reboot would change.
+ * @param settings the flags of all programs as one text, which is searched for addresses of the host
+ */
 function bootCalls({ host, survey, topology }: Subject, settings: string): string[] {
   if (rowOf(topology).configuresEachBoot) return [];
   const { address: vip } = topology.vip;
@@ -244,14 +249,17 @@ function filesIn(facts: readonly HostFact[]): readonly FileFacts[] {
   });
 }
 
-/** kubelet also reads copies such as kube-apiserver.yaml.bak. */
+/** Finds static pods with more than one manifest. kubelet also reads backup copies such as kube-apiserver.yaml.bak. */
 function doubleManifests({ pods }: HostSurvey): HostFact[] {
   return [...groupedBy(pods, ({ name }) => name)]
     .filter(([name, same]) => name !== '' && same.length > 1)
     .map(([name]) => ['manifests', name]);
 }
 
-/** Its configuration is only read if something depends on it. */
+/**
+ * Checks whether kubelet would restart correctly with its configuration file. The file is downloaded only if it has changed or a boot would
+ * enable swap.
+ */
 async function kubeletFacts(
   { host, survey }: Subject,
   programs: readonly ProgramFacts[],

@@ -1,4 +1,5 @@
-// What kubeadm writes manifests from: the ConfigMap kubeadm-config, and the patches that upgrade.flags names.
+// Reads the inputs from which kubeadm generates static pod manifests: the ConfigMap kubeadm-config, and the patches that `upgrade.flags`
+// names.
 import { z } from 'zod';
 import { parseYaml } from '../../config/yaml-documents.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -9,7 +10,7 @@ import type { KubeadmSettings, LostFlag } from '../../domain/kubeadm-flags.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { flagOf, flagsOf } from '../survey/manifests.ts';
 
-/** A mapping before v1beta4, a list since. */
+/** kubeadm's extraArgs is a mapping before v1beta4, and a list from v1beta4 on. */
 const extraArgs = z.union([
   z.array(z.object({ name: z.string(), value: z.coerce.string().default('') })),
   z
@@ -49,11 +50,11 @@ const clusterConfiguration = z.object({
 export interface KubeadmConfig extends KubeadmSettings {
   readonly controlPlaneEndpoint: string | undefined;
   readonly certSANs: readonly string[];
-  /** Program → the paths of its extraVolumes in the container. */
+  /** The mount paths of each component's extraVolumes, by component name. */
   readonly extraMounts: Readonly<Record<string, readonly string[]>>;
 }
 
-/** @throws EnvironmentError if the text is no ClusterConfiguration */
+/** @throws EnvironmentError if the text is not a valid ClusterConfiguration */
 export function parseKubeadmConfig(text: string): KubeadmConfig {
   const parsed = clusterConfiguration.safeParse(parseYaml(text, true).documents[0]?.value);
   if (!parsed.success) {
@@ -92,7 +93,7 @@ function externalEtcdFlags(etcd: z.infer<typeof external>): Readonly<Record<stri
   };
 }
 
-/** undefined if kubeadm did not build the cluster. */
+/** Returns undefined if the cluster has no kubeadm-config ConfigMap, which means that kubeadm did not build it. */
 export async function readKubeadmConfig(api: Api): Promise<KubeadmConfig | undefined> {
   const found = await call(api, ({ core }) =>
     core.readNamespacedConfigMap({ namespace: 'kube-system', name: 'kubeadm-config' }),
@@ -103,21 +104,27 @@ export async function readKubeadmConfig(api: Api): Promise<KubeadmConfig | undef
 
 export interface Patches {
   readonly folder: string | undefined;
-  /** The text of all patches of a program, or of "kubeletconfiguration", without comments. */
+  /** Returns the text of all patches for a target (a component or "kubeletconfiguration"), without comments. */
   readonly textFor: (target: string) => string;
 }
 
-/** The words of upgrade.flags, without quotes. */
+/** Splits the topology's `upgrade.flags` into arguments and removes the quotes. */
 export function upgradeWords({ upgrade }: Description): readonly string[] {
   const { flags = '' } = upgrade && 'kubeadm' in upgrade ? upgrade : {};
   return flags.replaceAll(/["']/g, '').split(/\s+/);
 }
 
-/** kubeadm applies the files whose name starts with the target and has one of these extensions. */
+/**
+ * A script that prints all patch files in a folder. kubeadm applies the .yaml and .json files whose name starts with the name of the
+ * target.
+ */
 const PRINT_PATCHES = `cd "$1"
 for file in *.yaml *.json; do [ ! -f "$file" ] || { printf '\\n@@ %s\\n' "$file"; cat "$file"; }; done`;
 
-/** Those of --patches, or of the file that --config names. @throws HoldfastError if they cannot be read */
+/**
+ * Reads the kubeadm patches from the folder that --patches names, or that the --config file names.
+ * @throws HoldfastError if the patches cannot be read
+ */
 export async function readPatches(host: Host, topology: Description): Promise<Patches> {
   const words = upgradeWords(topology);
   const file = flagOf({ words }, 'config');
@@ -137,7 +144,7 @@ export async function readPatches(host: Host, topology: Description): Promise<Pa
   return { folder, textFor: (target) => files.filter((one) => one.startsWith(target)).join('\n') };
 }
 
-/** A patch that names a flag is trusted to set it. */
+/** Returns true if a patch mentions the flag. Such a patch is assumed to set the flag. */
 export function isPatched({ program, flag }: LostFlag, { textFor }: Patches): boolean {
   return new RegExp(`--${flag}(?![\\w-])`).test(textFor(program));
 }

@@ -1,4 +1,4 @@
-// What the objects in the API show of the control plane, and of the clients that have their own address for it.
+// Reads API objects to learn about the control plane, and to find clients that have a hard-coded address for the API.
 import type * as k8s from '@kubernetes/client-node';
 import { call, listPods, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -14,14 +14,14 @@ import type { Workload } from './selectors.ts';
 import { endpointsOf } from './webhooks.ts';
 
 const SYSTEM = 'kube-system';
-/** Objects of each kind. */
+/** At most this many objects of each kind are listed. */
 const MOST = 500;
-/** ConfigMaps outside of kube-system that workloads refer to. */
+/** At most this many ConfigMaps are read one by one, such as those that workloads refer to outside kube-system. */
 const MOST_REFERRED = 24;
-/** Read by name, for users who may not list them. */
+/** These ConfigMaps are read by name, so that they are also checked for users who may not list ConfigMaps. */
 const KNOWN_MAPS = ['kube-public/cluster-info', 'kube-system/kube-proxy', 'kube-system/kubeadm-config'];
 
-/** Those that the Service kubernetes leads to. */
+/** Returns the apiservers in the Endpoints of the `kubernetes` Service. */
 export async function listedApiservers(api: Api): Promise<readonly Omit<Apiserver, 'host'>[]> {
   const found = await call(api, ({ core }) =>
     core.readNamespacedEndpoints({ namespace: 'default', name: 'kubernetes' }),
@@ -31,7 +31,7 @@ export async function listedApiservers(api: Api): Promise<readonly Omit<Apiserve
   );
 }
 
-/** As far as it runs in static pods. */
+/** Reads the control-plane components and etcd from their mirror pods. Components that do not run as static pods are not found. */
 export async function mirroredPrograms(api: Api): Promise<readonly ProgramFacts[]> {
   const lists = [...CONTROL_PLANE, 'etcd'].map(async (name) => {
     const pods = await listPods(api, { namespace: SYSTEM, labelSelector: `component=${name}` });
@@ -54,7 +54,7 @@ export function versionIn(image = ''): string | undefined {
   return /:(v?\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
 }
 
-/** undefined if the cluster has neither pods nor a Service for DNS. */
+/** Returns undefined if the cluster has neither DNS pods nor a DNS Service. */
 export async function dnsPods(api: Api): Promise<readonly DnsPod[] | undefined> {
   const lists = ['kube-dns', 'coredns'].map((name) =>
     listPods(api, { namespace: SYSTEM, labelSelector: `k8s-app=${name}` }),
@@ -106,7 +106,7 @@ export async function apiUsers(
   ];
 }
 
-/** No controller would replace their addresses. */
+/** Finds manually managed Endpoints, whose addresses no controller would update. */
 async function handMadeEndpoints(api: Api, coverage: Coverage): Promise<readonly ApiUser[]> {
   const found = await coverage.part(
     'the address of the API in Endpoints',
@@ -168,7 +168,7 @@ async function readConfigMaps(
     () => call(api, ({ core }) => core.listNamespacedConfigMap({ namespace: SYSTEM, limit: MOST })),
     `list configmaps in ${SYSTEM}`,
   );
-  // Network plugins come first: they run before Services work, so they need an address of their own.
+  // Pods on the host network come first, because network plugins start before Services work and so need a hard-coded API address.
   const referred = workloads
     .toSorted((one, other) => Number(other.pod?.hostNetwork === true) - Number(one.pod?.hostNetwork === true))
     .flatMap(({ metadata, pod }) => mapsOf(pod).map((name) => `${metadata?.namespace ?? ''}/${name}`));
@@ -216,7 +216,7 @@ const WITH_PORT = /(?<![\w.-])(?:[\w.-]{1,253}|\[[\da-f:]+\]):\d{2,5}\b/gi;
 const WITHOUT_PORT =
   /(?:(?:kubernetes|k8s)[-_]?(?:service|api)|api[-_]?server)[-_]?(?:host|address|ip)["']?[ =:]+["']?([\w.-]+)/gi;
 
-/** Keeps only names and addresses, because settings may contain secrets. */
+/** Extracts only host names and addresses from an object's settings, because the settings may contain secrets. */
 function userOf(kind: string, metadata: k8s.V1ObjectMeta | undefined, settings: readonly string[]): ApiUser {
   const { namespace = '', name = '' } = metadata ?? {};
   const text = settings.join('\n').replaceAll(/^[ \t]*#.*/gm, '');

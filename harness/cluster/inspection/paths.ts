@@ -1,4 +1,4 @@
-// Tries the connections between hosts that only a failure uses.
+// Tests the network paths between hosts that are used only after a failure.
 import type { Host } from '../../hosts/host.ts';
 import type { NetworkPath } from '../../domain/inspection.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
@@ -8,8 +8,9 @@ import { USER_AGENT } from '../../util/user-agent.ts';
 type Wanted = Omit<NetworkPath, 'isOpen'>;
 
 /**
- * Prints the targets that are closed: "address:port" to two connections, "address" to packets of full size while small ones arrive and
- * no router reports a limit. Without TLS, because curl reports no connection after a failed handshake.
+ * A script that prints the targets that are blocked. A target "address:port" is blocked if two connection attempts fail. A target "address"
+ * is blocked if small pings arrive, but full-size pings are lost without an MTU error from a router. The script does not use TLS, because
+ * curl reports no connection after a failed handshake.
  */
 export const CLOSED_PATHS = `command -v curl > /dev/null || { echo 'curl is missing' >&2; exit 127; }
 connects() { $inside curl -gs --noproxy '*' -m 2 -A ${USER_AGENT} -o /dev/null -w '%{time_connect}' "http://$1/version" | grep -q '[1-9]'; }
@@ -23,14 +24,17 @@ for target; do
 done
 wait`;
 
-/** Makes these connections start in the network of a pod, at best that of DNS, which uses the API. Without one, nothing is tried. */
+/**
+ * Runs the same tests from the network namespace of a pod, preferably CoreDNS, which is a client of the API. If the host has no such pod,
+ * the script prints "none".
+ */
 const FROM_POD = `inside=$(for pid in $(pgrep -x coredns) $(pgrep -x pause); do
   [ "$(readlink "/proc/$pid/ns/net")" = "$(readlink /proc/self/ns/net)" ] || { echo "nsenter -t $pid -n" && break; }
 done)
 [ -n "$inside" ] && $inside true || { echo none && exit; }
 ${CLOSED_PATHS}`;
 
-/** @param peers host → address and port at which the other members of etcd reach it */
+/** @param peers the peer "address:port" of each etcd member, by host name */
 export async function tryPaths(
   host: Host,
   topology: Description,

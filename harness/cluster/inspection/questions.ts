@@ -1,4 +1,5 @@
-// What clients ask of an apiserver beyond its health. No question stores anything, and no value of a Secret is transferred.
+// Requests that check what clients need from an apiserver, beyond its health endpoint. No check stores anything or transfers the value of a
+// Secret.
 import type * as k8s from '@kubernetes/client-node';
 import { call, findAt, messageOf, reasonOf, unless } from '../../kube/calls.ts';
 import type { Api, ApiAnswer, KubeClient } from '../../kube/client.ts';
@@ -11,21 +12,21 @@ import { sampleOf } from './coverage.ts';
 
 export interface Question extends Pick<Answer, 'kind' | 'about'> {
   readonly path: string;
-  /** It is posted. */
+  /** If a body is given, the request is a POST; otherwise it is a GET. */
   readonly body?: object;
   readonly accept?: string;
-  /** What is wrong with an answer, if anything. Default: a status other than 2xx. */
+  /** Returns what is wrong with a response, or undefined if it is fine. By default, any status other than 2xx is a problem. */
   readonly problem?: (answer: ApiAnswer) => string | undefined;
-  /** The nodes without which no apiserver could answer. */
+  /** The nodes that serve this request. If they are down, the request fails on every apiserver. */
   readonly nodes?: readonly string[];
 }
 
-/** Anonymous clients may not ask this, and all others may. */
+/** Checks authentication: every authenticated client may read /api, and anonymous clients may not. */
 export const LOGIN: Question = { kind: 'login', about: '', path: '/api' };
 
 /**
- * The apiserver has to decrypt each Secret, and then sends a table of names, types and ages. Metadata would not do: `kubectl apply` copies
- * the values into an annotation.
+ * Checks that the apiserver can decrypt Secrets. It must decrypt each Secret, but returns only a table of names, types and ages. Requesting
+ * metadata would leak values, because `kubectl apply` copies them into an annotation.
  */
 const SECRETS: Question = {
   kind: 'secret',
@@ -33,24 +34,30 @@ const SECRETS: Question = {
   path: '/api/v1/secrets?limit=250&includeObject=None',
   accept: 'application/json;as=Table;g=meta.k8s.io;v=v1',
 };
-/** Older apiservers refuse that table, and the oldest send whole Secrets instead. */
+/** Apiservers before v1.15 reject a request for a Table, and the oldest return whole Secrets instead. */
 const TABLES_SINCE_MINOR = 15;
 
-/** @returns undefined if the API is not known to answer it without the values */
+/** Returns the check for Secrets, or undefined if this Kubernetes version might include their values in the response. */
 export async function secretQuestion(api: Api): Promise<Question | undefined> {
   const version = await findAt<k8s.VersionInfo>(api, '/version');
   return minorOf(version?.gitVersion ?? '') >= TABLES_SINCE_MINOR ? SECRETS : undefined;
 }
 
-/** Their service accounts "default" usually have no rights. The API user of fixtures/access may only use the second. */
+/**
+ * Tokens are requested for the `default` service account of these namespaces, which usually has no permissions. The API user in
+ * fixtures/access may use only the `holdfast` namespace.
+ */
 const NAMESPACES = ['kube-public', 'holdfast'];
-/** The API issues no shorter tokens. */
+/** The shortest token lifetime that the API accepts. */
 const SHORTEST_S = 600;
 
-/** Apiservers that disagree about an aggregated API mark it as available and unavailable in turn, for all of them. */
+/**
+ * "service unavailable" is retried, because apiservers that disagree about an aggregated API keep toggling its availability for the whole
+ * cluster.
+ */
 const REPEATS = 10;
 
-/** Never rejects. */
+/** Sends the request of a check. Errors are returned as the outcome and never thrown. */
 export async function ask(client: Pick<KubeClient, 'requestOnce'>, question: Question): Promise<Answer> {
   const { kind, about, path, body, accept, problem = badStatus } = question;
   const method = body ? 'POST' : 'GET';
@@ -78,8 +85,9 @@ function badStatus(answer: ApiAnswer): string | undefined {
 }
 
 /**
- * Lets an apiserver issue a token as for a pod. The API does not store it, and holdfast only in memory.
- * @returns undefined without the right to do so
+ * Requests a service account token from one apiserver, and returns a check that reviews this token. The API does not store the token, and
+ * holdfast keeps it in memory only.
+ * @returns undefined if the user may not request tokens
  */
 export async function tokenQuestion(issuer: string, api: Api, forMs = 0): Promise<Question | undefined> {
   const body = { spec: { audiences: [], expirationSeconds: SHORTEST_S + Math.ceil(forMs / 1000) } };
@@ -103,7 +111,7 @@ function rejectionIn({ status }: k8s.V1TokenReview): string | undefined {
   return status?.authenticated ? undefined : (status?.error ?? 'not authenticated');
 }
 
-/** The way that logs, exec and port-forward take. */
+/** Builds checks of the apiserver's connection to kubelets, which `kubectl logs`, `exec` and `port-forward` use. */
 export function kubeletQuestions(nodes: readonly k8s.V1Node[], most: number): readonly Question[] {
   const ready = nodes.filter(({ status }) => isReady(status));
   return sampleOf(ready, most).map(({ metadata: { name = '' } = {} }) => ({

@@ -18,7 +18,10 @@ function mayRunOn(
   return accepts({ nodeName, nodeSelector, nodeTerms }, metadata);
 }
 
-/** Those that only one node may run. A single replica outside of kube-system is often tied on purpose, to a disk or a device. */
+/**
+ * Returns the workloads that can run on only one node. Single replicas outside kube-system are ignored, because they are often pinned on
+ * purpose, to a disk or a device.
+ */
 export function tiedWorkloads(workloads: readonly Workload[], nodes: readonly k8s.V1Node[]): TiedWorkload[] {
   return workloads.flatMap(({ kind, metadata: { namespace = '', name = '' } = {}, pod, replicas = 0 }) => {
     const isAddOn = namespace === 'kube-system';

@@ -1,6 +1,6 @@
-// Whether the hosts of the VIP would hear each other's adverts. Standbys send none, so each host sends ten packets of VRRP's protocol
-// to where its adverts would go. Their version and virtual router are 0, which every router discards (RFC 5798, section 7.1). A raw
-// socket receives them behind the firewall, as that of keepalived does.
+// Tests whether the VIP hosts can receive each other's VRRP adverts. Standbys send no adverts, so each host sends ten test packets with
+// VRRP's IP protocol number to the destinations of its adverts. The packets have version 0 and virtual router 0, which every router
+// discards (RFC 5798, section 7.1). A raw socket receives them behind the firewall, as keepalived's socket does.
 import type { Testbed } from '../../hosts/provider.ts';
 import type { NetworkPath } from '../../domain/inspection.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
@@ -8,7 +8,8 @@ import { EnvironmentError } from '../../util/errors.ts';
 
 const GROUP = '224.0.0.18';
 
-// Both take their number, their source and their destinations. They print "ready", wait for a line, and print the numbers that they hear.
+// The Perl and Python versions of the test take the host's index, its source address and its destinations. They print "ready", wait for a
+// line on stdin, and then print the index of each sender that they hear.
 const PERL = String.raw`use Socket; $| = 1; alarm 20; my ($own, $source, @to) = @ARGV;
 socket(I, AF_INET, SOCK_RAW, 112) && socket(O, AF_INET, SOCK_RAW, 112) && bind(O, sockaddr_in(0, inet_aton($source))) or die "$!\n";
 setsockopt(I, 0, 35, inet_aton("${GROUP}") . inet_aton($source)); setsockopt(O, 0, 32, inet_aton($source)); setsockopt(O, 0, $_, 255) for 2, 33;
@@ -39,7 +40,10 @@ if perl -MSocket -e 1 2> /dev/null; then exec perl -e "$perl" "$own" "$source" "
 command -v python3 > /dev/null || { echo 'needs perl or python3' >&2; exit 127; }
 exec python3 -c "$python" "$own" "$source" "$@"`;
 
-/** @param instances one of each host. @throws EnvironmentError if a host cannot take part */
+/**
+ * @param instances one VRRP instance per host
+ * @throws EnvironmentError if the test cannot run on a host
+ */
 export async function tryVrrp(
   testbed: Pick<Testbed, 'host'>,
   instances: readonly VrrpInstance[],

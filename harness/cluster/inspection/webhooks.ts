@@ -1,4 +1,4 @@
-// Admission webhooks without which the API rejects writes that a cluster needs to recover.
+// Finds admission webhooks whose outage would block the writes that a cluster needs to recover.
 import type * as k8s from '@kubernetes/client-node';
 import { call, listAll, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -10,7 +10,7 @@ export type Webhook = k8s.V1ValidatingWebhook | k8s.V1MutatingWebhook;
 
 const SYSTEM = 'kube-system';
 
-/** @throws HoldfastError if the user may not list them */
+/** @throws HoldfastError if the user may not list webhook configurations */
 export async function listWebhooks(api: Api): Promise<readonly { webhook: Webhook; where: string }[]> {
   const [validating, mutating] = await Promise.all([
     listAll(api, ({ admission }, page) => admission.listValidatingWebhookConfiguration(page)),
@@ -35,7 +35,7 @@ export async function readWebhooks(api: Api): Promise<Webhooks> {
   return { total: all.length, required: required.filter((one) => one !== undefined) };
 }
 
-/** Those in the cluster without which it rejects new pods. Old releases have none. */
+/** Reads the in-cluster webhooks whose outage would block the creation of pods. The list is empty on releases without webhooks. */
 export async function readPodWebhooks(api: Api): Promise<readonly PodWebhook[]> {
   const all = ((await listWebhooks(api).catch(unless(404))) ?? []).map(({ webhook }) => webhook);
   const needed = all.filter((one) => one.failurePolicy !== 'Ignore' && takesPods(one));
@@ -59,13 +59,13 @@ export async function readPodWebhooks(api: Api): Promise<readonly PodWebhook[]> 
   return (await Promise.all(found)).flat();
 }
 
-/** @param namespaces undefined: unknown */
+/** @param namespaces all namespaces of the cluster, or undefined if the user may not list them */
 async function requiredWebhook(
   api: Api,
   { webhook, where }: { readonly webhook: Webhook; readonly where: string },
   namespaces: readonly k8s.V1Namespace[] | undefined,
 ): Promise<RequiredWebhook | undefined> {
-  // Fail is the default of admissionregistration.k8s.io/v1.
+  // A missing failurePolicy means Fail, the default in admissionregistration.k8s.io/v1.
   if (webhook.failurePolicy === 'Ignore' || !matches(webhook.objectSelector, {})) return undefined;
   const { service } = webhook.clientConfig;
   const blocks = [
@@ -95,7 +95,7 @@ async function backendOf(
 ): Promise<Pick<RequiredWebhook, 'service' | 'readyOn'>> {
   if (!service) return { service };
   const { namespace, name } = service;
-  // A missing condition means ready (EndpointConditions).
+  // An endpoint without a `ready` condition counts as ready (see EndpointConditions in the API reference).
   const ready = (await endpointsOf(api, service))?.filter(({ conditions }) => conditions?.ready !== false);
   const found =
     ready?.length === 0
@@ -105,7 +105,10 @@ async function backendOf(
   return { service: `${namespace}/${name}`, readyOn: ready?.map(({ nodeName = '' }) => nodeName) };
 }
 
-/** Network, DNS and the control plane run in kube-system. In its own namespace, a webhook keeps itself from starting again. */
+/**
+ * Describes the critical pods that the webhook's outage would block: pods in kube-system (network, DNS, control plane), and pods in the
+ * webhook's own namespace, where it would block its own restart.
+ */
 async function podsBlocked(api: Api, webhook: Webhook, own: string | undefined): Promise<readonly string[]> {
   const namespaces = [...new Set([SYSTEM, ...(own === undefined ? [] : [own])])];
   const selected = await Promise.all(namespaces.map((namespace) => selects(api, webhook, namespace)));
@@ -118,7 +121,7 @@ function takesPods(webhook: Webhook): boolean {
   return hasRule(webhook, { group: '', resource: 'pods', operations: ['CREATE'] });
 }
 
-/** Leaders renew their leases all the time. */
+/** Lease updates matter because leaders must renew their leases continuously. */
 function takesLeases(webhook: Webhook): boolean {
   return hasRule(webhook, { group: 'coordination.k8s.io', resource: 'leases', operations: ['UPDATE'] });
 }
@@ -143,11 +146,11 @@ async function selects(api: Api, { namespaceSelector }: Webhook, namespace: stri
   const found = await call(api, ({ core }) => core.readNamespace({ name: namespace })).catch(
     unless(403, 404),
   );
-  // Every namespace has this label, which the user may not be allowed to read.
+  // If the namespace cannot be read, only the name label is assumed, which every namespace has.
   return matches(namespaceSelector, found?.metadata?.labels ?? { 'kubernetes.io/metadata.name': namespace });
 }
 
-/** undefined: unknown. */
+/** Reads the endpoints of a Service from its EndpointSlices. Returns undefined if they cannot be listed. */
 export async function endpointsOf(
   api: Api,
   { namespace = '', name = '' }: k8s.ApiregistrationV1ServiceReference,

@@ -1,4 +1,4 @@
-// Reads the leases and disruption budgets of a cluster's workloads for lint.
+// Reads the leases and PodDisruptionBudgets of a cluster's workloads for lint.
 import type * as k8s from '@kubernetes/client-node';
 import { listAt, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -12,14 +12,14 @@ interface Lease {
 }
 
 const BUDGETS = '/apis/policy/v1/poddisruptionbudgets';
-/** Older ones have no holder any more. */
+/** A lease that has not been renewed for this long is treated as abandoned. */
 const RENEWED_MS = 600_000;
 
 function nameOf({ namespace = '', name = '' }: k8s.V1ObjectMeta = {}): string {
   return `${namespace}/${name}`;
 }
 
-/** Prefixes of labels → the operator that sets them, and that moves its pods when their node is cordoned. */
+/** Maps label prefixes to the operators that set them. These operators move their own pods when a node is cordoned. */
 const OPERATORS: Readonly<Record<string, string>> = {
   'longhorn.io/': 'Longhorn',
   'cnpg.io/': 'CloudNativePG',
@@ -37,7 +37,7 @@ function operatorOf({ metadata, spec }: k8s.V1PodDisruptionBudget): string | und
 }
 
 export async function readLeasesAndBudgets(api: Api): Promise<Exclude<Sections['workloads'], Unread>> {
-  // Old releases have neither.
+  // Old Kubernetes releases have neither leases nor PodDisruptionBudgets, and return HTTP 404.
   const [leases = [], budgets = []] = await Promise.all([
     listAt<Lease>(api, ALL_LEASES).catch(unless(404)),
     listAt<k8s.V1PodDisruptionBudget>(api, BUDGETS).catch(unless(404)),
@@ -63,7 +63,10 @@ export async function readLeasesAndBudgets(api: Api): Promise<Exclude<Sections['
   return { leases: held, budgets: known };
 }
 
-/** An operator's budget is how it steers a drain, and says nothing about what its workload needs. */
+/**
+ * Reads the PodDisruptionBudgets, except those of operators. An operator uses its budget to control drains, so the budget does not show
+ * what the workload needs.
+ */
 export async function readPodBudgets(api: Api): Promise<readonly PodBudget[]> {
   const budgets = (await listAt<k8s.V1PodDisruptionBudget>(api, BUDGETS).catch(unless(404))) ?? [];
   return budgets.flatMap((budget) => {

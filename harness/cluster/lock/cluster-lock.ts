@@ -1,5 +1,5 @@
-// One run at a time on a cluster, from whichever machine. The lock is on every control-plane host, and not in the API, because runs take the
-// API and single hosts away.
+// A lock that allows only one run at a time on a cluster, whichever machine starts the run. The lock is stored on every control-plane node
+// and not in the API, because faults take down the API and individual hosts.
 import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import type { Host } from '../../hosts/host.ts';
@@ -12,31 +12,31 @@ import { type LockHolder, type LockRecord, readLock, releaseLock, renewLock, tak
 import { forgetOwner, isOwnerDead, noteOwner } from './owners.ts';
 
 const RENEWAL_MS = 15_000;
-/** Without a renewal. Three in a row may fail or be late. */
+/** The lock expires after this long without a renewal, which tolerates three failed or late renewals in a row. */
 const EXPIRY_S = 60;
 
 export interface LockRequest {
-  /** "run 20261231-051250-6479", or a command such as "heal". */
+  /** What needs the lock, for example "run 20261231-051250-6479" or the command "heal". */
   readonly what: string;
-  /** Takes the lock from a process that still runs, which then stops. */
+  /** Takes the lock even from a running process, which then stops. */
   readonly force?: boolean | undefined;
   readonly renewalMs?: number;
 }
 
-/** Another process uses the cluster. Nothing was changed. */
+/** Thrown when another process holds the cluster's lock. Nothing has been changed at that point. */
 export class ClusterInUseError extends UsageError {}
 
 export class ClusterLock {
   readonly #testbed: Testbed;
   readonly #own: LockHolder;
-  /** Hosts that have the own record, as far as is known. */
+  /** The hosts that are known to store this process's lock record. */
   readonly #taken = new Set<Host>();
-  /** Why other hosts do not have it. */
+  /** For each host on which the lock could not be taken, the reason. */
   readonly #problems = new Map<Host, string>();
   readonly #loss = new AbortController();
   readonly #end = new AbortController();
   #renewals = Promise.resolve();
-  /** The holder that still ran when `force` took its lock. */
+  /** The running process from which `force` took the lock, if any. */
   displaced: LockHolder | undefined;
 
   private constructor(testbed: Testbed, what: string) {
@@ -46,8 +46,9 @@ export class ClusterLock {
   }
 
   /**
-   * Succeeds also if no host answers, so that hosts can be switched on. Call `requireHeld` before the first fault.
-   * @throws ClusterInUseError
+   * Acquires the lock. This succeeds even if no host is reachable, so that hosts can still be powered on. Call `requireHeld` before the
+   * first fault.
+   * @throws ClusterInUseError if another process holds the lock
    */
   static async take(testbed: Testbed, request: LockRequest): Promise<ClusterLock> {
     const lock = new ClusterLock(testbed, request.what);
@@ -66,7 +67,7 @@ export class ClusterLock {
     return this.#own.id;
   }
 
-  /** Whether at least one host has it. */
+  /** True if at least one host stores this lock. */
   get isHeld(): boolean {
     return this.#taken.size > 0;
   }
@@ -76,15 +77,19 @@ export class ClusterLock {
     return this.#loss.signal;
   }
 
-  /** Also puts the lock on hosts that have come back. @returns whether it is still the own one */
+  /**
+   * Renews the lock, and also writes it to hosts that have come back.
+   * @returns false if this process has lost the lock
+   */
   async renew(): Promise<boolean> {
     if (this.lost.aborted) return false;
     const found = await onEach(this.#testbed, (host) => renewLock(host, this.#own));
     const others = found.filter(({ record }) => record?.id !== this.id);
-    // The answer to an earlier attempt may have been lost.
+    // An earlier attempt may have taken the lock on a host even though its response was lost.
     for (const one of found) if (!others.includes(one)) this.#taken.add(one.host);
     const rival = await liveHolder(others);
-    // A host may have lost its disk. If no host has the record any more, another process has come and gone.
+    // A single host can lose the record with its disk. If no host has the record any more, another process has taken the lock and released
+    // it.
     const isRemoved = others.length === found.length && others.some(({ host }) => this.#taken.has(host));
     if (rival ?? isRemoved) {
       this.#loss.abort(lossError(this.#testbed, rival));
@@ -94,7 +99,7 @@ export class ClusterLock {
     return true;
   }
 
-  /** @throws EnvironmentError if no host can keep the lock; HoldfastError if it is lost */
+  /** @throws EnvironmentError if no host can store the lock; HoldfastError if the lock was lost */
   async requireHeld(): Promise<void> {
     if (this.#problems.size > 0) await this.renew();
     this.lost.throwIfAborted();
@@ -108,7 +113,7 @@ export class ClusterLock {
     );
   }
 
-  /** Idempotent, and never rejects: what stays on a host expires. */
+  /** Releases the lock. The call is idempotent and never rejects, because a record that remains on a host expires. */
   async release(): Promise<void> {
     this.#end.abort();
     await this.#renewals;
@@ -122,14 +127,17 @@ export class ClusterLock {
     const holder = await liveHolder(found);
     if (holder && !force) throw inUse(this.#testbed, holder);
     this.displaced = holder;
-    // In the same order everywhere: of two processes that start at once, the first host lets one pass.
+    // All processes lock the hosts in the same order, so the first host decides between two processes that start at the same time.
     for (const { host, record } of found) {
       const rival = await this.#takeOn(host, record);
       if (rival) throw inUse(this.#testbed, rival);
     }
   }
 
-  /** @returns the record of another process that was faster */
+  /**
+   * Takes the lock on one host.
+   * @returns the record of another process, if that process took the lock first
+   */
   async #takeOn(host: Host, replaced: LockRecord | undefined): Promise<LockRecord | undefined> {
     try {
       const record = await takeLock(host, this.#own, replaced?.id);
@@ -149,13 +157,16 @@ export class ClusterLock {
   }
 }
 
-/** Why a run would be refused now; undefined if no other process uses the cluster. Changes nothing. */
+/** Returns the error that a new run would get, or undefined if no other process holds the lock. The lock is only read. */
 export async function whoUses(testbed: Testbed): Promise<ClusterInUseError | undefined> {
   const holder = await liveHolder(await onEach(testbed, readLock));
   return holder && inUse(testbed, holder);
 }
 
-/** For the process that injects faults, which does not see the renewals. @throws HoldfastError if the hosts no longer have this lock */
+/**
+ * Checks that the hosts still store the given lock. The scenario process needs this check because it does not see the renewals.
+ * @throws HoldfastError if the lock was lost
+ */
 export async function requireLock(testbed: Testbed, id: string): Promise<void> {
   const found: Found[] = [];
   const reads = lockHosts(testbed).map(async (host) => {
@@ -167,7 +178,7 @@ export async function requireLock(testbed: Testbed, id: string): Promise<void> {
     () => true,
     () => false,
   );
-  // If a fault has taken all these hosts away, no other process can take the lock either.
+  // If a fault has made all lock hosts unreachable, the check passes, because no other process can take the lock either.
   if (!isOwn && found.length > 0) throw lossError(testbed, await liveHolder(found));
 }
 
@@ -176,7 +187,10 @@ interface Found {
   readonly record: LockRecord | undefined;
 }
 
-/** The observer of a lab in containers belongs to that lab alone, and no fault affects it. */
+/**
+ * Returns the hosts that store the lock. In a container lab they include the observer, because it belongs to that lab alone and no fault
+ * affects it.
+ */
 function lockHosts(testbed: Testbed): readonly Host[] {
   const masters = hostsWithRole(testbed.descriptor.topology, 'master')
     .toSorted((one, other) => (one.address < other.address ? -1 : 1))
@@ -184,7 +198,10 @@ function lockHosts(testbed: Testbed): readonly Host[] {
   return testbed.places ? masters : [...masters, testbed.observer];
 }
 
-/** Leaves out the hosts on which it fails. @param problems gets the reasons */
+/**
+ * Runs an operation on every lock host, and omits the hosts on which it fails.
+ * @param problems receives the reason for each failure
+ */
 async function onEach(
   testbed: Testbed,
   operation: (host: Host) => Promise<LockRecord | undefined>,
@@ -232,7 +249,7 @@ function lossError({ descriptor }: Testbed, rival: LockHolder | undefined): Hold
   });
 }
 
-/** Users of containers often have no name. */
+/** Falls back to the UID, because users in containers often have no name. */
 function userName(): string {
   try {
     return userInfo().username;

@@ -1,16 +1,16 @@
-// The lock of a cluster as one of its hosts keeps it. The record is on the disk, so that it outlasts a power cut. Its signs of life are
-// in memory and count seconds since the boot, so that neither a full disk nor a wrong clock affects them.
+// Stores the cluster lock on one host. The record is on disk, so that it survives a power cut. The time of the last renewal is in /run and
+// counts seconds since boot, so that neither a full disk nor a wrong clock affects it.
 import { z } from 'zod';
 import type { Host } from '../../hosts/host.ts';
 
 const TIMEOUT_MS = 10_000;
 
 const holder = z.object({
-  /** Random. */
+  /** A random UUID. */
   id: z.string(),
-  /** "run 20261231-051250-6479", or a command such as "heal". */
+  /** What holds the lock, for example "run 20261231-051250-6479" or the command "heal". */
   what: z.string(),
-  /** "user@machine" */
+  /** The user and machine that took the lock, as "user@machine". */
   who: z.string(),
   since: z.string(),
 });
@@ -23,8 +23,9 @@ export interface LockRecord extends LockHolder {
 }
 
 /**
- * Arguments: the operation, the own ID, the ID that may be replaced, and the own record. The file has the ID in its first line and the record
- * in its second. Prints the lock as it is afterwards. A container has the uptime of its machine, so its boot is the start of its process 1.
+ * The script's arguments are the operation, the caller's lock ID, the ID that may be replaced, and the caller's record. The lock file has
+ * the ID in its first line and the record in its second. The script prints the resulting lock. A container shares the uptime of its
+ * machine, so the start of process 1 counts as the boot.
  */
 const SCRIPT = `set -eu
 file=/var/lib/holdfast/lock life=/run/holdfast-lock
@@ -54,17 +55,20 @@ seen=$(cat "$life" 2> /dev/null) || true
 echo $((now - seen))
 cat "$file"`;
 
-/** All of these return the lock as it is afterwards, undefined if there is none, and throw CommandError. */
+/**
+ * Like the other lock operations in this file, this function returns the host's resulting lock (undefined if there is none) and may throw
+ * CommandError.
+ */
 export function readLock(host: Host): Promise<LockRecord | undefined> {
   return operate(host, ['read', '']);
 }
 
-/** Changes nothing if the lock is not the own one. */
+/** Does nothing if another process holds the lock. */
 export function renewLock(host: Host, own: LockHolder): Promise<LockRecord | undefined> {
   return operate(host, ['renew', own.id]);
 }
 
-/** @param replaced the ID of a lock that no longer counts */
+/** @param replaced the ID of an existing lock that may be overwritten */
 export function takeLock(host: Host, own: LockHolder, replaced = ''): Promise<LockRecord | undefined> {
   return operate(host, ['take', own.id, replaced, JSON.stringify(own)]);
 }
@@ -79,7 +83,7 @@ async function operate(host: Host, words: readonly string[]): Promise<LockRecord
   return id === '' ? undefined : { ...holderIn(record), id, silentS: Number(silentS) };
 }
 
-/** A record that a full disk has cut short is a lock all the same. */
+/** A record that a full disk has truncated still counts as a lock, with an unknown holder. */
 function holderIn(text: string): Omit<LockHolder, 'id'> {
   try {
     return holder.parse(JSON.parse(text));

@@ -1,4 +1,5 @@
-// Which nodes are alive. A node stays Ready for most of a minute after it has died, so only a new heartbeat proves it.
+// Determines which nodes are alive from their leases. A dead node stays Ready for most of a minute, so only a new heartbeat proves that a
+// node is alive.
 import { listAt } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
 import { lastHeartbeatMs, type RenewedObject } from '../../domain/heartbeats.ts';
@@ -6,12 +7,16 @@ import { type Heartbeats, isUnread, type Section } from '../../domain/snapshot.t
 import { Coverage } from '../inspection/coverage.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
-/** kubelet renews its lease four times within its duration, and tries again if that fails. */
+/** kubelet renews its lease four times per lease duration, and retries a failed renewal. */
 const RENEWALS = 4;
 const ALLOWANCE_MS = 5_000;
 const MAX_WAIT_MS = 60_000;
 
-/** Compares each lease only with its own former value, because the clocks of nodes may be wrong. @returns what reads them again */
+/**
+ * Reads the node leases as a baseline. Each lease is later compared only with its own earlier value, because the clocks of nodes may be
+ * wrong.
+ * @returns a function that reads the leases again and reports which nodes have renewed theirs
+ */
 export async function listenForHeartbeats(api: Api): Promise<() => Promise<Section<Heartbeats>>> {
   const read = (): Promise<Section<readonly Lease[]>> =>
     new Coverage().read('the heartbeats of nodes', () => listAt(api, LEASES, leaseOf), 'list leases');
@@ -37,7 +42,7 @@ export async function listenForHeartbeats(api: Api): Promise<() => Promise<Secti
 interface Lease {
   readonly node: string;
   readonly renewedMs: number;
-  /** The longest time between two renewals. */
+  /** The longest expected time between two renewals. */
   readonly dueMs: number;
 }
 

@@ -1,4 +1,4 @@
-// Reads the pods of all namespaces, page by page, and keeps only what the model needs. Changes nothing.
+// Reads the pods of all namespaces, page by page, and keeps only the fields that the model needs.
 import type * as k8s from '@kubernetes/client-node';
 import { listAt, listNodes, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -31,8 +31,9 @@ interface ListedPod extends Pick<WorkloadFacts, 'kind' | 'name' | 'isIgnored'> {
 }
 
 /**
- * Never rejects. Gaps in its parts do not count as gaps of the snapshot: they matter only if an answer depends on them.
- * @param known the nodes, if they have been listed
+ * Never rejects. Unreadable details, such as volumes, are not recorded as gaps of the snapshot, because they matter only if a prediction
+ * depends on them.
+ * @param known the nodes, if the caller has already listed them
  */
 export async function readPods(
   api: Api,
@@ -44,7 +45,10 @@ export async function readPods(
   return coverage.of('pods').read('applications', () => podsOn(api, nodes), 'list pods');
 }
 
-/** For the predictions beside what workloads lost. Without the pods, the report has none. */
+/**
+ * Writes the pods to the journal, so that the report can compare predicted and actual workload losses. If the pods cannot be read, the
+ * report has no predictions.
+ */
 export async function recordPods(api: Api, journal: JournalWriter, clock: RunClock): Promise<void> {
   const pods = await readPods(api);
   if (!isUnread(pods)) journal.append({ type: 'pods', atMs: clock.now(), pods });
@@ -99,7 +103,9 @@ function listed(pod: k8s.V1Pod, spec: number): ListedPod {
 
 type Template = Pick<WorkloadFacts, 'nodeName' | 'unreadTemplate'>;
 
-/** A pod does not show whether the scheduler chose its node, or its template did. */
+/**
+ * Reads the `nodeName` in each workload's pod template, because a pod does not show whether the scheduler or its template chose the node.
+ */
 async function readTemplates(api: Api): Promise<(kind: string, name: string) => Template> {
   const lists = Object.entries(SCALED).map(async ([kind, path]) => {
     const listing = listAt(api, path, ({ metadata, spec }: k8s.V1Deployment) => {

@@ -1,4 +1,4 @@
-// What the scheduler considers of a pod.
+// Extracts the fields of a pod that the scheduler considers.
 import type * as k8s from '@kubernetes/client-node';
 import type { PodSpec, PodTerm, Resources, Spread } from '../../domain/pods.ts';
 import type { Labels, Selector } from '../../domain/selectors.ts';
@@ -6,7 +6,7 @@ import type { Labels, Selector } from '../../domain/selectors.ts';
 const DECIMAL = 'n u m  k M G T P E'.split(' ');
 const BINARY = ' Ki Mi Gi Ti Pi Ei'.split(' ');
 
-/** "500m", "1536Mi", "12e6" */
+/** Parses a Kubernetes quantity such as "500m", "1536Mi" or "12e6". */
 function quantity(text: string): number {
   const [, number, suffix = ''] = /^([\d.]+(?:[eE][-+]?\d+)?)(\D*)$/.exec(text) ?? [];
   const factor = suffix.endsWith('i')
@@ -32,7 +32,9 @@ function merged(all: readonly Resources[], merge: (one: number, other: number) =
 
 const sum = (...all: readonly Resources[]): Resources => merged(all, (one, other) => one + other);
 
-/** Init containers run one after the other, beside the sidecars that have started before them. */
+/**
+ * Computes a pod's effective resource requests. Init containers run one after another, each alongside the sidecars that started before it.
+ */
 function requestsOf({ containers, initContainers = [], overhead, resources }: k8s.V1PodSpec): Resources {
   const own = (some: readonly k8s.V1Container[]): Resources =>
     sum(...some.map((one) => resourcesOf(one.resources?.requests)));
@@ -77,7 +79,10 @@ export function specOf({ metadata, spec = { containers: [] } }: k8s.V1Pod): PodS
   };
 }
 
-/** The apiserver has merged matchLabelKeys into the selector. A namespace selector counts as one for all namespaces. */
+/**
+ * matchLabelKeys can be ignored, because the apiserver has merged it into the selector. Any namespace selector is treated as selecting all
+ * namespaces.
+ */
 function termOf(term: k8s.V1PodAffinityTerm, own: string): PodTerm {
   const { labelSelector: selector, namespaces = [own], namespaceSelector, topologyKey } = term;
   return { selector, namespaces: namespaceSelector ? undefined : namespaces, topologyKey };
@@ -91,7 +96,7 @@ function spreadOf(constraint: k8s.V1TopologySpreadConstraint, namespace: string,
     matchLabels: { ...labelSelector.matchLabels, ...Object.fromEntries(same) },
   };
   return {
-    // Here, an empty selector counts no pods.
+    // In a topology spread constraint, an empty selector matches no pods.
     selector: selector && isEmpty(selector) ? undefined : selector,
     namespaces: [namespace],
     topologyKey,

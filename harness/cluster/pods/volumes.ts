@@ -1,4 +1,4 @@
-// What ties the volumes of pods to nodes.
+// Reads the properties of persistent volumes that tie pods to nodes.
 import type * as k8s from '@kubernetes/client-node';
 import { listAt } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -6,7 +6,7 @@ import type { Volume } from '../../domain/pods.ts';
 import type { NodeTerm } from '../../domain/selectors.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
 
-/** By <namespace>/<name> of their claims. */
+/** Returns the volumes, keyed by the "<namespace>/<name>" of their claims. */
 export async function readVolumes(
   api: Api,
   nodes: readonly k8s.V1Node[],
@@ -25,7 +25,7 @@ export async function readVolumes(
   return new Map(claimed.flat());
 }
 
-/** Older volumes of clouds have their zones in a label, joined by two underscores. */
+/** Older cloud volumes have no node affinity. Their zones are in a label, separated by two underscores. */
 function termsOf({ metadata, spec }: k8s.V1PersistentVolume): readonly NodeTerm[] | undefined {
   const zones =
     metadata?.labels?.[ZONE_LABEL] ?? metadata?.labels?.['failure-domain.beta.kubernetes.io/zone'];
@@ -35,7 +35,10 @@ function termsOf({ metadata, spec }: k8s.V1PersistentVolume): readonly NodeTerm[
   return spec?.nodeAffinity?.required?.nodeSelectorTerms ?? byLabel;
 }
 
-/** Kubernetes detaches a volume only when its pod has ended, which a dead node never reports. */
+/**
+ * Returns true if only one node at a time can use the volume. Kubernetes detaches such a volume only after its pod has ended, which a dead
+ * node never reports.
+ */
 function isExclusive({ spec }: k8s.V1PersistentVolume, attached: ReadonlySet<string>): boolean {
   const { accessModes = [], csi, nfs, cephfs, hostPath, local } = spec ?? {};
   if (accessModes.includes('ReadWriteOncePod')) return true;

@@ -1,4 +1,4 @@
-// The sections of a snapshot that the API provides, whether or not holdfast reaches the hosts. Changes nothing.
+// Reads the snapshot sections that come from the Kubernetes API and need no access to the hosts.
 import type * as k8s from '@kubernetes/client-node';
 import { listNodes } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -18,10 +18,10 @@ import { isReady } from '../state/readiness.ts';
 
 const FLANNEL_ADDRESS = 'flannel.alpha.coreos.com/public-ip';
 
-/** What the other sections are read with. */
+/** The nodes and control-plane programs, which are read first because the other sections depend on them. */
 export interface Basics {
   readonly nodes: Section<readonly k8s.V1Node[]>;
-  /** As their static pods show them. */
+  /** The control-plane components and etcd, as their mirror pods describe them. */
   readonly programs: Section<readonly ProgramFacts[]>;
 }
 
@@ -35,7 +35,7 @@ export async function readBasics(api: Api, coverage: Coverage): Promise<Basics> 
   return { nodes, programs };
 }
 
-/** Those in which rules look for hidden defects. */
+/** Reads the sections about API objects in which lint rules look for hidden defects. */
 export async function readObjects(
   api: Api,
   { nodes, programs }: Basics,
@@ -63,7 +63,7 @@ export async function readObjects(
   };
 }
 
-/** A single apiserver has nothing to be compared with. */
+/** Runs the checks on each apiserver. A single apiserver is skipped, because there is nothing to compare it with. */
 export async function readAnswers(
   access: ApiserverAccess,
   { nodes }: Basics,
@@ -75,7 +75,7 @@ export async function readAnswers(
   return own.read('each apiserver', () => askApiservers(access, ifRead(nodes) ?? [], own));
 }
 
-/** Those that only lint reads, and a run does not. */
+/** Reads the sections that `lint` needs but a run does not. */
 export async function readWebhooksAndWorkloads(
   api: Api,
   coverage: Coverage,
@@ -102,7 +102,7 @@ function factsOf({ metadata, spec, status }: k8s.V1Node): NodeFacts {
   };
 }
 
-/** undefined unless kubeadm writes the manifests. */
+/** Finds flags that kubeadm would drop when it regenerates the manifests. Returns undefined if kubeadm does not manage the manifests. */
 async function flagsUnknownToKubeadm(
   api: Api,
   programs: readonly ProgramFacts[],

@@ -1,4 +1,5 @@
-// The members of etcd with their votes and health. etcd's own list counts; the topology only says where to ask first.
+// Reads the etcd members, with their voting status and health. etcd's own member list is authoritative; the topology only determines which
+// hosts are queried first.
 import { shellQuote } from '../../hosts/host.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { etcdLoginFlags, NEEDS_CURL, ownHttpUrl } from '../../domain/etcd-shell.ts';
@@ -10,10 +11,10 @@ import { CLOSED_PATHS } from '../inspection/paths.ts';
 import type { Hosts } from './hosts.ts';
 
 const ANSWER_S = 3;
-/** Exit codes of curl: no connection, timeout, and a connection that ends without an answer. */
+/** Matches curl's errors for a failed connection (7), a timeout (28) and an empty reply (52). */
 const NO_ANSWER = /^curl: \((7|28|52)\)/m;
 
-/** A member as etcd lists it. One that has never started has neither a name nor client URLs. */
+/** An entry of etcd's member list. A member that has never started has neither a name nor client URLs. */
 interface Listed {
   readonly ID: string;
   readonly name?: string;
@@ -22,16 +23,16 @@ interface Listed {
   readonly isLearner?: boolean;
 }
 
-/** What the member behind one URL says. */
+/** The result of querying the etcd member at one URL. */
 interface Answer {
-  /** The host that asked. */
+  /** The host that sent the query. */
   readonly from: string;
-  /** The host on which it runs, if the topology has it. */
+  /** The host that runs the member, if that host is in the topology. */
   readonly host?: string | undefined;
   readonly id?: string | undefined;
   readonly members?: readonly Listed[] | undefined;
   readonly health: Health;
-  /** No command could be run on the host that asked. */
+  /** Set if the query could not be run because the sending host was unreachable. */
   readonly isHostSilent?: true;
 }
 
@@ -62,12 +63,15 @@ export async function readEtcdMembers(hosts: Hosts): Promise<Section<readonly Et
   return withPaths(hosts, members);
 }
 
-/** Followers that cannot reach each other are healthy as long as they have their leader. */
+/**
+ * Tests the peer connections between members. Health checks miss these, because followers that cannot reach each other stay healthy while
+ * they reach the leader.
+ */
 async function withPaths(hosts: Hosts, members: readonly EtcdMember[]): Promise<readonly EtcdMember[]> {
   const healthy = members.filter(({ health, isVoter }) => health === 'healthy' && isVoter);
   const peerOf = ({ peer = '' }: EtcdMember): string => peer;
   const tried = members.map(async (member) => {
-    // Of two members, one is the leader.
+    // With fewer than three healthy members, there is no pair of followers to test.
     if (member.host === undefined || !healthy.includes(member) || healthy.length < 3) return member;
     const others = healthy.filter((other) => other !== member);
     const script = `set -- ${shellQuote(others.map(peerOf))}\necho '@@ closed'\n${CLOSED_PATHS}`;
@@ -75,24 +79,29 @@ async function withPaths(hosts: Hosts, members: readonly EtcdMember[]): Promise<
     if (isUnread(sections)) return member;
     const closed = sections.get('closed')?.split('\n') ?? [];
     const unreached = others.filter((other) => closed.includes(peerOf(other))).map(({ id }) => id);
-    // A healthy member reaches at least one other. Here the host lacks what etcd has, such as the names in the /etc/hosts of its pod.
+    // A healthy member reaches at least one other member. If the test reached none, the host lacks something that etcd has, such as the
+    // names in its pod's /etc/hosts, so the result is ignored.
     return unreached.length === others.length ? member : { ...member, unreached };
   });
   return Promise.all(tried);
 }
 
-/** @returns also a host that is best able to ask members on other hosts */
+/**
+ * Queries the members on the hosts of the topology.
+ * @returns the responses, and in `from` the best host for querying other members
+ */
 async function askKnownHosts(hosts: Hosts): Promise<{ answers: readonly Answer[]; from: string }> {
   const { topology } = hosts;
   const [members, masters] = [hostsWithRole(topology, 'etcd'), hostsWithRole(topology, 'master')];
-  // Without a known member, a control-plane node may have got one since it was attached. Its port could also be a proxy.
+  // If the topology lists no etcd hosts, the control-plane nodes are queried, because one may have gained a member since the cluster was
+  // attached. The port could also be a proxy, so the host is left unset.
   const own = await Promise.all(
     (members.length > 0 ? members : masters).map(async (plan) => ({
       ...(await ask(hosts, plan.name, ownHttpUrl(topology, plan.name), plan)),
       host: members.includes(plan) ? plan.name : undefined,
     })),
   );
-  // The hosts of an external etcd lack the certificate of its clients, which the control-plane nodes have.
+  // External etcd hosts may lack a client certificate, so the control-plane nodes send the queries if no local query worked.
   const askers = own.filter(({ id }) => id !== undefined).map(({ from }) => from);
   if (askers.length === 0) askers.push(...masters.map(({ name }) => name));
   const answers = await Promise.all(
@@ -104,7 +113,7 @@ async function askKnownHosts(hosts: Hosts): Promise<{ answers: readonly Answer[]
         const remote = await ask(hosts, asker, url);
         if (remote.id !== undefined) return { ...remote, host: answer.host };
         if (!isSilent(remote)) continue;
-        // Its own host cannot be asked, and to others it does not answer.
+        // If the member's host is unreachable and the member does not respond to other hosts either, the member counts as broken.
         return answer.isHostSilent ? { ...remote, host: answer.host } : answer;
       }
       return answer;
@@ -117,7 +126,7 @@ function isSilent({ health }: Answer): boolean {
   return typeof health === 'object' && !isUnread(health);
 }
 
-/** Asks a member that the topology does not know, at the address that etcd lists for it. */
+/** Queries a member that is missing from the topology, at the client URL in etcd's member list. */
 async function askListed(hosts: Hosts, from: string, { ID, clientURLs = [] }: Listed): Promise<Answer> {
   const { topology } = hosts;
   const listed = clientURLs.find((one) => !isLoopbackUrl(one)) ?? clientURLs[0];
@@ -127,20 +136,23 @@ async function askListed(hosts: Hosts, from: string, { ID, clientURLs = [] }: Li
   if (url === undefined) return unread;
   const answer = await ask(hosts, from, url);
   if (answer.id === ID) return answer;
-  // All members of k0s list the same URL on loopback.
+  // A loopback URL may lead to a different member: in k0s, all members list the same loopback URL.
   if (isLoopbackUrl(url) && !isSilent(answer)) return unread;
   return answer.id === undefined
     ? answer
     : { from, health: { broken: `is gone: another member answers at ${url}` } };
 }
 
-/** @param own set if the member runs on the host that asks, where it has further ways to answer */
+/**
+ * Queries the health and member list at one etcd URL.
+ * @param own the member's host, if the query runs on that host, where the peer and metrics ports serve as fallbacks
+ */
 async function ask(hosts: Hosts, from: string, url: string, own?: HostPlan): Promise<Answer> {
   const { topology } = hosts;
   const curl = (to: string, login = etcdLoginFlags(topology)): string =>
     `curl -sS --noproxy '*' -m ${ANSWER_S} ${login}${shellQuote([to])}`;
   const scheme = topology.cluster.etcd.tls ? 'https' : 'http';
-  // The JSON gateway can be switched off. Members read the same list from each other.
+  // The JSON gateway may be disabled. The peer port serves the same member list.
   const asPeer = own && `${curl(`${scheme}://${inUrl(own.address)}:${ETCD_PEER_PORT}/members`)} -f`;
   const withoutLogin = own && `${curl(`${etcdMetricsUrl(topology)}/health`, '')} 2> /dev/null`;
   const sections = await hosts.read(
@@ -164,7 +176,7 @@ echo '@@ members'; ${curl(`${url}/v3/cluster/member/list`)} -f -d '{}' || ${asPe
   };
 }
 
-/** etcd's health check needs a leader, a quorum and no alarm. */
+/** Parses the response of /health. etcd reports healthy only with a leader, a quorum and no alarm. */
 function healthIn(text: string, ofMetrics = ''): Health {
   const [, verdict] = /"health"\s*:\s*"?(true|false)/.exec(`${text}${ofMetrics}`) ?? [];
   if (verdict === 'true') return 'healthy';
@@ -176,7 +188,7 @@ function healthIn(text: string, ofMetrics = ''): Health {
 
 function membersIn(text: string): Pick<Answer, 'id' | 'members'> {
   try {
-    // Between members, IDs are numbers, with more digits than JavaScript keeps.
+    // The peer API returns IDs as numbers that exceed JavaScript's precision, so they are quoted before parsing.
     const found = JSON.parse(text.replaceAll(/"id":\s*(\d+)/g, '"ID":"$1"')) as
       Listed[] | { header?: { member_id?: string }; members?: Listed[] };
     return Array.isArray(found)
@@ -187,7 +199,10 @@ function membersIn(text: string): Pick<Answer, 'id' | 'members'> {
   }
 }
 
-/** A member without a leader may have an old list. If the others disagree, every member counts, with its vote. */
+/**
+ * Merges the member lists, preferring those from healthy members, because a member without a leader may have a stale list. If the lists
+ * disagree, the result is their union, and a member is a voter if any list says so.
+ */
 function listOf(answers: readonly Answer[]): readonly Listed[] {
   const current = answers.filter(({ health, members }) => health === 'healthy' && members);
   const all = (current.length > 0 ? current : answers).flatMap(({ members = [] }) => members);
@@ -195,7 +210,9 @@ function listOf(answers: readonly Answer[]): readonly Listed[] {
   return [...new Map(votersLast.map((member) => [member.ID, member])).values()];
 }
 
-/** A member that was restarted as a cluster of its own is healthy, but of no use to the others. */
+/**
+ * A member that was restarted as its own cluster reports itself healthy, but counts as broken because it is useless to the other members.
+ */
 function healthOf({ health, members }: Answer, listed: readonly Listed[]): Health {
   const isApart = members && listed.some(({ ID }) => members.every((member) => member.ID !== ID));
   return health === 'healthy' && isApart ? { broken: 'does not know all other members' } : health;

@@ -1,4 +1,4 @@
-// The design and the state of a control plane, as far as the objects in its API show them.
+// Derives the design and the state of a control plane from API objects alone.
 import type * as k8s from '@kubernetes/client-node';
 import type { Description, HostPlan, HostRole } from '../../domain/description.ts';
 import { distributionNamedIn } from '../../domain/distributions.ts';
@@ -19,7 +19,10 @@ import type { Basics } from './api-sections.ts';
 
 const ROLE = 'node-role.kubernetes.io/';
 const CONTROL_PLANE_LABELS = [`${ROLE}control-plane`, `${ROLE}master`, `${ROLE}controlplane`];
-/** In versions and in the labels of nodes: EKS, GKE, AKS, and those of DigitalOcean, Linode, Oracle, Scaleway, IBM, Alibaba and Gardener. */
+/**
+ * Matches version strings and node labels of managed Kubernetes: EKS, GKE, AKS, DigitalOcean, Linode, Oracle, Scaleway, IBM, Alibaba and
+ * Gardener.
+ */
 const PROVIDERS =
   /-(eks|gke|aliyun)[-.]|eks\.amazonaws\.com|cloud\.google\.com\/gke|kubernetes\.azure\.com|doks\.digitalocean\.com|lke\.linode\.com|oke\.oraclecloud\.com|k8s\.scaleway\.com|ibm-cloud\.kubernetes\.io|worker\.gardener\.cloud/;
 export const NO_APISERVERS =
@@ -31,7 +34,7 @@ const MAY_BE_OLD =
 
 export interface Objects extends Basics {
   readonly version: string;
-  /** By the Service kubernetes. */
+  /** The apiservers in the Endpoints of the `kubernetes` Service. */
   readonly listed: Section<readonly Omit<Apiserver, 'host'>[]>;
 }
 
@@ -57,7 +60,7 @@ function programsNamed({ programs }: Basics, wanted: string): readonly ProgramFa
   return (ifRead(programs) ?? []).filter(({ name }) => name === wanted);
 }
 
-/** The node with this address; undefined if there is none. */
+/** Returns the name of the node with this address, or undefined if there is none. */
 function hostAt(objects: Basics, address: string): string | undefined {
   const nodes = ifRead(objects.nodes) ?? [];
   const node = nodes.find((one) => one.metadata?.name === address || addressesOf(one).includes(address));
@@ -67,7 +70,7 @@ function hostAt(objects: Basics, address: string): string | undefined {
   );
 }
 
-/** Those that the Service lists, and those that have dropped out of it. */
+/** Returns the apiservers that the `kubernetes` Service lists, and the apiservers that have dropped out of it. */
 export function apiserversIn(objects: Objects): readonly (Apiserver & { readonly isListed: boolean })[] {
   const listed = (ifRead(objects.listed) ?? []).map((one) => ({
     ...one,
@@ -80,9 +83,9 @@ export function apiserversIn(objects: Objects): readonly (Apiserver & { readonly
     ...nodes.map(({ metadata }) => metadata?.name ?? ''),
     ...pods.map(({ host }) => host),
   ]);
-  // One address may be that of a balancer, or of the last apiserver that is left.
+  // A single listed address proves little: it may belong to a load balancer or to the last surviving apiserver.
   if (expected.size === 0 && listed.length < 2) return [];
-  // Addresses that belong to no node may be those of the nodes in another network, or a VIP.
+  // Addresses that match no control-plane node are ignored, because they may be a VIP or the nodes' addresses in another network.
   const known = expected.size > 0 ? listed.filter(({ host }) => expected.has(host)) : listed;
   const missing = [...expected].filter((host) => known.every((one) => one.host !== host));
   const others = missing.map((host) => {
@@ -93,7 +96,7 @@ export function apiserversIn(objects: Objects): readonly (Apiserver & { readonly
   return [...known, ...others].toSorted((one, other) => one.host.localeCompare(other.host));
 }
 
-/** The hosts of the members that an apiserver uses; undefined if one of them is no node. */
+/** Returns the hosts of the etcd members that an apiserver uses, or undefined if any member does not run on a node. */
 function serversOf(objects: Basics, { host, flags }: ProgramFacts): readonly string[] | undefined {
   const urls = (flags['etcd-servers'] ?? '').split(',');
   const hosts = urls.map((url) =>
@@ -102,7 +105,9 @@ function serversOf(objects: Basics, { host, flags }: ProgramFacts): readonly str
   return hosts.every((one) => one !== undefined) ? hosts : undefined;
 }
 
-/** Those with a pod of etcd or the label of k3s and RKE2, and those on which apiservers expect a member. */
+/**
+ * Returns the nodes that have an etcd pod or the etcd role label of k3s and RKE2, plus the nodes that apiservers list in --etcd-servers.
+ */
 function etcdHostsIn(objects: Basics): readonly string[] {
   const labelled = (ifRead(objects.nodes) ?? []).filter(
     ({ metadata }) => `${ROLE}etcd` in (metadata?.labels ?? {}),
@@ -115,7 +120,7 @@ function etcdHostsIn(objects: Basics): readonly string[] {
   return seen.length === 0 ? [] : [...new Set([...seen, ...used])].sort();
 }
 
-/** @param known what the kubeconfig shows */
+/** @param known the part of the description that comes from the kubeconfig */
 export function designIn(objects: Objects, known: Description): Description {
   const apiservers = isManaged(objects) ? [] : apiserversIn(objects);
   const members = etcdHostsIn(objects);
@@ -134,7 +139,7 @@ export function designIn(objects: Objects, known: Description): Description {
     return { name, address: apiserver?.address ?? name, roles: roles.length > 0 ? roles : ['node'] };
   });
   const pods = programsNamed(objects, 'kube-apiserver');
-  // The apiserver of k3s has no pod, and uses the member in its own process.
+  // The apiserver of k3s has no pod, and uses the etcd member embedded in its own process.
   const servers = apiservers.flatMap(({ host }) => {
     const pod = pods.find((one) => one.host === host);
     const used = pod
@@ -158,7 +163,7 @@ export function designIn(objects: Objects, known: Description): Description {
   };
 }
 
-/** @param answers of the apiservers that could be asked directly */
+/** @param answers the check results of the apiservers that could be reached directly */
 export function stateIn(objects: Objects, answers: readonly AskedApiserver[]): Omit<ClusterState, 'holders'> {
   const all = apiserversIn(objects);
   const apiservers = all.map((one) => ({ host: one.host, health: healthOfApiserver(objects, one, answers) }));
@@ -174,7 +179,7 @@ export function stateIn(objects: Objects, answers: readonly AskedApiserver[]): O
   };
 }
 
-/** undefined: unknown. */
+/** Returns undefined if the node is unknown or the nodes could not be listed. */
 function isNodeReady({ nodes }: Basics, host: string): boolean | undefined {
   const node = ifRead(nodes)?.find(({ metadata }) => metadata?.name === host);
   return node && isReady(node.status);
@@ -190,7 +195,7 @@ function healthOfApiserver(
   if (readiness(host) === 'ok') return 'healthy';
   if (readiness(host) === 'failed') return { broken: 'is not ready' };
   const pod = programsNamed(objects, 'kube-apiserver').find((one) => one.host === host);
-  // An apiserver renews its entry in the Service through etcd, and loses it 15 s after it has stopped.
+  // An apiserver renews its entry in the `kubernetes` Service through etcd, and the entry expires 15 s after the apiserver stops.
   if (isListed) {
     const isOddOne = answers.some((one) => readiness(one.host) === 'ok');
     if (pod?.isRunning === false && isNodeReady(objects, host) !== false)
@@ -212,6 +217,7 @@ function healthOfMember(objects: Objects, host: string, ofApiserver: Health | un
     return isAlive ? { unread: 'its kubelet does not report' } : { broken: 'is on a node that is not Ready' };
   }
   if (pods.length > 0 && !pod?.isRunning) return { broken: pod ? 'has no pod that is ready' : 'has no pod' };
-  // A node and its pods stay Ready for most of a minute after the host has died, or the apiserver through which its kubelet reports.
+  // The pod's status may be stale: a node and its pods stay Ready for most of a minute after the host dies, or after the apiserver that its
+  // kubelet uses dies.
   return ofApiserver === undefined || ofApiserver === 'healthy' ? 'healthy' : { unread: MAY_BE_OLD };
 }

@@ -1,4 +1,4 @@
-// The hosts that can hold the address of the API: which one has it, and whether each could serve clients with it.
+// Reads the hosts that can hold the VIP: which host holds it now, and whether each host could serve clients after a takeover.
 import { parseKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import { type Description, type HostPlan, vipHosts } from '../../domain/description.ts';
 import { endpointPort, hasVipHolder, hasVrrp, inUrl, keepalivedConf } from '../../domain/facts.ts';
@@ -10,7 +10,10 @@ import type { Hosts } from './hosts.ts';
 
 type Sections = ReadonlyMap<string, string>;
 
-/** Its log, because a check script may have effects, and a signal that dumps its state writes a file with the password. */
+/**
+ * A script that prints keepalived's state changes from its log. The log is the only safe source: running a check script may have side
+ * effects, and the signal that dumps keepalived's state writes the password to a file.
+ */
 const KEEPALIVED_LOG = `echo '@@ log'
 pids=$(grep -hE '^[0-9]+ .keepalived. ' /proc/[0-9]*/stat | cut -d ' ' -f 1)
 for pid in $pids; do
@@ -34,7 +37,7 @@ export async function readHolders(hosts: Hosts): Promise<readonly Holder[]> {
       };
     }),
   );
-  // If no file has the address, not even that of its holder, it is written in a way that holdfast does not understand.
+  // If no host's keepalived.conf appears to contain the VIP, holdfast probably cannot parse the syntax, so a missing VIP is not reported.
   const isUnderstood = read.some(({ instance }) => instance !== undefined);
   return read.map(({ plan: { name: host }, sections, instance }): Holder => {
     if (isUnread(sections)) return { host, holds: false, isCandidate: true, health: sections };
@@ -58,7 +61,7 @@ function holderScript(topology: Description): (plan: HostPlan) => string {
   const ofKeepalived = `${KEEPALIVED_CONF}
 echo '@@ keepalived.conf'; keepalived_conf ${keepalivedConf(topology)}; echo
 ${KEEPALIVED_LOG}`;
-  // A proxy that listens only on the VIP cannot be asked on a standby.
+  // The listening sockets are printed too, because a proxy that listens only on the VIP cannot be tested on a standby.
   const ofProxy = ({ address }: HostPlan): string => `echo '@@ proxy'
 curl -sk --noproxy '*' -m 3 -A ${USER_AGENT} -o /dev/null https://${inUrl(address)}:${port}/readyz; echo $?
 echo '@@ sockets'; cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" { print $2 }'`;
@@ -74,7 +77,10 @@ function proxyPort(topology: Description): number | undefined {
   return balancer && (balancer.port ?? endpointPort(topology));
 }
 
-/** Talos moves its VIP in the program that runs the whole host. */
+/**
+ * Returns a problem if the program that manages the VIP is stopped or paused. Talos is exempt, because it has no separate process for the
+ * VIP.
+ */
 function absenceOfKeeper(sections: Sections, { cluster: { vip } }: Description): string | undefined {
   if (vip.by === 'Talos') return undefined;
   const states = [...(sections.get('processes') ?? '').matchAll(/\) (\w) /g)].map(([, state]) => state);
@@ -89,7 +95,11 @@ function instanceIn(sections: Sections, plan: HostPlan, topology: Description): 
   );
 }
 
-/** keepalived logs changes only. Without a line about it, a check succeeds. @returns no priority in the state FAULT */
+/**
+ * Derives an instance's effective priority and failing checks from keepalived's log. keepalived logs only changes, so a check without a log
+ * line counts as passing.
+ * @returns no priority if the instance is in the FAULT state
+ */
 function rankOf(instance: VrrpInstance, log: string): { priority?: number | undefined; failing?: string[] } {
   const last = (...words: readonly string[]): string =>
     log.split('\n').findLast((line) => words.every((word) => line.includes(word))) ?? '';
@@ -109,6 +119,6 @@ function problemOfProxy(sections: Sections, topology: Description): string | und
   if (port === undefined || code === '0') return undefined;
   const socket = `:${port.toString(16).toUpperCase().padStart(4, '0')}\n`;
   if (!sections.get('sockets')?.includes(socket)) return `has no proxy on port ${port}`;
-  // 7: it listens on another address. 127: the host has no curl.
+  // Exit code 7 means that the proxy listens on another address, and 127 that the host has no curl. Neither proves a problem.
   return code === '7' || code === '127' ? undefined : `has a proxy on port ${port} that reaches no apiserver`;
 }

@@ -1,4 +1,4 @@
-// How the parts of a snapshot run their scripts on hosts.
+// Runs the scripts that collect snapshot data on hosts.
 import { YIELD } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { Description } from '../../domain/description.ts';
@@ -12,7 +12,7 @@ export const AWAY = 'a fault has switched it off or frozen it';
 
 export interface Hosts {
   readonly topology: Description;
-  /** Runs a script for POSIX sh that prints sections. Never rejects. */
+  /** Runs a POSIX sh script on a host, and splits its output into "@@" sections. Failures are returned as `Unread` and never thrown. */
   readonly read: (host: string, script: string) => Promise<ReadonlyMap<string, string> | Unread>;
 }
 

@@ -1,4 +1,4 @@
-// Reads the state of a control plane through its hosts. Read-only, and it decides nothing.
+// Reads the current state of a control plane through its hosts, without changing anything.
 import { releaseOf } from '../../domain/facts.ts';
 import type { Apiserver, Section, ClusterState } from '../../domain/snapshot.ts';
 import { asError } from '../../util/errors.ts';
@@ -8,8 +8,8 @@ import { readHolders } from './holders.ts';
 import { AWAY, hostsOf } from './hosts.ts';
 
 /**
- * Never rejects: what cannot be read says why.
- * @param away hosts that a fault has switched off or frozen, which would only cost a timeout
+ * Never rejects: a section that cannot be read contains the reason instead.
+ * @param downHosts hosts that a fault has powered off or frozen, which are skipped to avoid waiting for a timeout
  */
 export async function readState(cluster: Cluster, away: readonly string[] = []): Promise<ClusterState> {
   const hosts = hostsOf(cluster.testbed, away);

@@ -1,4 +1,4 @@
-// The snapshot of a lab or an attached cluster, from its API and its hosts. Changes nothing.
+// Takes a snapshot of a lab or an attached cluster, from its API and its hosts, without changing anything.
 import { apiBackendsIn } from '../../config/haproxy/api-backends.ts';
 import { readHaproxyFile } from '../../config/haproxy/haproxy-file.ts';
 import { readNginxFile } from '../../config/nginx/nginx-file.ts';
@@ -31,13 +31,13 @@ import { readAnswers, readBasics, readObjects } from './api-sections.ts';
 import { readState } from './state.ts';
 
 export interface Extent {
-  /** Whose hosts are read. Default: all. */
+  /** The maximum number of workers to inspect. By default, all workers are inspected. */
   readonly maxWorkers?: number;
-  /** Default: surveyHost. */
+  /** The function that surveys a host. The default is `surveyHost`. */
   readonly surveyOf?: typeof surveyHost;
 }
 
-/** With the sections in which rules look for hidden defects. */
+/** Takes a full snapshot, including the sections in which lint rules look for hidden defects. */
 export async function snapshotThroughHosts(
   cluster: Cluster,
   coverage: Coverage,
@@ -77,7 +77,7 @@ export async function snapshotThroughHosts(
     ...onHosts,
     answers,
     programs: [...hosts.flatMap(({ programs }) => programs), ...mirrored],
-    // Other distributions, such as kubespray, configure kubeadm anew each time.
+    // Lost flags matter only with plain kubeadm. Other distributions, such as kubespray, regenerate kubeadm's configuration each time.
     ...(lostFlags &&
       isOfKubeadm && {
         lostFlags: isUnread(lostFlags) ? lostFlags : await withoutPatched(cluster, lostFlags, coverage),
@@ -85,7 +85,7 @@ export async function snapshotThroughHosts(
   };
 }
 
-/** Leaves out the flags that the patches of upgrade.flags set. */
+/** Omits the flags that the kubeadm patches in `upgrade.flags` set again. */
 async function withoutPatched(
   { testbed, topology }: Cluster,
   lost: readonly LostFlag[],
@@ -161,7 +161,7 @@ async function readHosts(
   };
 }
 
-/** The peer URL of each voter, by host. */
+/** Returns the peer "address:port" of each voting etcd member, by host name. */
 function etcdPeersIn({ etcd }: ClusterState): ReadonlyMap<string, string> {
   return new Map(
     (ifRead(etcd) ?? []).flatMap(({ host, peer, isVoter, name }) =>
@@ -185,14 +185,15 @@ async function readHost(
     inspectHost({ host: testbed.host(name), survey, topology, instance }),
   );
   for (const [, tool] of found?.facts.filter(([kind]) => kind === 'lacks') ?? []) {
-    // Keys are compared with their certificates only for the next start.
+    // openssl is needed only to match keys with certificates, which matters at the next restart, so its absence is not a gap in the `hosts`
+    // section.
     const place = tool === 'openssl' ? coverage.of(undefined, name) : coverage;
     place.needs(`a part of the files of ${name}: needs ${tool ?? ''} on that host`);
   }
   return found;
 }
 
-/** Those on the hosts of the VIP that listen where clients connect. */
+/** Reads the HAProxy and nginx configurations on the VIP hosts that listen on the API's port and forward to apiservers. */
 async function readBalancers(
   { testbed, topology }: Cluster,
   surveys: readonly HostSurvey[],

@@ -1,4 +1,4 @@
-// Whether the workloads of the user's application in a lab are ready.
+// Checks whether the workloads of the user's application in a lab are ready.
 import type { V1DaemonSetStatus, V1Deployment } from '@kubernetes/client-node';
 import { listAt } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -8,7 +8,7 @@ type Workload = Pick<V1Deployment, 'metadata' | 'spec' | 'status'> & {
   readonly status?: Partial<V1DaemonSetStatus>;
 };
 
-/** Such as "deployments/shop/checkout (1 of 2)". */
+/** Returns a text for each workload that is not ready, such as "deployments/shop/checkout (1 of 2)". */
 export async function unreadyWorkloads(api: Api): Promise<readonly string[]> {
   const selector = `labelSelector=${APPLICATION_LABEL.name}%3D${APPLICATION_LABEL.value}`;
   const lists = ['deployments', 'statefulsets', 'daemonsets'].map(async (resource) => {

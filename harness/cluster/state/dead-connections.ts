@@ -1,4 +1,4 @@
-// Ends connections that are dead, but that their client or the kernel would keep for minutes after a fault.
+// Closes dead connections that a client or the kernel would otherwise keep for minutes after a fault.
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { hostsWithRole } from '../../domain/description.ts';
@@ -9,18 +9,21 @@ const TIMEOUT_MS = 10_000;
 const HOLDS_VIP = 'ip -4 -oneline address | grep -qF " $1/"';
 
 /**
- * Half-open connections stay in the kernel's connection tracking for 120 s (nf_conntrack, SYN_SENT), with their address translation.
- * A new connection from the same source port would be sent to the same dead pod, even after the service has recovered.
- * @param source only connections from this address; default: all
+ * Deletes half-open connections from conntrack, which keeps them and their address translation for 120 s (nf_conntrack, SYN_SENT). A new
+ * connection from the same source port would go to the same dead pod, even after the Service has recovered.
+ * @param source limits the deletion to connections from this address
  */
 export async function forgetHalfOpenConnections(hosts: readonly Host[], source?: string): Promise<void> {
   const argv = ['conntrack', '-D', '-p', 'tcp', '--state', 'SYN_SENT', ...(source ? ['-s', source] : [])];
-  // conntrack also fails when it finds none.
+  // conntrack also exits with an error when no entry matches.
   const script = `! command -v conntrack || ${argv.join(' ')} || true`;
   await Promise.all(hosts.map((host) => host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS })));
 }
 
-/** Ends connections that a former holder of the VIP opened from that address, as old kubelets do. No answer reaches them any more. */
+/**
+ * Kills connections that a former VIP holder opened with the VIP as their source address, as old kubelets do. Replies can no longer reach
+ * these connections.
+ */
 export async function endConnectionsFromVip(hosts: readonly Host[], vip: string): Promise<void> {
   const script = `${HOLDS_VIP} || ss --kill --tcp --numeric src "$1" > /dev/null`;
   await Promise.all(
@@ -29,8 +32,8 @@ export async function endConnectionsFromVip(hosts: readonly Host[], vip: string)
 }
 
 /**
- * Masters with a client that waits on a connection from the VIP, although they no longer hold it. Leaves out hosts that do not answer.
- * Every former holder has other sockets with that address for minutes: those that its server accepted, and those that clients closed.
+ * Returns the control-plane nodes that no longer hold the VIP but still have an established client connection from it. Unreachable hosts
+ * are omitted. Other sockets with the VIP are ignored, because every former holder keeps accepted and closed connections for minutes.
  */
 export async function withDeadConnections(testbed: Testbed): Promise<readonly string[]> {
   const { topology } = testbed.descriptor;

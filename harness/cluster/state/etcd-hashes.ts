@@ -1,4 +1,4 @@
-// Compares what etcd's members store. Each host queries its own member.
+// Compares the data of the etcd members by hash. Each host queries its own member.
 import type { Testbed } from '../../hosts/provider.ts';
 import { askEtcd } from '../../kube/etcd.ts';
 import { hostsWithRole } from '../../domain/description.ts';
@@ -7,7 +7,7 @@ import { letTimePass } from '../../util/wait.ts';
 
 type Compared = Pick<EtcdHashes, 'revision' | 'members'>;
 
-/** Hashes also differ while only some members have been compacted, which takes a moment. */
+/** The comparison is retried, because hashes also differ briefly while only some members have compacted. */
 const ATTEMPTS = 5;
 const PAUSE_MS = 1_000;
 
@@ -34,7 +34,8 @@ export async function compareEtcdMembers(
 async function hashesOf(testbed: Testbed, hosts: readonly string[]): Promise<Compared | undefined> {
   const states = await Promise.all(hosts.map((host) => askEtcd(testbed, host, 'maintenance/status')));
   const revisions = states.flatMap(({ header }) => (header?.revision ? [Number(header.revision)] : []));
-  // The newest one that all members have. Kubernetes before v1.6 stores nothing there.
+  // The hashes are taken at the newest revision that all members have. Kubernetes before v1.6 stores nothing in etcd's v3 store, so the
+  // revision stays at 1.
   const revision = Math.min(...revisions);
   if (revisions.length === 0 || revision <= 1) return undefined;
   const members = await Promise.all(

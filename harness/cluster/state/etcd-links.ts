@@ -1,12 +1,14 @@
-// Whether the members of etcd get their messages to each other. Followers hardly talk until their leader is lost, so a connection between
-// them can stay stuck unnoticed: after a cut, TCP waits about as long again before it repeats what it could not send, and etcd sends its
-// votes behind that (test/fixtures/runs/cases/votes-behind-a-backoff.jsonl.gz).
+// Detects stuck TCP connections between etcd members. Followers exchange little until they lose their leader, so a stuck connection between
+// them can go unnoticed. After a partition heals, TCP waits about as long as the partition lasted before it retransmits, and etcd's votes
+// queue up behind that data (test/fixtures/runs/cases/votes-behind-a-backoff.jsonl.gz).
 import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { ETCD_PEER_PORT } from '../../domain/ports.ts';
 import { TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts';
 
 export const ETCD_LINKS = 'etcd links';
-/** As /proc/net/tcp writes them (proc_net_tcp in the kernel's documentation). */
+/**
+ * The etcd peer port, a TCP state and two timer types, in the hex format of /proc/net/tcp (see proc_net_tcp in the kernel's documentation).
+ */
 const [PORT, ESTABLISHED, RETRANSMISSION, WINDOW_PROBE] = [
   ETCD_PEER_PORT.toString(16).toUpperCase().padStart(4, '0'),
   '01',
@@ -14,23 +16,23 @@ const [PORT, ESTABLISHED, RETRANSMISSION, WINDOW_PROBE] = [
   '04',
 ];
 
-/** unknown: the host has no connection on the usual peer port. */
+/** The state of a host's etcd peer connections. It is 'unknown' if the host has no connection on the default peer port. */
 export type EtcdLinks = 'flowing' | 'stuck' | 'unknown';
 
-/** Of two members, one leads, so their health shows a stuck connection. */
+/** With only two members, every connection involves the leader, so the health check already shows a stuck connection. */
 export function hasTwoFollowers(topology: Description): boolean {
   return hostsWithRole(topology, 'etcd').length > 2;
 }
 
-/** For POSIX sh. */
+/** Returns a POSIX sh script that prints the host's etcd peer sockets. */
 export function etcdLinksScript(topology: Description): string {
   if (!hasTwoFollowers(topology)) return '';
   return `echo '@@ ${ETCD_LINKS}'; grep -h ':${PORT} ' /proc/net/tcp /proc/net/tcp6`;
 }
 
 /**
- * Stuck: data waits, and the next attempt to send it is more than a second away. Connections from the VIP do not count: they die whenever
- * it moves, which is a weakness of the design that no waiting mends.
+ * A connection is stuck if it has queued data and its next retransmission is more than a second away. Connections from the VIP are ignored:
+ * they die whenever the VIP moves, which is a design weakness that waiting cannot fix.
  */
 export function readEtcdLinks(lines: readonly string[], vip: string): EtcdLinks {
   const fromVip = `${Buffer.from(vip.split('.').map(Number)).reverse().toString('hex').toUpperCase()}:`;

@@ -12,7 +12,7 @@ import { filterAsync } from '../../util/filter-async.ts';
 
 const TIMEOUT_MS = 10_000;
 const ANSWER_S = 3;
-/** Exit code of a shell when the program does not exist. */
+/** The shell's exit code for "command not found". */
 const NOT_FOUND = 127;
 const IS_HEALTHY = /"health"\s*:\s*"?true/;
 
@@ -20,7 +20,7 @@ function isAskedOnHosts(topology: Description): boolean {
   return topology.cluster.etcd.tls !== undefined || topology.cluster.etcd.httpUrl !== undefined;
 }
 
-/** Endpoints of healthy members. etcd's health check includes committing a proposal. */
+/** Returns the endpoints of the healthy members. etcd's health check includes committing a proposal. */
 export async function healthyEtcdEndpoints(testbed: Testbed): Promise<readonly string[]> {
   const { topology } = testbed.descriptor;
   const healthy = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
@@ -37,7 +37,7 @@ export async function healthyEtcdEndpoints(testbed: Testbed): Promise<readonly s
   return healthy.map((plan) => etcdEndpoint(topology, plan));
 }
 
-/** A host without an apiserver may lack the certificate of etcd's clients. */
+/** Checks a member's health from a control-plane node, because a host without an apiserver may lack an etcd client certificate. */
 async function isHealthyForApiserver(testbed: Testbed, member: HostPlan): Promise<boolean> {
   const { topology } = testbed.descriptor;
   const [master] = hostsWithRole(topology, 'master');
@@ -47,7 +47,7 @@ async function isHealthyForApiserver(testbed: Testbed, member: HostPlan): Promis
   return IS_HEALTHY.test(await onHost(testbed.host(master.name), `${health} -f || true`));
 }
 
-/** The host whose member reports itself as the leader, if any. */
+/** Returns the host whose member reports itself as the leader, if any. */
 export async function etcdLeaderOf(testbed: Testbed): Promise<string | undefined> {
   const { topology } = testbed.descriptor;
   const [leader] = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
@@ -64,7 +64,7 @@ export async function etcdLeaderOf(testbed: Testbed): Promise<string | undefined
   return leader?.name;
 }
 
-/** Credentials for a client on the lab network; undefined without TLS, or when no host provides them. */
+/** Reads etcd client credentials from a member's host. Returns undefined if etcd does not use TLS or no host provides the files. */
 export async function readEtcdCredentials(testbed: Testbed): Promise<KubeCredentials | undefined> {
   const { topology } = testbed.descriptor;
   const tls = topology.cluster.etcd.tls;
@@ -79,7 +79,7 @@ export async function readEtcdCredentials(testbed: Testbed): Promise<KubeCredent
   ).catch(() => undefined);
 }
 
-/** Members whose client port the observer cannot connect to, for example because of a firewall. */
+/** Returns the members whose client port the observer cannot connect to, for example because of a firewall. */
 export async function unreachableMembers(testbed: Testbed): Promise<readonly string[]> {
   const { topology } = testbed.descriptor;
   const unreachable = await filterAsync(hostsWithRole(topology, 'etcd'), async (plan) => {
@@ -91,19 +91,22 @@ export async function unreachableMembers(testbed: Testbed): Promise<readonly str
   return unreachable.map(({ name }) => name);
 }
 
-/** Returns '' when the member does not answer within curl's own limit. On a busy machine, curl may take longer than that to start. */
+/**
+ * Returns '' if the member does not respond within curl's timeout. The command has no short timeout of its own, because on a busy machine
+ * curl can be slow to start.
+ */
 async function fromObserver({ observer }: Testbed, words: readonly string[]): Promise<string> {
   const options = { acceptExitCodes: [0, 7, 22, 28, 52, 56] };
   return (await observer.run(['curl', ...words], options)).stdout;
 }
 
-/** Returns '' when the host or its member does not answer. */
+/** Returns '' if the host or its etcd member does not respond. */
 async function onHost(host: Host, script: string): Promise<string> {
   try {
     const { stdout } = await host.run(['sh', '-c', `${NEEDS_CURL}\n${script}`], { timeoutMs: TIMEOUT_MS });
     return stdout;
   } catch (thrown) {
-    // A missing curl must not look like a member that does not answer.
+    // A missing curl must not be mistaken for an unresponsive member.
     if (thrown instanceof CommandError && thrown.failure.exitCode === NOT_FOUND) throw thrown;
     return '';
   }

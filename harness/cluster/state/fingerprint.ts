@@ -1,4 +1,5 @@
-// The state of a cluster before and after a scenario: what it must leave unchanged, as normalized text, and what has restarted.
+// Captures the state of a cluster before and after a scenario: normalized text for everything that must stay unchanged, and start times
+// that reveal restarts.
 import type { V1ClusterRoleBinding, V1Node } from '@kubernetes/client-node';
 import pRetry from 'p-retry';
 import { listAt, listNodes, StatusError, unless } from '../../kube/calls.ts';
@@ -9,13 +10,14 @@ import type { Cluster } from '../cluster.ts';
 import { type HostStates, inspectHosts } from './host-state.ts';
 import { isReady } from './readiness.ts';
 
-/** @param hosts that have just been inspected; otherwise they are inspected now */
+/** @param hosts recent host states to reuse; by default, the hosts are inspected now */
 export async function takeFingerprint(
   cluster: Cluster,
   hosts?: HostStates,
 ): Promise<Pick<FingerprintTaken, 'parts'> & Pick<VitalsTaken, 'lives'>> {
   const [ofCluster, states] = await Promise.all([
-    // A cluster that has just recovered may answer too late once. Without a fingerprint, the whole scenario would be invalid.
+    // A cluster that has just recovered may time out once. The read is retried, because a missing fingerprint makes the whole scenario
+    // invalid.
     pRetry(() => fingerprintCluster(cluster), { retries: 2, minTimeout: 500 }),
     hosts ?? inspectHosts(cluster.testbed),
   ]);
@@ -47,7 +49,10 @@ async function fingerprintCluster(cluster: Cluster): Promise<Record<string, stri
   };
 }
 
-/** A user who may not list a kind cannot inject its faults either. Old releases lack some kinds. */
+/**
+ * Lists the API objects that faults have created. A kind is skipped if the release lacks it, or if the user may not list it and so cannot
+ * inject its faults either.
+ */
 async function objectsOfFaults(cluster: Cluster): Promise<readonly string[]> {
   const selector = `labelSelector=${FAULT_LABEL.name}%3D${FAULT_LABEL.value}`;
   const found = await Promise.all(
@@ -65,7 +70,7 @@ async function objectsOfFaults(cluster: Cluster): Promise<readonly string[]> {
   return found.flat().sort();
 }
 
-/** What keeps pods off a node, except the taints that Kubernetes sets itself (node.kubernetes.io/not-ready and others). */
+/** Describes a node's cordon and taints, except the taints that Kubernetes sets itself (such as node.kubernetes.io/not-ready). */
 function restrictionsOf({ metadata, spec }: V1Node): readonly string[] {
   const taints = (spec?.taints ?? []).filter(({ key }) => !key.startsWith('node.kubernetes.io/'));
   return [

@@ -7,14 +7,14 @@ import { asError } from '../../util/errors.ts';
 import { secretMask } from '../../util/secrets.ts';
 import { sourcesOn } from './program-logs.ts';
 
-/** From all boots, to include the time before a power cut. */
+/** The command reads the journal of all boots, to include the time before a power cut. */
 const JOURNAL = ['journalctl', '--utc', '--no-pager', '--output=short-precise', '--lines=8000'];
 const KEEPALIVED = ['sh', '-c', 'cat /var/log/keepalived.log 2>/dev/null || true'];
-/** Arguments: patterns for the folders of pods, which are named <namespace>_<pod>_<uid>. */
+/** A script that prints the end of pod logs. Its arguments are globs for the pods' log folders, which are named <namespace>_<pod>_<uid>. */
 const PODS = `cd /var/log/pods 2>/dev/null || exit 0
 for pod in $*; do for log in "$pod"/*/*.log; do [ ! -e "$log" ] || { echo "==> $log"; tail -n 200 "$log"; }; done; done; true`;
 
-/** File → command. */
+/** Maps the name of each log file to the command that prints its content. */
 type Logs = Readonly<Record<string, readonly string[]>>;
 
 const ALL_LOGS: Logs = {
@@ -29,7 +29,8 @@ export async function collectHostLogs(
   folder: string,
 ): Promise<void> {
   const withoutSecrets = secretMask();
-  // A lab on the user's hosts shares their journal with sudo, cron and whatever else runs there.
+  // A lab on the user's own hosts shares the systemd journal with sudo, cron and other programs, so only the cluster's logs are collected
+  // there.
   const ownsHosts = topology.cluster.isLab && provider !== 'inventory';
   await Promise.all(
     hosts.map(async (host) => {
@@ -46,7 +47,10 @@ export async function collectHostLogs(
   );
 }
 
-/** Only those of the cluster's programs: no mask recognises every secret that applications and administrators log. */
+/**
+ * Selects only the logs of the cluster's own components, because no mask can recognise every secret that applications and administrators
+ * log.
+ */
 function clusterLogs(host: string, topology: Description): Logs {
   const places = [...new Set(sourcesOn(host, topology).map(({ place }) => place))];
   const named = (kind: string): readonly string[] =>

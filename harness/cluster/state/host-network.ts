@@ -1,7 +1,7 @@
-// The network of a host: what a scenario must leave unchanged.
+// Captures a host's network configuration, which a scenario must leave unchanged.
 import type { Description } from '../../domain/description.ts';
 
-/** For POSIX sh; `vipViewScript` prints the links and the IPv4 addresses. */
+/** A POSIX sh script that prints the network configuration, except links and IPv4 addresses, which `vipArpStateScript` prints. */
 export const HOST_NETWORK_SCRIPT = `echo '@@ queues'; tc qdisc show
 echo '@@ IPv6 addresses'; ip -6 -oneline address show
 echo '@@ routes'; ip -4 -oneline route show table all; ip -6 -oneline route show table all
@@ -10,7 +10,7 @@ echo '@@ rules'; { iptables-save; arptables-save; } | grep -i holdfast`;
 
 type Lines = (title: string) => readonly string[];
 
-/** Of the interface with the host's own address and of the VLANs on it, without what changes by itself. */
+/** Normalizes the configuration of the host's main interface and its VLANs, omitting everything that changes by itself. */
 export function networkParts(
   linesOf: Lines,
   address: string,
@@ -19,19 +19,20 @@ export function networkParts(
   const devices = devicesOf(linesOf, address);
   const isOnDevice = (line: string): boolean =>
     [...line.matchAll(/ dev (\S+)/g)].some(([, name = '']) => devices.has(name));
-  // Virtual addresses may end up on another master.
+  // Virtual addresses are ignored, because they may legitimately end up on another control-plane node.
   const floating = new Set([vip.address, ...linesOf('keepalived.conf').flatMap(addressesIn)]);
   const isFloating = (own: string): boolean => own !== address && floating.has(own);
   const hasKubeVip = cluster.components.some(({ program }) => program === 'kube-vip');
   const addresses = addressLines(linesOf).flatMap(([, name = '', , own = '', ...flags]) => {
     const changes = flags.includes('temporary') || (own.includes(':') && flags.includes('dynamic'));
-    // keepalived and kube-vip add IPv6 addresses like this, and kube-vip those of Services.
+    // Virtual addresses are recognized by their form: keepalived and kube-vip add IPv6 addresses as /128 or `nodad`, and kube-vip adds
+    // Service addresses as /32 or `deprecated`.
     const isVirtual = own.includes(':')
       ? flags.includes('nodad') || own.endsWith('/128')
       : hasKubeVip && !own.startsWith(`${address}/`) && (own.endsWith('/32') || flags.includes('deprecated'));
     return !devices.has(name) || changes || isVirtual || isFloating(own.split('/')[0] ?? '') ? [] : [own];
   });
-  // Those of network plugins come and go with pods. Routers announce others again and again.
+  // Transient routes are ignored: network plugins add and remove routes with pods, and routers keep re-announcing theirs.
   const isLasting = (line: string): boolean =>
     !/ table local | proto ra | expires /.test(line) &&
     !line.split(/\s+/).some((word) => word === vip.address || isFloating(word)) &&
@@ -49,7 +50,7 @@ export function networkParts(
   };
 }
 
-/** "38: eth0    inet 10.10.102.91/23 brd …", as words. */
+/** Splits each line of `ip address` into words. Example line: "38: eth0 inet 10.10.102.91/23 brd …". */
 function addressLines(linesOf: Lines): readonly (readonly string[])[] {
   return [...linesOf('addresses'), ...linesOf('IPv6 addresses')].map((line) => line.trim().split(/\s+/));
 }
@@ -57,7 +58,7 @@ function addressLines(linesOf: Lines): readonly (readonly string[])[] {
 function devicesOf(linesOf: Lines, address: string): ReadonlySet<string> {
   const own = addressLines(linesOf).find(([, , , one]) => one?.startsWith(`${address}/`))?.[1];
   const devices = new Set(own === undefined ? [] : [own]);
-  // "40: eth0.5@eth0: <BROADCAST,…>"; interfaces come after those that they use.
+  // One pass is enough, because a VLAN is listed after its parent interface. Example line: "40: eth0.5@eth0: <BROADCAST,…>".
   for (const line of linesOf('links')) {
     const [, name = '', lower = ''] = /^\d+: ([^@:]+)@([^:]+):/.exec(line) ?? [];
     if (devices.has(lower)) devices.add(name);
@@ -69,7 +70,7 @@ function addressesIn(line: string): readonly string[] {
   return line.match(/(\d+\.){3}\d+/g) ?? [];
 }
 
-/** One route, without the state of its link. */
+/** Removes the link-state and offload flags from a route. */
 function withoutState(line: string): string {
   return line
     .replaceAll('\\', ' ')

@@ -1,5 +1,6 @@
-// The state of one host: what a scenario must leave unchanged, when processes started, and what steady state needs. One command
-// reads it all, and hosts only print, because each command and process costs CPU time on the cluster under test.
+// Reads the state of one host: the configuration that a scenario must leave unchanged, the start times of processes, and the inputs of the
+// steady-state check. A single command prints all of it and holdfast does the parsing, because every process costs CPU time on the cluster
+// under test.
 import { YIELD } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { type Description, PROCESSES, type ProcessName } from '../../domain/description.ts';
@@ -23,7 +24,7 @@ const SERVICES = [
   'rsyslog.service',
   'holdfast-guard.service',
 ];
-/** Restarts of these are not recorded. */
+/** Restarts of these services are not recorded. */
 const WITHOUT_LIFE: readonly string[] = ['rsyslog.service'];
 const UNIT_PROPERTIES = [
   'Id',
@@ -33,14 +34,17 @@ const UNIT_PROPERTIES = [
   'ExecMainStartTimestampMonotonic',
 ];
 
-/** Mounts that come and go with pods, processes, login sessions and snaps. Distributions have these folders elsewhere, as /run/k3s/containerd. */
+/**
+ * Matches mounts that come and go with pods, processes, login sessions and snaps. Some distributions use other paths, such as
+ * /run/k3s/containerd.
+ */
 const PASSING =
   /^\/(proc|sys|snap\/|run\/(user|credentials|snapd|(ipc|uts|pid)ns)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns))/;
 
-/** The kernel truncates process names. */
+/** The kernel truncates process names to this length. */
 const NAME_LENGTH = 15;
 
-/** For POSIX sh. */
+/** Returns the POSIX sh script whose output `parseHostState` parses. */
 export function hostStateScript(topology: Description): string {
   const names = withoutUnit(topology).map((name) => name.slice(0, NAME_LENGTH));
   return `exec 2> /dev/null
@@ -68,14 +72,15 @@ true`;
 }
 
 export interface HostState {
-  /** Aspect → its text in normalized form. */
+  /** The normalized text of each aspect of the host's configuration, such as "routes" or "mounts". */
   readonly parts: Readonly<Record<string, string>>;
   /**
-   * - boot: the kernel's boot id and the start time of process 1. Both are needed: containers share the boot id of their machine,
-   *   and on a machine process 1 always starts at the same time.
-   * - <unit>: start time of an active unit's main process, in microseconds on CLOCK_MONOTONIC; otherwise the unit's state.
-   * - processes without a unit of their own, such as those of static pods: start times in clock ticks since boot.
-   * - OOM kills: the kernel's count on a machine, the cgroup's count in a container.
+   * Values that change when something restarts, with these keys:
+   * - boot: the kernel's boot ID and the start time of process 1. Both are needed, because containers share their machine's boot ID, and on
+   * a machine process 1 always starts at the same time.
+   * - a unit's name: the start time of its main process, in microseconds on CLOCK_MONOTONIC, or the unit's state if it is not active.
+   * - the name of a process without a unit, such as a static pod: its start times in clock ticks since boot.
+   * - OOM kills: the kernel's count on a machine, or the cgroup's count in a container.
    */
   readonly lives: Readonly<Record<string, string>>;
   /** IDs of the containers with running processes. */
@@ -83,23 +88,23 @@ export interface HostState {
   readonly vip: VipView;
   readonly etcdLinks?: EtcdLinks;
   readonly kubelet: KubeletAge;
-  /** Empty without keepalived. */
+  /** The text of keepalived.conf, or an empty string if the host has no keepalived. */
   readonly keepalivedConf: string;
 }
 
-/** Of the host where kubelet is part of another program. */
+/** How long kubelet has been running. If kubelet is embedded in another program, the host's uptime is used instead. */
 interface KubeletAge {
   readonly ageS: number;
   /** The time on the host's clock, in seconds since 1970. */
   readonly nowS: number;
 }
 
-/** Host → its state. */
+/** The state of each host, by host name. */
 export type HostStates = ReadonlyMap<string, HostState>;
 
 /**
- * @param only names of hosts; default: all
- * @throws CommandError when a host does not answer
+ * @param only the names of the hosts to inspect; by default, all hosts
+ * @throws CommandError if a host is unreachable
  */
 export async function inspectHosts(
   { hosts, descriptor: { topology } }: Testbed,
@@ -114,12 +119,13 @@ export async function inspectHosts(
       states.set(host.name, readHostState(stdout, host.address, topology));
     }
   };
-  // Two at a time: on a machine that runs the whole cluster, all at once would interrupt the API.
+  // Only two hosts are inspected at a time. On a machine that runs the whole cluster, inspecting all hosts in parallel would interrupt the
+  // API.
   await Promise.all([inspectNext(), inspectNext()]);
   return states;
 }
 
-/** @param output of the script */
+/** @param output the output of `hostStateScript` */
 export function readHostState(output: string, address: string, topology: Description): HostState {
   const sections = sectionsOf(output);
   const linesOf = (title: string): readonly string[] =>
@@ -151,7 +157,7 @@ function otherParts(linesOf: Lines, services: readonly Properties[]): Properties
     mounts: sorted(
       mounts.flatMap(([, path = '', type]) => (PASSING.test(path) ? [] : [`${path} ${type ?? ''}`])),
     ),
-    // Without a match, the shell prints the pattern.
+    // If the glob matches no file, the shell prints the glob itself.
     'files of holdfast': sorted(linesOf('files').filter((path) => !path.includes('*'))),
     manifests: sorted(linesOf('manifests')),
     limits: sorted(linesOf('limits')),
@@ -173,7 +179,7 @@ function livesOf(linesOf: Lines, services: readonly Properties[], topology: Desc
   const processes = linesOf('processes').map(statOf);
   for (const process of withoutUnit(topology)) {
     const own = processes.filter(({ name }) => name === process.slice(0, NAME_LENGTH));
-    // Of processes that fork under their own name, such as keepalived, only the parent counts.
+    // For programs that fork under their own name, such as keepalived, only the parent process counts.
     const parents = own.filter(({ parent }) => !own.some(({ pid }) => pid === parent));
     const times = parents.map(({ since }) => Number(since)).sort((one, other) => one - other);
     if (times.length > 0) lives[process] = times.map((since) => `${SINCE} ${since}`).join(', ');
@@ -186,7 +192,7 @@ function livesOf(linesOf: Lines, services: readonly Properties[], topology: Desc
 function kubeletAge(linesOf: Lines, services: readonly Properties[]): KubeletAge {
   const [init = '', , uptime = ''] = linesOf('boot');
   const uptimeS = Number(uptime.split(' ')[0]);
-  // proc(5): the time of the boot, in seconds since 1970
+  // btime is the boot time in seconds since 1970; see proc(5).
   const btime = linesOf('clock').find((line) => line.startsWith('btime '));
   const unit = services.find(({ Id }) => Id === 'kubelet.service');
   const child = linesOf('processes')
@@ -203,7 +209,7 @@ function withoutUnit(topology: Description): readonly ProcessName[] {
   return PROCESSES.filter((process) => supervisorOf(process, topology) !== 'systemd');
 }
 
-/** With the units of distributions that run several programs in one, such as k3s. */
+/** Includes the units of distributions that run several components in one service, such as k3s. */
 function servicesOf({ cluster }: Description): readonly string[] {
   const used = PARENT_UNITS.filter((parent) => cluster.components.some(({ unit }) => unit === parent));
   return [...SERVICES, ...used.map((unit) => `${unit}.service`)];
@@ -213,18 +219,18 @@ interface Stat {
   readonly pid: string;
   readonly name: string;
   readonly parent: string;
-  /** Clock ticks since boot. */
+  /** The start time, in clock ticks since boot. */
   readonly since: string;
 }
 
-/** A line of /proc/<pid>/stat (proc(5)): "<pid> (<name>) <state> <parent> …", the start time is field 22. */
+/** Parses a line of /proc/<pid>/stat, "<pid> (<name>) <state> <parent> …". The start time is field 22; see proc(5). */
 function statOf(line: string): Stat {
   const [, pid = '', name = '', rest = ''] = /^(\d+) \((.*)\) (.*)$/.exec(line) ?? [];
   const fields = rest.split(' ');
   return { pid, name, parent: fields[1] ?? '', since: fields[19] ?? '' };
 }
 
-/** The properties of a unit, as `systemctl show` prints them. */
+/** Parses the properties of a unit from the output of `systemctl show`. */
 function propertiesOf(text: string): Properties {
   return Object.fromEntries(
     text.split('\n').flatMap((line) => {

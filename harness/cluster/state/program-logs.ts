@@ -1,4 +1,5 @@
-// Reads what the programs of a cluster logged on one host in a certain period, whatever supervises them. Read-only.
+// Reads the log lines that a cluster's components wrote on one host in a given period, whether they run as systemd units, as pods or inside
+// another program.
 import type { Host } from '../../hosts/host.ts';
 import type { Description } from '../../domain/description.ts';
 import { rowOf } from '../../domain/facts.ts';
@@ -6,57 +7,60 @@ import type { LoggingProgram } from '../../record/events.ts';
 import { printable } from '../../util/escape.ts';
 import { sectionsOf } from '../sections.ts';
 
-/** Where a program logs: a systemd unit, a file in the format of klog, or pods with the API's names, which may contain "*". */
+/** Where a program writes its log: a systemd unit, a file in klog format, or pods. A pod name may contain the wildcard "*". */
 export interface LogSource {
   readonly program: LoggingProgram;
   readonly place: `unit=${string}` | `file=${string}` | `pod=${string}`;
-  /** The host may not run it. */
+  /** Set if the host need not run this program, so that a missing log is not reported. */
   readonly isOptional?: true;
-  /** The place is the log of its parent, which names the program in each of its lines. */
+  /** True if the program's lines are in its parent's log, where each line is tagged with the program's name. */
   readonly isChild?: boolean;
 }
 
 export interface ProgramLine {
   readonly program: LoggingProgram;
-  /** By the clock of the host. */
+  /** The time of the line on the host's clock. */
   readonly epochMs: number;
-  /** May contain secrets. */
+  /** The message, which may contain secrets. */
   readonly text: string;
 }
 
 export interface ProgramLogs {
-  /** Includes the first line of each container, which can be older than the period. */
+  /** The lines of the period, plus the first line of each container's log, which can be older. */
   readonly lines: readonly ProgramLine[];
-  /** Time of the oldest line that the host still has, by log. */
+  /** For each log, the time of the oldest line that the host still has. */
   readonly begins: ReadonlyMap<LoggingProgram | 'system journal', number>;
   /** Programs whose log could not be found or read completely, with the reason. */
   readonly missing: readonly string[];
 }
 
 const TIMEOUT_MS = 10_000;
-/** Of the lines of one program. */
+/** At most this many bytes are returned for one program. */
 const LOG_BYTES = 1024 * 1024;
-/** Of a container's file, from its end. kubelet starts a new file after 10 MiB; Docker, by default, never. */
+/**
+ * At most this many bytes are read from the end of a container's log file. kubelet rotates the file at 10 MiB, but Docker by default never
+ * does.
+ */
 const FILE_BYTES = 20 * LOG_BYTES;
 
 /**
- * awk: lines of a container's log in the period, and the first one. Files of the CRI have the host's local time or UTC; Docker's
- * json-file has UTC at the end of each line. The first line may be incomplete.
+ * An awk program that prints the first lines of a container's log and the lines in the period. CRI logs use the host's local time or UTC;
+ * Docker's json-file has UTC at the end of each line. Two first lines are kept, because the very first may be truncated.
  */
 const IN_PERIOD = `{ stamp = $1 }
 /^[{]/ { stamp = match($0, /"time":"[^"]*"/) ? substr($0, RSTART + 8, RLENGTH - 9) : "" }
 { second = substr(stamp, 1, 19); isUtc = stamp ~ /Z$/ }
 NR <= 2 || (second >= (isUtc ? from_utc : from) && second <= (isUtc ? to_utc : to))`;
 
-/** awk: lines of klog, which have the local time without a year, in the format of the CRI. */
+/** An awk program that converts klog lines, which have local time without a year, to the CRI log format. */
 const AS_OF_CONTAINER = `/^[IWEF][0-9][0-9][0-9][0-9] / { print year "-" substr($1, 2, 2) "-" substr($1, 4, 2) "T" $2 zone " stderr F " $0 }`;
 
 /**
- * Arguments: the ends of the period, in seconds before now, so that the host's clock may be wrong; then the places.
- *
- * kubelet links the logs of all containers in /var/log/containers, in every version, but only after they have started: if it is restarted
- * just then, they are only in /var/log/pods. It keeps those of the last dead container, and compresses files only after it has started two
- * more.
+ * The script's arguments are the start and end of the period, then the log locations. The times are in seconds before now, so a wrong clock
+ * on the host does not matter.
+ * Every kubelet version links container logs in /var/log/containers, but only after the container has started. If kubelet restarts at that
+ * moment, the log is only in /var/log/pods. kubelet keeps the log of the last dead container, and compresses a file only after two more
+ * rotations.
  */
 const SCRIPT = `now=$(date +%s); since=$((now - $1)); until=$((now - $2 + 1)); shift 2
 second() { date "$@" +%Y-%m-%dT%H:%M:%S; }
@@ -79,7 +83,10 @@ for place in "$@"; do
   echo
 done`;
 
-/** @param agoS the period, in seconds before now. @throws CommandError when the host does not answer in time */
+/**
+ * @param agoS the start and end of the period, in seconds before now
+ * @throws CommandError if the host does not respond in time
+ */
 export async function readProgramLogs(
   host: Host,
   topology: Description,
@@ -87,7 +94,7 @@ export async function readProgramLogs(
 ): Promise<ProgramLogs> {
   const sources = sourcesOn(host.name, topology);
   const places = sources.map(({ place }) => place);
-  // The cluster may be busy recovering.
+  // The script runs at low priority, because the cluster may be busy recovering.
   const argv = ['nice', 'sh', '-c', SCRIPT, 'sh', String(Math.ceil(agoS.from)), String(Math.floor(agoS.to))];
   const { stdout } = await host.run([...argv, ...new Set(places)], { timeoutMs: TIMEOUT_MS });
   const sections = sectionsOf(stdout);
@@ -103,7 +110,7 @@ export async function readProgramLogs(
     if (place.startsWith('pod=')) {
       const firstMs = found.reduce((least, { epochMs }) => Math.min(least, epochMs), Infinity);
       if (found.length > 0) begins.set(program, firstMs);
-      // The names of its files are listed even if they are empty, as after a rotation.
+      // The script lists file names even for empty logs (as after a rotation), so no output at all means that there are no files.
       else if (!isOptional && text.trim() === '')
         missing.push(`${program}: its containers have no log files`);
     }
@@ -121,20 +128,20 @@ export function sourcesOn(host: string, topology: Description): readonly LogSour
         return [{ program, place: `pod=${pod}` }];
       if (program === 'kubelet' && kubeletLog) return [{ program, place: `file=${kubeletLog}` }];
       if (program === 'kube-vip') return [{ program, place: 'pod=kube-vip-*' }];
-      // Part of another program's process, such as that of k3s.
+      // The program logs to a systemd unit: its own, or that of a parent such as k3s.
       return unit === undefined ? [] : [{ program, place: `unit=${unit}`, isChild: supervisor === 'parent' }];
     }),
     { program: 'kube-proxy', place: 'pod=kube-proxy-*', isOptional: true },
-    // Only a static pod, whose name ends with its host: an ingress controller logs the requests of applications.
+    // Only HAProxy's static pod is read, whose name ends with the host's name. An HAProxy ingress controller would log the requests of
+    // applications.
     { program: 'haproxy', place: `pod=haproxy*-${host}`, isOptional: true },
     { program: 'haproxy', place: 'unit=haproxy', isOptional: true },
   ];
 }
 
 /**
- * Parses a line of `journalctl --output=short-unix`, of a CRI log, or of Docker's json-file. Times that the program itself printed are
- * left out.
- * @returns undefined for anything else, such as further lines of a message
+ * Parses a line of `journalctl --output=short-unix`, of a CRI log, or of Docker's json-file. Timestamps inside the message are removed.
+ * @returns undefined for any other line, such as the continuation of a message
  */
 export function parseLogLine(line: string): Omit<ProgramLine, 'program'> | undefined {
   const journal = /^(\d+\.\d+) \S+ (.+?)(?:\[\d+\])?: (.*)/.exec(line);
@@ -147,7 +154,7 @@ export function parseLogLine(line: string): Omit<ProgramLine, 'program'> | undef
   return timed(Date.parse(stamp), message);
 }
 
-/** k0s logs what its children print: level=info msg="E1224 …" component=etcd stream=stderr */
+/** Extracts a child program's message from a k0s log line, such as: level=info msg="E1224 …" component=etcd stream=stderr */
 function lineOfChild(
   { epochMs, text }: Omit<ProgramLine, 'program'>,
   program: LoggingProgram,
@@ -162,7 +169,7 @@ function parseJsonLine(line: string): Omit<ProgramLine, 'program'> | undefined {
     const { log, time } = JSON.parse(line) as { readonly log?: unknown; readonly time?: unknown };
     return timed(Date.parse(String(time)), String(log).trimEnd());
   } catch {
-    // Cut off.
+    // The line was truncated.
     return undefined;
   }
 }
@@ -172,7 +179,10 @@ function timed(epochMs: number, message: string): Omit<ProgramLine, 'program'> |
   return { epochMs, text: withoutTime(printable(message)) };
 }
 
-/** Of klog ("E1224 04:09:54.835429       1 controller.go:145] …"), logrus (time="…"), zap ("ts":"…") and others. */
+/**
+ * Removes a message's own timestamp, in the formats of klog ("E1224 04:09:54.835429 1 controller.go:145] …"), logrus (time="…"), zap
+ * ("ts":"…") and others.
+ */
 function withoutTime(message: string): string {
   return message
     .replace(/^([IWEF])\d{4} [\d:.]+ +\d+ /, '$1 ')

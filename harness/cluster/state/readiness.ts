@@ -1,4 +1,4 @@
-// What the API says about nodes and pods.
+// Reads readiness and container IDs from the status of nodes and pods.
 import type * as k8s from '@kubernetes/client-node';
 
 export function isReady(status: k8s.V1NodeStatus | k8s.V1PodStatus | undefined): boolean {
@@ -6,8 +6,8 @@ export function isReady(status: k8s.V1NodeStatus | k8s.V1PodStatus | undefined):
 }
 
 /**
- * Also whether all containers have passed their startup probes and there is no readiness probe: then the pod is ready, but kubelet
- * up to v1.20 says so only at its next sync, up to 15 s later (kubernetes/kubernetes#95140).
+ * A pod without a readiness probe also counts as ready once all its containers have passed their startup probes. kubelet up to v1.20
+ * reports this only at its next sync, up to 15 s later (kubernetes/kubernetes#95140).
  */
 export function isPodReady({ spec, status }: k8s.V1Pod): boolean {
   const containers = status?.containerStatuses ?? [];
@@ -17,7 +17,7 @@ export function isPodReady({ spec, status }: k8s.V1Pod): boolean {
   return isReady(status) || (!hasProbe && hasStarted);
 }
 
-/** As the container runtime names them; the API shows "containerd://<id>". */
+/** Returns the IDs as the container runtime knows them, without the API's prefix such as "containerd://". */
 export function containerIds({ status }: k8s.V1Pod): readonly string[] {
   return (status?.containerStatuses ?? []).flatMap(
     ({ containerID }) => containerID?.replace(/^.*:\/\//, '') ?? [],

@@ -18,32 +18,36 @@ import { type EtcdLinks, hasTwoFollowers } from './etcd-links.ts';
 import { type HostStates, inspectHosts } from './host-state.ts';
 import { askForVip, misledBy } from './vip-neighbours.ts';
 
-/** What was found instead of the condition; undefined when it holds. `because`: why it does not apply to this cluster. */
+/**
+ * The result of checking one condition. undefined means that the condition holds, `because` explains why it was not checked, and anything
+ * else describes what is wrong.
+ */
 type Finding = string | OnHosts | { readonly because: string } | undefined;
 
-/** Of a condition whose check skips the hosts that were not inspected. */
+/** A failed condition, together with the hosts on which it fails. */
 interface OnHosts {
   readonly instead: string;
-  /** Inspecting these is enough to see that it still does not hold. */
+  /** A recheck needs to inspect only these hosts to see whether the condition still fails. */
   readonly hosts: readonly string[];
 }
 
 interface Condition {
   readonly needs?: readonly Need[];
-  /** In other clusters, another condition covers it. */
+  /** Limits the condition to certain clusters. By default, it applies to all clusters. */
   readonly appliesTo?: (topology: Description) => boolean;
-  /** Needs only requests to the API, no commands on hosts. */
+  /** Set if the check needs only API requests and runs no commands on hosts. */
   readonly asksApi?: true;
   readonly check: (cluster: Cluster, inspected: () => Promise<HostStates>) => Promise<Finding>;
 }
 
-/** Twice the interval at which kubelet reports. */
+/** Twice the interval of kubelet's heartbeats. */
 const REPORT_IS_FRESH_S = 20;
 
 const CONDITIONS: Readonly<Record<string, Condition>> = {
   /**
-   * Not when a kubelet has just started, or has not reached the API recently: the API then still shows its old state, because a node
-   * becomes NotReady only after 40 s or more. After a network failure, kubelet can need that long to notice that its connection is dead.
+   * This fails if a kubelet has just started or has not reached the API recently. The API then still shows the node's old state, because a
+   * node becomes NotReady only after 40 s or more. After a network failure, kubelet can take that long to notice that its connection is
+   * dead.
    */
   'every kubelet reports to the API': {
     check: async (cluster, inspected) => {
@@ -112,7 +116,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       return { instead, hosts: namesOf(vipHosts(cluster.topology)) };
     },
   },
-  // Even when the VIP is on the right master, clients may still send to the previous one.
+  // Even when the VIP is on the right node, clients may still send their packets to the previous holder.
   'API answers through the VIP': { check: (cluster) => cluster.vipError() },
   'every host sends to the holder of the VIP': {
     needs: ['vip'],
@@ -124,9 +128,9 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     },
   },
   'keepalived runs on every master': { needs: ['vrrp'], check: runsOnMasters('keepalived') },
-  // It exits when it loses its lease, and kubelet waits longer before each restart.
+  // kube-vip exits when it loses its lease, and kubelet restarts it with a growing back-off.
   'kube-vip runs on every master': { needs: ['kube-vip'], check: runsOnMasters('kube-vip') },
-  // A scenario may have deployed another variant than the topology's.
+  // The live DNS is checked, because a scenario may have deployed a different variant than the topology names.
   'no pod of kube-dns missing': {
     asksApi: true,
     check: async (cluster) => {
@@ -134,7 +138,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       const replicas = await cluster.dnsReplicas();
       if (!replicas) return dns === 'none' ? undefined : 'kube-dns is not deployed';
       const { wanted, available } = replicas;
-      // On a cluster with another DNS, it may be scaled to zero on purpose.
+      // On a cluster that uses another DNS, kube-dns may be scaled to zero on purpose.
       const isWanted = wanted > 0 || dns === 'none';
       return isWanted && available === wanted ? undefined : `${available} of ${wanted} available`;
     },
@@ -153,7 +157,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       const where = (links: EtcdLinks): readonly string[] =>
         members.filter((name) => hosts.get(name)?.etcdLinks === links);
       const [stuck, unknown] = [where('stuck'), where('unknown')];
-      // No waiting opens it. The guard refuses the faults that would cost the quorum then.
+      // Waiting does not fix a path that is known to be blocked. The safety rules refuse the faults that would then break the quorum.
       const closed = topology.cluster.defects?.find(({ id }) => id === 'path-between-members');
       if (closed) return { because: closed.what };
       if (stuck.length > 0) return { instead: `messages are stuck on ${stuck.join(', ')}`, hosts: stuck };
@@ -161,7 +165,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       return { because: `no connection on port ${ETCD_PEER_PORT} on ${unknown.join(', ')}` };
     },
   },
-  // Not all distributions run them as pods with a readiness probe.
+  // Apiservers are checked directly, because not all distributions run them as pods with a readiness probe.
   'every apiserver is ready': {
     asksApi: true,
     appliesTo: ({ cluster }) => !cluster.isLab,
@@ -198,8 +202,8 @@ function without(what: string, names: readonly string[]): string | undefined {
 }
 
 /**
- * The master that should hold the VIP while all masters are healthy. undefined: any master, because
- * keepalived does not preempt, or several masters have the highest priority.
+ * Returns the node that should hold the VIP while all control-plane nodes are healthy. Returns undefined if any node may hold it, because
+ * keepalived does not preempt or several nodes share the highest priority.
  */
 async function preferredNow(cluster: Cluster, hosts: HostStates): Promise<string | undefined> {
   const instances = await cluster.vrrpInstances(hosts);
@@ -217,15 +221,15 @@ function conditionsFor({ topology }: Cluster): readonly (readonly [name: string,
 
 export interface SteadyFindings {
   readonly ok: boolean;
-  /** One line per condition. */
+  /** One line of text per condition, with its result. */
   readonly findings: readonly string[];
   /** Conditions that do not hold. */
   readonly broken: readonly Inspected[];
-  /** undefined when a host did not answer. */
+  /** The inspected host states, or undefined if a host was unreachable. */
   readonly hosts: HostStates | undefined;
 }
 
-/** Checks every condition once. A condition that cannot be checked does not hold. */
+/** Checks every condition once. A condition whose check throws counts as failed. */
 export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindings> {
   const inspected = inspectHosts(cluster.testbed);
   const conditions = conditionsFor(cluster);
@@ -236,7 +240,8 @@ export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindin
         .map((condition) => inspect(cluster, condition, () => inspected)),
     );
   const ofHosts = await inspectWhere(false);
-  // Until every kubelet has reported, the API may show an old state. It may also report a pod that has just started meanwhile.
+  // The API is checked after the hosts, because it may show an old state until every kubelet has reported. This also gives a pod that has
+  // just started time to appear.
   const answers = [...ofHosts, ...(await inspectWhere(true))];
   const broken = answers.filter(({ ok }) => !ok);
   const hosts = await inspected.catch(() => undefined);
@@ -244,8 +249,9 @@ export async function inspectSteadyState(cluster: Cluster): Promise<SteadyFindin
 }
 
 /**
- * Attempts for waitFor: the findings once all conditions hold, or the first that does not. Commands on hosts slow down a cluster that
- * is recovering on the same machine. So they run only when the API reports no problem, and while one condition is missing, only for that.
+ * Returns a polling function for `waitFor`, which yields the full report once all conditions hold, or else the first failing condition.
+ * Commands on hosts slow down a cluster that is recovering on the same machine. They therefore run only once the API shows no problem, and
+ * only for the failing condition until it holds.
  */
 export function steadyStateAttempts(cluster: Cluster): () => Promise<SteadyAttempt> {
   const conditions = conditionsFor(cluster);
@@ -267,7 +273,7 @@ export function steadyStateAttempts(cluster: Cluster): () => Promise<SteadyAttem
 }
 
 export type SteadyAttempt = Attempt<SteadyFindings> & {
-  /** The name of the condition that is missing. */
+  /** The name of the condition that does not hold yet. */
   readonly condition?: string;
 };
 
@@ -279,7 +285,7 @@ interface Inspected {
   readonly condition: string;
   readonly ok: boolean;
   readonly line: string;
-  /** Inspecting these is enough to see that the condition still does not hold. Absent: all, if it needs any. */
+  /** The hosts that a recheck of this condition must inspect. If absent, a recheck inspects all hosts. */
   readonly hosts?: readonly string[];
 }
 

@@ -1,29 +1,29 @@
-// Finds and removes outdated ARP entries for the VIP. After two masters have held the VIP, the one that keeps it sends no
-// gratuitous ARP, so clients may go on sending to the other one. Such an entry can last forever: the old master forwards the
-// handshakes, whose answers confirm the entry (arp(7)), and drops the packets that follow (kube-proxy, "ctstate INVALID").
+// Finds and removes stale ARP entries for the VIP. After two nodes have held the VIP at the same time, the node that keeps it sends no
+// gratuitous ARP, so clients may keep sending to the other node. Such an entry can last forever: the former holder forwards TCP handshakes,
+// whose replies confirm the entry (arp(7)), but drops the packets that follow (kube-proxy's "ctstate INVALID" rule).
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { sectionsOf } from '../sections.ts';
 
 const TIMEOUT_MS = 10_000;
 
-/** What a host knows of the VIP. */
+/** Whether a host holds the VIP, and which MAC address its ARP entry for the VIP points to. */
 export interface VipView {
   readonly holds: boolean;
-  /** Of the interface with the host's own address; lower case. */
+  /** The MAC address of the host's main interface, in lower case. */
   readonly linkAddress: string | undefined;
-  /** Where it sends packets for the VIP; undefined without a valid ARP entry. */
+  /** The MAC address to which the host sends packets for the VIP, or undefined if it has no valid ARP entry. */
   readonly sendsTo: string | undefined;
 }
 
 export interface Misled {
-  /** The one master that holds the VIP. */
+  /** The only control-plane node that holds the VIP. */
   readonly holder: string;
-  /** Hosts, and the observer, whose ARP entry for the VIP names another. */
+  /** The hosts, possibly including the observer, whose ARP entry for the VIP does not point to the holder. */
   readonly hosts: readonly string[];
 }
 
-/** For POSIX sh; `readVipView` reads its output. */
+/** Returns the POSIX sh script whose output `parseVipArpState` parses. */
 export function vipViewScript(vip: string): string {
   return `echo '@@ neighbour'; ip -4 -oneline neigh show to ${vip}
 echo '@@ links'; ip -oneline link show
@@ -34,7 +34,8 @@ export function readVipView(sections: ReadonlyMap<string, string>, address: stri
   const linesOf = (title: string): readonly string[] => (sections.get(title) ?? '').split('\n');
   const [neighbour = ''] = linesOf('neighbour');
   const addresses = linesOf('addresses');
-  // "38: eth0    inet 10.10.102.91/23 brd …" and "38: eth0@if39: <BROADCAST,…> … link/ether 02:42:0a:0a:66:5b brd …"
+  // An address is matched to its link by the interface index. Example lines: "38: eth0 inet 10.10.102.91/23 brd …" and "38: eth0@if39:
+  // <BROADCAST,…> … link/ether 02:42:0a:0a:66:5b brd …".
   const [index] = addresses.find((line) => line.includes(` ${address}/`))?.split(' ') ?? [];
   const link = linesOf('links').find((line) => line.split(' ')[0] === index) ?? '';
   return {
@@ -44,7 +45,10 @@ export function readVipView(sections: ReadonlyMap<string, string>, address: stri
   };
 }
 
-/** @param views of each host and the observer. @returns undefined unless exactly one of them holds the VIP */
+/**
+ * @param views the ARP state of each host and of the observer
+ * @returns undefined unless exactly one host holds the VIP
+ */
 export function misledBy(views: ReadonlyMap<string, VipView>): Misled | undefined {
   const [holder, ...others] = [...views].filter(([, { holds }]) => holds);
   if (!holder || others.length > 0) return undefined;
@@ -55,20 +59,20 @@ export function misledBy(views: ReadonlyMap<string, VipView>): Misled | undefine
   return { holder: name, hosts: misled.map(([host]) => host) };
 }
 
-/** Asks every host and the observer. */
+/** Reads the ARP entry for the VIP on every host and on the observer, and finds the stale entries. */
 export async function findMisled({ hosts, observer, descriptor }: Testbed): Promise<Misled | undefined> {
   const views = [...hosts, observer].map((host) => askForVip(host, descriptor.topology.vip.address));
   return misledBy(new Map(await Promise.all(views)));
 }
 
 export async function askForVip(host: Host, vip: string): Promise<readonly [host: string, VipView]> {
-  // An observer may lack ip(8), as macOS does. Then its entry is unknown.
+  // An observer may lack ip(8), as macOS does. Its ARP entry is then unknown.
   const options = { timeoutMs: TIMEOUT_MS, acceptExitCodes: [0, 127] };
   const { stdout } = await host.run(['sh', '-c', vipViewScript(vip)], options);
   return [host.name, readVipView(sectionsOf(stdout), host.address, vip)];
 }
 
-/** Deletes the entries, so that the next packet triggers a new ARP request. */
+/** Deletes the ARP entries for the VIP on the given hosts, so that their next packet triggers a new ARP request. */
 export async function flushVipArpEntries(testbed: Testbed, hosts: readonly string[]): Promise<void> {
   const { address } = testbed.descriptor.topology.vip;
   await Promise.all(

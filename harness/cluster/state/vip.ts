@@ -1,8 +1,8 @@
-// Finds the masters that hold the VIP, by their interface addresses.
+// Finds the control-plane nodes that hold the VIP, by looking at their interface addresses.
 import type { Host } from '../../hosts/host.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 
-/** Names of the hosts that currently have the address. Leaves out hosts that do not answer. */
+/** Returns the names of the hosts that currently have the VIP. Unreachable hosts are omitted. */
 export async function vipHolders(
   masters: readonly Host[],
   vip: string,

@@ -8,7 +8,7 @@ import { electionIn, type RenewedObject } from '../../domain/heartbeats.ts';
 import type { ReleaseFacts } from '../../domain/release-facts.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 
-/** API version → resource → verbs that holdfast uses. */
+/** The verbs that holdfast uses, by API path and resource. */
 type Wanted = Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
 
 function wantedOf({ workloads, elections }: ReleaseFacts): Wanted {
@@ -28,10 +28,10 @@ function wantedOf({ workloads, elections }: ReleaseFacts): Wanted {
   };
 }
 
-/** Leases of the leaders that scenarios target. A cluster can be configured to use other locks or names. */
+/** The leases of the leaders that scenarios target. A cluster may be configured to use other lock types or names. */
 const ELECTIONS = ['kube-controller-manager', 'kube-scheduler'];
 
-/** @throws EnvironmentError that lists what is missing and which versions are available */
+/** @throws EnvironmentError that lists the missing resources and the available API versions */
 export async function requireApi(api: Api, release: ReleaseFacts): Promise<void> {
   const wanted = Object.entries(wantedOf(release));
   const lacking = (
@@ -43,7 +43,10 @@ export async function requireApi(api: Api, release: ReleaseFacts): Promise<void>
   });
 }
 
-/** Lease → its duration in seconds, 0 if it has none; undefined without a lease. */
+/**
+ * Returns the duration in seconds of each leader-election lease: 0 if the lease states no duration, and undefined if the lease does not
+ * exist.
+ */
 export async function leaseSecondsOf(
   api: Api,
   release: ReleaseFacts,
@@ -62,14 +65,14 @@ async function lackingOf(api: Api, path: string, resources: Wanted[string]): Pro
   return Object.entries(resources).flatMap(([name, wanted]) => {
     const found = list.resources.find((one) => one.name === name);
     if (!found) return [`${name} in ${path}`];
-    // Old releases do not list verbs.
+    // Old Kubernetes releases do not list verbs, so all verbs are assumed to be supported.
     const { verbs = wanted } = found as { readonly verbs?: readonly string[] };
     const without = wanted.filter((verb) => !verbs.includes(verb));
     return without.length === 0 ? [] : [`${name} in ${path} (missing verbs: ${without.join(', ')})`];
   });
 }
 
-/** The versions of the path's group that the API serves. */
+/** Describes which versions of the path's API group the server offers. */
 async function versionsOf(api: Api, path: string): Promise<string> {
   const list = await findAt<V1APIGroupList>(api, '/apis');
   const found = list?.groups.find(({ name }) => path.startsWith(`/apis/${name}/`));

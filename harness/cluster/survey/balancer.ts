@@ -1,4 +1,4 @@
-// Finds the proxy behind a VIP that moves between the control-plane nodes, on the port that clients use.
+// Finds the load balancer that listens on the API port of a VIP that moves between the control-plane nodes.
 import { balancerTimes } from '../../config/haproxy/balancer.ts';
 import { parseHaproxyCfg } from '../../config/haproxy/haproxy-cfg.ts';
 import type { ClusterDescription } from '../../domain/description.ts';
@@ -26,7 +26,7 @@ export function balancerOf(
     : { balancer: { ...balancerTimes(used), ...(port !== undefined && { port }) } };
 }
 
-/** The port to which a host redirects clients of the VIP, by a rule of iptables or nftables. */
+/** Returns the port to which an iptables or nftables rule on the host redirects clients of the VIP. */
 function redirectOn({ redirects }: HostSurvey, { address, port }: FoundVip): number | undefined {
   const matched = `(?: -d|daddr) ${address.replaceAll('.', '\\.')}(?:/32)? .*dport ${port} `;
   const rule = new RegExp(`${matched}.*(?:--to-ports? |redirect to :)(\\d+)`);

@@ -1,12 +1,12 @@
-// Finds the name for which the certificate of an apiserver is valid. Those of kOps and OpenShift contain no addresses of hosts.
+// Finds a server name for which an apiserver's certificate is valid. The certificates of kOps and OpenShift contain no host addresses.
 import type { KubeClient } from '../../kube/client.ts';
 
-/** Pods use it, so every apiserver has it. */
+/** Every apiserver's certificate contains this name, because pods use it. */
 export const SERVICE_NAME = 'kubernetes.default.svc';
 
 /**
- * @param known by which clients know the server
- * @returns undefined if the address is valid, or if no name is: requests then fail with the reason
+ * @param known the DNS name that clients use for the server
+ * @returns undefined if the certificate is valid for the address itself, or if no name works (later requests then report the TLS error)
  */
 export async function certifiedName(
   clientFor: (serverName?: string) => KubeClient,

@@ -1,10 +1,10 @@
-// Reads the check scripts that keepalived.conf refers to (kubeadm's high-availability guide uses such
-// a file). Expectations depend on what the script checks.
+// Reads the check scripts that keepalived.conf refers to, as in kubeadm's high-availability guide. The expected failover depends on what
+// such a script checks.
 import { isPlainCommand, MOST_SCRIPT_BYTES, programOf } from '../../config/keepalived/keepalived-scripts.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
 
-/** Adds the content of track scripts that are script files on the host. */
+/** Adds the file content to each track script that is a script file on the host. */
 export async function withScriptContents(
   host: Host,
   instances: readonly VrrpInstance[],
@@ -19,7 +19,8 @@ export async function withScriptContents(
 
 async function withContent(host: Host, script: TrackScript): Promise<TrackScript> {
   const path = programOf(script.command);
-  // Every look at the steady state gets here, and each command on a host takes CPU time from the cluster.
+  // Well-known programs are not read, because every steady-state check runs this code and each command on a host takes CPU time from the
+  // cluster.
   if (!path.startsWith('/') || (/^(\/usr)?\/s?bin\//.test(path) && isPlainCommand(path))) return script;
   const print = `[ ! -f "$1" ] || [ "$(head -c 2 "$1")" != '#!' ] || head -c ${MOST_SCRIPT_BYTES} "$1"`;
   const argv = ['sh', '-c', print, 'sh', path];

@@ -1,4 +1,4 @@
-// Which programs of a cluster run on a host, and what starts them again, by the host's distribution.
+// Determines which components run on a host and what restarts them, according to the host's distribution.
 import {
   type Component,
   type DistributionName,
@@ -9,10 +9,10 @@ import { type Distribution, DISTRIBUTIONS } from '../../domain/distributions.ts'
 import type { HostSurvey } from './host-survey.ts';
 import { podRunning } from './manifests.ts';
 
-/** Programs of workers, too. */
+/** The programs that also run on workers. */
 const ON_WORKERS: readonly ProcessName[] = ['kubelet', 'containerd'];
 
-/** undefined: nothing of Kubernetes was found. */
+/** Returns undefined if the host shows no trace of a known distribution. */
 export function distributionOf({ units, marks }: HostSurvey): DistributionName | undefined {
   const names = Object.keys(DISTRIBUTIONS) as readonly DistributionName[];
   return names.find((name) => DISTRIBUTIONS[name].marks.some((mark) => [...units, ...marks].includes(mark)));
@@ -24,7 +24,7 @@ export function hasProgram(survey: HostSurvey, name: ProcessName): boolean {
   return isConfigured || survey.programs[name] !== undefined || containerOf(survey, name) !== undefined;
 }
 
-/** @param runtimeUnit of the container runtime, which "containerd" stands for */
+/** @param runtimeUnit the systemd unit of the container runtime; the program name "containerd" stands for any runtime */
 export function componentsOn(survey: HostSurvey, host: string, runtimeUnit: string): readonly Component[] {
   return PROCESSES.flatMap((program): readonly Component[] => {
     const container = containerOf(survey, program);
@@ -45,12 +45,12 @@ function namespaceOf({ namespace }: HostSurvey['pods'][number]): Pick<Component,
   return namespace === undefined || namespace === 'kube-system' ? {} : { namespace };
 }
 
-/** Of its distribution; kubeadm's if none was recognised. */
+/** Returns the facts about the host's distribution, or about kubeadm if no distribution was recognised. */
 export function rowOf(survey: HostSurvey): Distribution {
   return DISTRIBUTIONS[distributionOf(survey) ?? 'kubeadm'];
 }
 
-/** The active unit whose main process contains the program. k3s contains etcd only if it uses no other database. */
+/** Returns the active unit whose main process embeds the program. k3s embeds etcd only if it uses no other database. */
 function containerOf(survey: HostSurvey, program: ProcessName): string | undefined {
   const { workerMark = '' } = rowOf(survey);
   if (program === 'etcd' && survey.programs.etcd === undefined) return undefined;

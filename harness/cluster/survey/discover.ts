@@ -1,4 +1,4 @@
-// The topology of an existing cluster, from an inventory and what its hosts and API show.
+// Derives the topology of an existing cluster from an inventory and from a survey of its hosts and API.
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import ipaddr from 'ipaddr.js';
@@ -20,13 +20,13 @@ export interface Discovery extends Findings {
   readonly topology: Plan;
 }
 
-/** Defaults for flags that are not set. */
+/** These networks are assumed if --cluster-cidr or --service-cluster-ip-range is not set. */
 const DEFAULT_POD_NETWORK = '10.244.0.0/16';
 const DEFAULT_SERVICE_NETWORK = '10.96.0.0/12';
 
 /**
- * @param hosts named as in the inventory, and reachable
- * @throws UsageError when none of them runs a control plane
+ * @param hosts the reachable hosts, with their names from the inventory
+ * @throws UsageError if no host runs a control plane
  */
 export async function discover(
   inventory: Inventory,
@@ -40,7 +40,7 @@ export async function discover(
   return { ...findings, topology: { ...plan, cluster } };
 }
 
-/** As hosts see the requests of this machine, unless they are translated on the way. Sends nothing. */
+/** Returns this machine's source address towards the VIP, which is what the hosts see unless there is NAT in between. No packet is sent. */
 async function ownAddressTowards({ address, port }: FoundVip): Promise<string | undefined> {
   const socket = createSocket('udp4');
   try {
@@ -119,7 +119,7 @@ function planOf(
     }),
     ...(isMaster && { apiserverCertificate: certificateOf(survey) }),
     ...(!isMaster && node && ownAccessOf(survey, vip)),
-    // A node's name can differ from the host's name in the ssh_config, which is then the alias.
+    // If the node's name differs from the host's name in the ssh_config, the ssh_config name is kept as an alias.
     ssh: { ...entry?.ssh, ...(name !== survey.name && { alias: survey.name }) },
     ...(entry?.power && { power: entry.power }),
   };
@@ -140,7 +140,7 @@ function etcdValue(survey: HostSurvey, flag: string): string | undefined {
   return 'value' in setting ? setting.value : undefined;
 }
 
-/** The network that contains the hosts, from the first interface with one of their addresses. */
+/** Returns the CIDR of the hosts' network, taken from the first interface that has a host's address. */
 function networkOf(surveys: readonly HostSurvey[], hosts: readonly HostPlan[]): string {
   const cidr = surveys
     .flatMap((survey) => survey.addresses)
@@ -151,7 +151,7 @@ function networkOf(surveys: readonly HostSurvey[], hosts: readonly HostPlan[]): 
   return `${ipaddr.IPv4.networkAddressFromCIDR(cidr).toString()}/${cidr.split('/')[1] ?? '32'}`;
 }
 
-/** Without the password, because the result is stored. */
+/** The VRRP password is omitted, because the result is stored. */
 function keepalivedOf({ instances }: FoundVip): KeepalivedPlan {
   const [first] = instances;
   const [check] = first?.trackScripts ?? [];

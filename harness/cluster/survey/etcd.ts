@@ -7,7 +7,7 @@ import type { HostSurvey } from './host-survey.ts';
 import { flagOf, onHost, podRunning } from './manifests.ts';
 import { etcdSetting, programOn } from './settings.ts';
 
-/** The files and the URL of the first apiserver, which are assumed to be the same on all hosts. */
+/** Returns the etcd client settings (TLS files, port, URL) of the first apiserver, which are assumed to be the same on all hosts. */
 export function etcdClientOf(
   surveys: readonly HostSurvey[],
 ): Pick<ClusterDescription['etcd'], 'tls' | 'port' | 'localUrl'> {
@@ -30,7 +30,7 @@ export function etcdClientOf(
   };
 }
 
-/** Of the first member. Others have the same ports. */
+/** Returns the HTTP and metrics URLs of the first etcd member. The other members are assumed to use the same ports. */
 export function etcdListenersOf(
   surveys: readonly HostSurvey[],
 ): Pick<ClusterDescription['etcd'], 'httpUrl' | 'metricsUrl'> {
@@ -52,11 +52,11 @@ const LOCAL_SERVER = /^https?:\/\/(127\.0\.0\.1|localhost|\[::1\]):\d+$/;
 
 export interface ServersRead {
   readonly servers: ClusterDescription['etcd']['servers'];
-  /** What is unknown, and why. */
+  /** One message, with the reason, for each apiserver whose etcd members could not be determined. */
   readonly unknown: readonly string[];
 }
 
-/** An apiserver that is in one process with etcd uses that member. */
+/** Returns the etcd URLs of the host's apiserver. An apiserver that shares a process with etcd uses that local member. */
 function serversOf(survey: HostSurvey): readonly string[] {
   const named = flagOf(programOn(survey, 'kube-apiserver'), 'etcd-servers')?.split(',');
   const { etcdConfig } = rowOf(survey);

@@ -17,50 +17,54 @@ import { KEEPALIVED_CONF } from './keepalived-reader.ts';
 import { flagsIn, podsIn, type RunningProgram, type StaticPod } from './manifests.ts';
 
 export interface HostSurvey {
-  /** Name in the inventory. */
+  /** The host's name in the inventory. */
   readonly name: string;
   readonly hostname: string;
   readonly isRoot: boolean;
   readonly isContainer: boolean;
-  /** With prefix length: "10.0.0.11/24". */
+  /** The host's IPv4 addresses with their prefix lengths, such as "10.0.0.11/24". */
   readonly addresses: readonly string[];
-  /** Active units, without ".service". */
+  /** The active systemd units, without the ".service" suffix. */
   readonly units: readonly string[];
-  /** Files by which distributions are recognised. */
+  /** The marker files found on the host, which identify its distribution. */
   readonly marks: readonly string[];
-  /** Programs that the settings of k3s switch off on this server. */
+  /** The components that the k3s configuration disables on this server. */
   readonly disabled?: readonly string[];
-  /** Which of PROGRAMS are not installed. */
+  /** The tools in `HOST_TOOLS` that are not installed. */
   readonly missing: readonly string[];
-  /** Its static pods. */
+  /** The host's static pods. */
   readonly pods: readonly StaticPod[];
-  /** The processes of the cluster that run there, and programs that are parts of another process but have files with their settings. */
+  /**
+   * The cluster's programs that run on the host, including programs that are embedded in another process but have their own settings files.
+   */
   readonly programs: Readonly<Partial<Record<ProcessName, RunningProgram>>>;
-  /** An apiserver that is a part of another process, by its log. It listens behind a proxy. */
+  /** The flags of an apiserver that is embedded in another process, taken from its log. Such an apiserver listens behind a proxy. */
   readonly loggedApiserver?: RunningProgram;
-  /** Server URL from its kubeconfig. */
+  /** The server URL in the administrator's kubeconfig on this host. */
   readonly server?: string;
-  /** How its kubelet reaches the API. */
+  /** The kubeconfig and server URL that the host's kubelet uses. */
   readonly kubeletAccess?: KubeletAccess;
-  /** Path → text of each keepalived.conf. */
+  /** The text of each keepalived.conf, by path. */
   readonly keepalivedConfs: Readonly<Record<string, string>>;
-  /** Rules of iptables or nftables that send clients of a port to another one. */
+  /** The iptables or nftables rules that redirect one port to another. */
   readonly redirects: readonly string[];
-  /** Text of haproxy.cfg, if HAProxy runs there. */
+  /** The text of haproxy.cfg, if HAProxy runs on the host. */
   readonly haproxyCfg?: string;
-  /** Whether it has timers, of a pod or of a systemd that is new enough, which heal faults even if holdfast is gone. */
+  /**
+   * Whether the host can run timers that heal faults even if holdfast dies. This needs a recent systemd, or a pod that stays on the host.
+   */
   readonly hasTimers: boolean;
 }
 
-/** Programs that faults and watches run on hosts. Each is checked again where it is used. */
+/** The tools that faults and monitors run on hosts. Each tool is checked again where it is used. */
 const PROGRAMS = 'ip iptables tc arping arptables tcpdump conntrack curl pgrep flock systemd-run';
 
-/** That of CentOS 7. Timers without a unit file exist since version 218. */
+/** The systemd version of CentOS 7. Timers without a unit file exist since version 218. */
 export const SYSTEMD_MIN = 219;
 
-/** Programs whose settings expectations depend on. */
+/** The programs whose flags, environment and configuration are read, because the expected failover times depend on them. */
 const OBSERVED = [...CONTROL_PLANE, 'etcd', 'kube-vip'] as const;
-/** Their settings are not read, or from elsewhere. Their configuration files may contain secrets. */
+/** Only the command line of these programs is read, because their configuration files may contain secrets. */
 const OTHERS = ['kubelet', 'containerd', 'keepalived'] as const;
 
 const ROWS: readonly Distribution[] = Object.values(DISTRIBUTIONS);
@@ -68,12 +72,12 @@ const FILES = ROWS.flatMap(({ marks, workerMark = '' }) => [...marks, workerMark
   mark.startsWith('/'),
 );
 
-/** kube-vip uses it without being told, if its container has it. */
+/** kube-vip uses this kubeconfig by default if the file exists in its container. */
 const ADMIN_CONF = DISTRIBUTIONS.kubeadm.kubeconfig;
 
 /**
- * Shell: prints a process's command line, the variables that holdfast reads, and its configuration file as the process sees it.
- * Other variables may be secret.
+ * Shell functions that print a process's command line, its configuration file as the process sees it, and selected environment variables.
+ * Other variables may contain secrets.
  */
 const DESCRIBE = `option() { awk -v name="$1" '$0 ~ "^(" name ")=" { sub(/^[^=]*=/, ""); print } named { print } { named = $0 ~ "^(" name ")$" }' | tail -n 1; }
 describe() { [ -n "$2" ] || return 0
@@ -92,7 +96,7 @@ const KUBELET_CONFS = ROWS.flatMap(({ kubeletKubeconfig = [] }) => kubeletKubeco
 
 const MANIFESTS = MANIFEST_FOLDERS.map((folder) => `${folder}/*`).join(' ');
 
-/** Shell: the same for programs that are parts of another process, from files with their settings. */
+/** Shell commands that print the settings of programs that are embedded in another process, from their settings files or logs. */
 const DESCRIBE_PARTS = ROWS.flatMap(({ flags, logsFlags, etcdConfig, workerMark = '' }) => [
   ...(logsFlags === undefined ? [] : [loggedParts(logsFlags)]),
   ...(flags === undefined
@@ -101,20 +105,26 @@ const DESCRIBE_PARTS = ROWS.flatMap(({ flags, logsFlags, etcdConfig, workerMark 
   ...(etcdConfig === undefined ? [] : [etcdPart(etcdConfig)]),
 ]).join('\n');
 
-/** Flags of MicroK8s contain quotes and the variable SNAP_DATA, which is the parent of their folder. */
+/**
+ * Returns a command that prints a MicroK8s flags file. The file contains quotes and the variable SNAP_DATA, which is the parent of the
+ * file's folder.
+ */
 function partWithFlags(name: string, folder: string): string {
   const words = `sed -e '/^ *#/d; /^ *$/d' -e 's|[$]{*SNAP_DATA}*|${posix.dirname(folder)}|g' -e "s/[\\"']//g"`;
   return `[ ! -r ${folder}/${name} ] || { section "process ${name}"; echo ${name}; ${words} ${folder}/${name}; }`;
 }
 
-/** The newest lines like: msg="Running kube-scheduler --bind-address=127.0.0.1 …". */
+/**
+ * Returns a command that reads each component's flags from its latest log line of the form msg="Running kube-scheduler
+ * --bind-address=127.0.0.1 …".
+ */
 function loggedParts(unit: string): string {
   return `! systemctl is-active --quiet ${unit} || for name in ${CONTROL_PLANE.join(' ')}; do
   words=$(timeout 10 journalctl --unit ${unit} --boot --reverse --output cat 2> /dev/null | grep -m 1 -o "Running $name -[^\\"]*")
   [ -z "$words" ] || { [ $name = kube-apiserver ] && section logged || section "process $name"; echo "\${words#Running }" | tr ' ' '\\n'; }; done`;
 }
 
-/** Shell: the first process id that it reads, except that of a second etcd for events, as kOps has one. */
+/** A shell function that prints the first PID on its input, skipping a separate etcd for events, such as kOps runs. */
 export const MAIN_PROCESS = `main() { while read -r pid; do
   grep -qszE '^(ETCD_NAME|--name)=.*events' /proc/$pid/environ /proc/$pid/cmdline || { echo $pid; return; }; done; }`;
 
@@ -122,7 +132,7 @@ function etcdPart(config: string): string {
   return `[ ! -r ${config} ] || { section "process etcd"; printf 'etcd\\n--config-file=%s\\n' ${config}; section "config etcd"; cat ${config}; echo; }`;
 }
 
-/** "@@ name" starts a section. The paths of keepalived.conf come from its unit and its manifest. */
+/** In the script's output, "@@ name" starts a section. The paths of keepalived.conf come from keepalived's process, unit and manifest. */
 const SCRIPT = `${KEEPALIVED_CONF}
 section() { echo "@@ $1"; }
 section hostname; uname -n
@@ -162,7 +172,7 @@ systemctl is-system-running --quiet || true
 { ${IN_STAYING_POD} || [ "\${version:-0}" -ge ${SYSTEMD_MIN} ]; } && systemctl list-timers > /dev/null 2>&1 && echo yes
 true`;
 
-/** A `surveyHost` that asks each host only once. */
+/** Returns a `surveyHost` function that surveys each host only once and caches the result. */
 export function surveyingOnce(): typeof surveyHost {
   const surveys = new Map<string, Promise<HostSurvey>>();
   return (host) => {
@@ -217,7 +227,7 @@ export async function surveyHost(host: Host): Promise<HostSurvey> {
   };
 }
 
-/** "NAME=value" on each line. */
+/** Parses lines of the form "NAME=value". */
 function variablesIn(text: string): Readonly<Record<string, string>> {
   const pairs = [...text.matchAll(/^(\w+)=(.*)$/gm)];
   return Object.fromEntries(pairs.map(([, name = '', value = '']) => [name, value]));

@@ -17,14 +17,14 @@ export interface Inventory {
   readonly name: string;
   readonly hosts: readonly {
     readonly name: string;
-    /** Default: from the ssh_config. */
+    /** By default, the address comes from the ssh_config. */
     readonly address?: string;
     readonly ssh: SshSettings;
     readonly power?: PowerCommands;
   }[];
   readonly observer: Omit<ObserverPlan, 'address'> & { readonly address?: string };
   readonly protect?: readonly string[];
-  /** "host" or "host:port" that clients use for the API; default: the server in the administrator's kubeconfig. */
+  /** The "host" or "host:port" that clients use for the API. The default is the server in the administrator's kubeconfig. */
   readonly endpoint?: string;
   readonly upgrade?: UpgradePlan;
 }
@@ -75,8 +75,8 @@ export const inventorySchema = z.strictObject(
 const LOCAL: Inventory['observer'] = { name: 'this-machine', address: '127.0.0.1', local: true };
 
 /**
- * @param path of a file in YAML or JSON, or of an ssh_config, of which all hosts are used
- * @throws UsageError with every problem at its file:line:column
+ * @param path a YAML or JSON inventory, or an ssh_config whose hosts are all used
+ * @throws UsageError that lists every problem with its file:line:column
  */
 export function loadInventory(path: string): Inventory {
   const text = readUserFile(path, 'inventory');
@@ -111,7 +111,7 @@ export function inventoryProblems(data: InventoryFile): readonly Problem[] {
   return problems;
 }
 
-/** @param folder of the file: its paths are relative to it */
+/** @param folder the folder of the inventory file, against which relative paths are resolved */
 export function inventoryFrom(data: InventoryFile, name: string, folder: string): Inventory {
   const { ssh: common, observer: observedFrom = 'local', ...rest } = data;
   const sshOf = (own: SshSettings | undefined): SshSettings => completedSsh({ ...common, ...own }, folder);
@@ -127,7 +127,7 @@ export function inventoryFrom(data: InventoryFile, name: string, folder: string)
   };
 }
 
-/** A DNS name is for SSH. Faults need the address, which the survey finds. */
+/** Moves a DNS name from `address` to the SSH settings. Faults need an IP address, which the survey finds later. */
 function reachedBy(host: Inventory['hosts'][number]): Inventory['hosts'][number] {
   const { address: name, ...rest } = host;
   return name === undefined || isIPv4(name) ? host : { ...rest, ssh: { host: name, ...host.ssh } };

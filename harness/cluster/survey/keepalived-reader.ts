@@ -1,4 +1,4 @@
-// Reads a host's keepalived.conf together with what only the host knows: the files it includes, and which "@ID" lines apply there.
+// Reads a host's keepalived.conf, and resolves its includes and "@ID" lines on the host.
 
 import { readKeepalivedConf } from '../../config/keepalived/keepalived-conf.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -8,8 +8,9 @@ import { type KeepalivedFile, type VrrpInstance, withoutPasswords } from '../../
 import { withScriptContents } from './check-scripts.ts';
 
 /**
- * `keepalived_conf <file>` for POSIX sh prints the file with the included ones in place. "@ID" lines are compared with keepalived's
- * option --config-id, by default the short host name (keepalived(8)). Most files have neither, and are printed as they are.
+ * Defines the POSIX sh function `keepalived_conf <file>`, which prints the file with its includes expanded. "@ID" lines are matched against
+ * keepalived's option --config-id, which defaults to the short host name (keepalived(8)). Most files use neither feature and are printed
+ * unchanged.
  */
 export const KEEPALIVED_CONF = `
 keepalived_id() {
@@ -36,8 +37,8 @@ keepalived_conf() (
 )`;
 
 /**
- * The instances that have the VIP, without their passwords.
- * @param known returns the text of a file that was read already
+ * Returns the VRRP instances that carry the VIP, without their passwords.
+ * @param known returns a host's keepalived.conf if it has already been read
  */
 export async function readKeepalived(
   hosts: readonly Host[],
@@ -52,7 +53,7 @@ export async function readKeepalived(
       address: host.address,
       file,
     });
-    // Included files shift the lines.
+    // The line numbers are dropped, because expanded includes shift them.
     const remarks = findings.map((one) => ({ ...one, where: `${host.name}:${file}` }));
     return {
       instances: await withScriptContents(host, instances),

@@ -1,4 +1,4 @@
-// The latest description of a cluster: surveyed now, else as it was stored with the testbed.
+// Provides the latest description of a cluster: from a new survey if possible, or else the description that was stored with the testbed.
 import { posix } from 'node:path';
 import { type Testbed, testbedNotes } from '../../hosts/provider.ts';
 import type { ClusterDescription } from '../../domain/description.ts';
@@ -10,7 +10,7 @@ const FILE = 'survey.json';
 
 export interface KnownCluster {
   readonly cluster: ClusterDescription;
-  /** Why it could not be surveyed now. */
+  /** The reason why a new survey failed, if the stored description is used. */
   readonly problem?: string;
 }
 

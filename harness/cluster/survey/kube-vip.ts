@@ -1,4 +1,4 @@
-// kube-vip on a surveyed cluster: how it manages an address (ARP or BGP), and its times.
+// Determines how kube-vip manages the VIP of a surveyed cluster (ARP or BGP), and with which timers.
 import { usesService } from '../../config/kube-vip/api-way.ts';
 import {
   isOn,
@@ -12,27 +12,27 @@ import { hasProgram } from './components.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { podRunning } from './manifests.ts';
 
-/** In seconds (kube-vip, cmd/kube-vip.go). */
+/** kube-vip's defaults for BGP and its health check, with times in seconds (kube-vip, cmd/kube-vip.go). */
 const BGP_DEFAULTS = { hold: 30, period: 5, timeout: 3, failures: 3 } as const;
 
-/** The address of the VIP in its settings. */
+/** Returns the VIP from kube-vip's settings on this host. */
 export function addressOfKubeVip(survey: HostSurvey): string | undefined {
   return vipIn(settingsOf(survey));
 }
 
 export interface FoundKubeVip {
   readonly facts: ClusterDescription['vip'];
-  /** How long routers send clients to a node that fails, in BGP mode. */
+  /** In BGP mode, how long routers keep sending clients to a failed node. */
   readonly routers?: BalancerTimes;
 }
 
-/** undefined when kube-vip does not manage the address, or in another mode. */
+/** Returns undefined if kube-vip does not manage this address, or uses neither ARP nor BGP. */
 export function kubeVipWith(surveys: readonly HostSurvey[], address: string): FoundKubeVip | undefined {
   const survey = surveys.find((one) => hasProgram(one, 'kube-vip'));
   if (!survey || addressOfKubeVip(survey) !== address) return undefined;
   const env = settingsOf(survey);
   const where = `kube-vip on ${survey.name}`;
-  // With both, versions before v1.2.2 use ARP. Later ones do not start.
+  // If both ARP and BGP are enabled, versions before v1.2.2 use ARP, and later versions do not start.
   if (isOn(env['vip_arp'])) {
     const pod = podRunning(survey.pods, 'kube-vip');
     const own = [survey.name, ...survey.addresses.map((one) => one.replace(/\/.*/, ''))].filter(
@@ -48,7 +48,9 @@ export function kubeVipWith(surveys: readonly HostSurvey[], address: string): Fo
   return { facts: { by: 'other', bgp: 'all' }, routers: routersOf(env, where) };
 }
 
-/** Of its process, and of its static pod if it has one. Most run it as a DaemonSet on RKE2 and k3s. */
+/**
+ * Merges the settings of kube-vip's process and of its static pod, if there is one. On RKE2 and k3s, kube-vip usually runs as a DaemonSet.
+ */
 function settingsOf({ pods, programs }: HostSurvey): KubeVipSettings {
   const pod = podRunning(pods, 'kube-vip');
   const { words = [], env: own } = programs['kube-vip'] ?? pod ?? {};
@@ -56,8 +58,8 @@ function settingsOf({ pods, programs }: HostSurvey): KubeVipSettings {
 }
 
 /**
- * Routers drop the route of a silent node after the hold time, which both sides agree on: the shorter one counts. kube-vip withdraws the
- * route of a failed apiserver only if it has a health check (kube-vip, pkg/cluster: bgpHealthCheckLoop).
+ * Routers drop the route of an unresponsive node after the BGP hold time, which is the shorter of the two sides' values. kube-vip withdraws
+ * the route of a failed apiserver only if a health check is configured (kube-vip, pkg/cluster: bgpHealthCheckLoop).
  */
 function routersOf(env: KubeVipSettings, where: string): BalancerTimes {
   const seconds = (variable: string, otherwise: number): number => Number(env[variable] ?? otherwise);

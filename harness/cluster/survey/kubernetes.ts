@@ -1,4 +1,4 @@
-// Reads version, nodes and workload of an existing cluster from its API.
+// Reads the version, the nodes and the test workload of an existing cluster from its API.
 import type { V1Deployment, VersionInfo } from '@kubernetes/client-node';
 import { findAt, listNodes } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';
@@ -14,14 +14,14 @@ export interface FoundNode {
 }
 
 export interface FoundKubernetes {
-  /** "v1.20.2" */
+  /** The Kubernetes version, such as "v1.20.2". */
   readonly version: string;
   readonly nodes: readonly FoundNode[];
   /** Whether logapi is deployed, which workload scenarios need. */
   readonly hasWorkload: boolean;
-  /** Elections that scenarios target but that have no lease. */
+  /** The components whose leader scenarios target, but for which no lease exists. */
   readonly electionsWithoutLease: readonly string[];
-  /** Lease → its duration in seconds. */
+  /** The duration of each leader-election lease in seconds, by lease name. */
   readonly leaseSeconds: Readonly<Record<string, number>>;
 }
 
@@ -52,7 +52,7 @@ export async function readKubernetes(client: KubeClient, row?: Distribution): Pr
   };
 }
 
-/** "containerd://1.6.20" */
+/** Parses a runtime version such as "containerd://1.6.20". */
 function runtimeOf(version = ''): FoundNode['runtime'] {
   const [scheme] = version.split('://');
   return scheme === 'docker' || scheme === 'cri-o' ? scheme : 'containerd';

@@ -1,13 +1,13 @@
-// Lists what is unavailable on an attached cluster, and why.
+// Lists the features of holdfast that are unavailable on an attached cluster, and why.
 import { hostsWithRole } from '../../domain/description.ts';
 import { minorOf } from '../../domain/versions.ts';
 import type { Discovery } from './discover.ts';
 import { type HostSurvey, SYSTEMD_MIN } from './host-survey.ts';
 
-/** Older versions use other leader-election locks and node leases. */
+/** Older Kubernetes versions use different leader-election locks and node heartbeats. */
 const MINOR_MIN = 20;
 
-/** One sentence each. */
+/** Returns one sentence for each limitation that applies. */
 export function limitsOf(discovery: Discovery): readonly string[] {
   const { topology, kubernetes, surveys, vip } = discovery;
   const { protect: protectedHosts = [] } = topology;
@@ -19,7 +19,7 @@ export function limitsOf(discovery: Discovery): readonly string[] {
   );
   const withoutLease = kubernetes.electionsWithoutLease.join(', ');
   const ofHosts = hostLimits(surveys);
-  // What costs the most scenarios comes first, because the terminal shows only a few.
+  // The limitations that rule out the most scenarios come first, because the terminal shows only a few.
   const limits: readonly Limit[] = [
     ofHosts.access,
     ofHosts.timers,
@@ -81,7 +81,7 @@ function hostLimits(surveys: readonly HostSurvey[]): HostLimits {
       containers,
       `Containers, which share their machine’s clock and cannot be frozen: ${containers}.`,
     ],
-    // Hosts are often installed alike.
+    // Hosts that lack the same programs share one sentence, because hosts are often installed identically.
     programs: lacking.map((programs) => {
       const hosts = namesOf(surveys.filter(({ missing }) => missing.join(', ') === programs));
       return [

@@ -1,4 +1,4 @@
-// Programs as static pod manifests start them: images, commands and arguments of the containers. And as their processes show them.
+// Parses static pod manifests and command lines, to find the images, flags and mounts of a cluster's programs.
 import { posix } from 'node:path';
 import type { V1Pod } from '@kubernetes/client-node';
 import { parse } from 'yaml';
@@ -12,21 +12,21 @@ export interface StaticPod {
   readonly words: readonly string[];
   /** Environment variables of all containers that have a fixed value. */
   readonly env: Readonly<Record<string, string>>;
-  /** Folder or file in a container → the same on the host. */
+  /** Maps each mount path in the containers to its path on the host. */
   readonly mounts?: Readonly<Record<string, string>>;
 }
 
-/** A process of the control plane, etcd or kube-vip. */
+/** A running process of a control-plane component, etcd or kube-vip. */
 export interface RunningProgram {
-  /** Its command line. */
+  /** The command line, split into arguments. */
   readonly words: readonly string[];
-  /** Its variables that holdfast reads; undefined: they are not readable. */
+  /** The environment variables that holdfast needs, or undefined if the environment is not readable. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Text of its configuration file, if it has one and it is readable. */
+  /** The text of the program's configuration file, if it has a readable one. */
   readonly config?: string;
 }
 
-/** Reads YAML or JSON; returns nothing for a file that is neither. */
+/** Parses a manifest in YAML or JSON. Returns an empty list if the file is neither. */
 export function podsIn(manifest: string): readonly StaticPod[] {
   const [document] = parseYaml(manifest, true).documents;
   if (!document) return [];
@@ -55,7 +55,7 @@ export function podsIn(manifest: string): readonly StaticPod[] {
   ];
 }
 
-/** Flags that OpenShift's programs read from their configuration file, of YAML or JSON, instead of the command line. */
+/** Extracts the flags that OpenShift's components read from their configuration file (YAML or JSON) instead of the command line. */
 export function flagsIn(config = ''): readonly string[] {
   if (!/(^|")(apiServer|extended)Arguments"?:/m.test(config)) return [];
   const { apiServerArguments, extendedArguments } = parse(config) as Readonly<
@@ -76,7 +76,7 @@ export function podRunning(pods: readonly StaticPod[], program: string): StaticP
   );
 }
 
-/** The path on the host of a path in the pod's containers. */
+/** Translates a path in the pod's containers to the corresponding path on the host. */
 export function onHost({ mounts = {} }: Pick<StaticPod, 'mounts'>, path: string): string {
   const [mounted] = Object.keys(mounts)
     .filter((one) => path === one || path.startsWith(`${one.replace(/\/$/, '')}/`))
@@ -84,7 +84,10 @@ export function onHost({ mounts = {} }: Pick<StaticPod, 'mounts'>, path: string)
   return mounted === undefined ? path : posix.join(mounts[mounted] ?? '', path.slice(mounted.length));
 }
 
-/** The value of "--flag=value" or "--flag value"; of several, the last one counts. Go also accepts a single dash. */
+/**
+ * Returns the value of "--flag=value" or "--flag value". If the flag is repeated, the last value wins. A single dash is accepted too, as in
+ * Go.
+ */
 export function flagOf(program: Pick<StaticPod, 'words'> | undefined, flag: string): string | undefined {
   const { words = [] } = program ?? {};
   const named = new RegExp(`^--?${flag}(=|$)`);
@@ -93,11 +96,11 @@ export function flagOf(program: Pick<StaticPod, 'words'> | undefined, flag: stri
   return at < 0 ? undefined : (value ?? words[at + 1]);
 }
 
-/** Flags that add up if they are repeated. */
+/** Matches the flags whose values accumulate when the flag is repeated. */
 const LISTS =
   /^(service-account-(key-file|issuer)|api-audiences|feature-gates|runtime-config|.*admission-plugins)$/;
 
-/** All flags, without their dashes, and without passwords. */
+/** Parses all flags of a command line. The names have no dashes, and passwords are removed from the values. */
 export function flagsOf(words: readonly string[]): Readonly<Record<string, string>> {
   const flags: Record<string, string> = {};
   for (const [index, word] of words.entries()) {

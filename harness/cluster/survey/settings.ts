@@ -1,26 +1,27 @@
-// Reads settings of the programs that run on a host, each with its source. What cannot be read stays unknown.
+// Reads the settings of the programs on a host, and records the source of each. A setting that cannot be read is reported as unknown.
 import { parse } from 'yaml';
 import type { ProcessName } from '../../domain/description.ts';
 import type { HostSurvey } from './host-survey.ts';
 import { flagOf, podRunning, type RunningProgram } from './manifests.ts';
 
-/** Without a value, the program's default is in force. */
+/** A setting and its source. If `value` is undefined, the program uses its default. */
 export type Setting =
   | { readonly value: string | undefined; readonly from: string }
-  /** Why, and where holdfast looked. */
+  /** `unknown` explains why the setting could not be read, and where holdfast looked. */
   | { readonly unknown: string };
 
-/** A program as its process shows it, else as its static pod starts it. */
+/** Returns a program's settings from its running process, or else from its static pod manifest. */
 export function programOn({ programs, pods }: HostSurvey, name: ProcessName): RunningProgram | undefined {
   const pod = podRunning(pods, name);
-  // A shell may start the program with other flags.
+  // The manifest counts only if it starts the program directly, because a shell wrapper may pass other flags.
   const isStarted = pod?.words[0]?.split('/').at(-1) === name;
   return programs[name] ?? (isStarted ? pod : undefined);
 }
 
 /**
- * etcd ignores flags and variables if it has a configuration file; otherwise flags take precedence (etcd, server/etcdmain/config.go).
- * @param flag without its dashes, such as election-timeout
+ * etcd ignores flags and environment variables if it has a configuration file; otherwise flags take precedence (etcd,
+ * server/etcdmain/config.go).
+ * @param flag the flag's name without dashes, such as election-timeout
  */
 export function etcdSetting(survey: HostSurvey, flag: string): Setting {
   const where = `etcd on ${survey.name}`;
@@ -36,7 +37,7 @@ export function etcdSetting(survey: HostSurvey, flag: string): Setting {
   return { value: env[variable], from: `${where} (${variable})` };
 }
 
-/** @param flag without its dashes */
+/** @param flag the flag's name without dashes */
 export function flagSetting(survey: HostSurvey, name: ProcessName, flag: string): Setting {
   const where = `${name} on ${survey.name}`;
   const program = programOn(survey, name);
@@ -45,8 +46,9 @@ export function flagSetting(survey: HostSurvey, name: ProcessName, flag: string)
 }
 
 /**
- * Leader election of controller-manager and scheduler. The scheduler can have a configuration file (KubeSchedulerConfiguration).
- * @param key of LeaderElectionConfiguration
+ * Reads a leader-election setting of the controller-manager or the scheduler. The scheduler may have it in a configuration file
+ * (KubeSchedulerConfiguration).
+ * @param key a field of LeaderElectionConfiguration
  */
 export function leaderSetting(
   survey: HostSurvey,
@@ -68,7 +70,7 @@ interface ConfigFile {
   readonly text: string | undefined;
 }
 
-/** @param keys of a value in a YAML or JSON file, from the outermost */
+/** @param keys the path of the value in the YAML or JSON file, outermost key first */
 function fromFile({ where, file, text }: ConfigFile, keys: readonly string[]): Setting {
   const from = `${where} (${file})`;
   if (text === undefined) return { unknown: `${file} of ${where} is not readable` };

@@ -1,4 +1,4 @@
-// Surveys a running cluster: how it is built, from its hosts and its API. Read-only.
+// Surveys the hosts and the API of a running cluster to find out how it is built, without changing anything.
 import type { Host } from '../../hosts/host.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { clientOn } from '../../kube/client.ts';
@@ -20,14 +20,14 @@ import { programOn } from './settings.ts';
 import { timersOf } from './timers.ts';
 import { findVip, type FoundVip } from './vip.ts';
 
-/** What the hosts of a cluster and its API show. */
+/** The raw results of surveying a cluster's hosts and API. */
 export interface Findings {
   readonly kubernetes: FoundKubernetes;
-  /** In the order of the hosts. */
+  /** One survey per host, in the same order as the hosts. */
   readonly surveys: readonly HostSurvey[];
   readonly vip: FoundVip;
   readonly apiPort: number;
-  /** Whether the health endpoints answer clients without credentials. */
+  /** Whether the health endpoints respond to clients without credentials. */
   readonly isHealthPublic: boolean;
   readonly names?: Pick<ClusterDescription, 'serverName' | 'endpointName'>;
 }
@@ -35,20 +35,20 @@ export interface Findings {
 export interface Subject {
   readonly hosts: readonly Host[];
   readonly observer: Host;
-  /** "host" or "host:port" that clients use for the API; default: the server in the administrator's kubeconfig. */
+  /** The "host" or "host:port" that clients use for the API. The default is the server in the administrator's kubeconfig. */
   readonly endpoint?: string | undefined;
-  /** Checked in the apiserver's certificate instead of its address. */
+  /** The name to verify in an apiserver's certificate instead of its address. */
   readonly serverName?: string | undefined;
-  /** The same behind the endpoint, from an earlier survey. */
+  /** The name to verify in the certificate when connecting through the endpoint, if an earlier survey found one. */
   readonly knownName?: string | undefined;
-  /** Default: surveyHost. */
+  /** The function that surveys a host. The default is `surveyHost`. */
   readonly surveyOf?: typeof surveyHost | undefined;
 }
 
 const REQUEST_TIMEOUT_MS = 10_000;
 const DEFAULT_API_PORT = 6443;
 
-/** @throws UsageError when none of the hosts runs a control plane */
+/** @throws UsageError if no host runs a control plane */
 export async function inspectCluster({
   hosts,
   observer,
@@ -94,7 +94,7 @@ export async function inspectCluster({
   return { kubernetes, surveys, vip, apiPort, isHealthPublic, names };
 }
 
-/** @param plans of the surveyed hosts, in the same order */
+/** @param plans the plans of the surveyed hosts, in the same order as the surveys */
 export async function describeCluster(
   { kubernetes, surveys, vip, apiPort, isHealthPublic, names }: Findings,
   plans: readonly HostPlan[],
@@ -132,7 +132,7 @@ export async function describeCluster(
   };
 }
 
-/** The cluster of a lab, or an attached one, as it is now. */
+/** Returns the current description of a lab or an attached cluster. */
 export async function surveyCluster(
   testbed: Testbed,
   surveyOf?: typeof surveyHost,
@@ -152,14 +152,14 @@ export async function surveyCluster(
   return { isLab: topology.cluster.isLab, ...(await describeCluster(findings, topology.hosts, hosts)) };
 }
 
-/** The first process or pod that runs a program. Its flags are assumed to be the same on all hosts. */
+/** Returns the first process or pod that runs the program. Its flags are assumed to be the same on all hosts. */
 export function programIn(surveys: readonly HostSurvey[], program: ProcessName): RunningProgram | undefined {
   return surveys.flatMap((survey) => programOn(survey, program) ?? [])[0];
 }
 
 /**
- * Whether the apiservers' health endpoint answers clients without credentials, through the endpoint that all clients use.
- * @throws EnvironmentError when the observer cannot reach that endpoint, because it could not measure anything
+ * Tests whether the health endpoint responds without credentials, through the address that all clients use.
+ * @throws EnvironmentError if the observer cannot reach that address, because it then cannot measure anything
  */
 async function answersAnybody(
   observer: Host,
@@ -179,7 +179,10 @@ async function answersAnybody(
   }
 }
 
-/** Without --tls-cert-file, the apiserver creates a certificate in --cert-dir. */
+/**
+ * Returns the host path of the apiserver's serving certificate. Without --tls-cert-file, the apiserver generates a certificate in
+ * --cert-dir.
+ */
 export function certificateOf(survey: HostSurvey): string {
   const program = programOn(survey, 'kube-apiserver');
   const folder = flagOf(program, 'cert-dir') ?? '/var/run/kubernetes';
@@ -187,7 +190,7 @@ export function certificateOf(survey: HostSurvey): string {
   return onHost(podRunning(survey.pods, 'kube-apiserver') ?? {}, path);
 }
 
-/** Probes recognise apiservers by their certificates. */
+/** Reports serving certificates that cannot be read. Probes need them to tell which apiserver responded. */
 async function unreadableCertificates(
   hosts: readonly Host[],
   surveys: readonly HostSurvey[],

@@ -1,4 +1,4 @@
-// The timers of an existing cluster, as its programs have them now.
+// Reads the failover timers of an existing cluster from the current settings of its components.
 import type { ClusterTimers, ProcessName, SourcedMs } from '../../domain/description.ts';
 import { DEFAULT_TIMERS_MS } from '../../domain/facts.ts';
 import { releaseFacts } from '../../domain/release-facts.ts';
@@ -10,7 +10,7 @@ import { etcdSetting, flagSetting, leaderSetting, type Setting } from './setting
 
 const COMPONENTS = ['kube-controller-manager', 'kube-scheduler'] as const;
 
-/** Their names in Kubernetes' configuration files. */
+/** Maps holdfast's timer names to the field names in Kubernetes configuration files. */
 const LEASE_KEYS = {
   leaseDuration: 'leaseDuration',
   leaseRenewDeadline: 'renewDeadline',
@@ -21,7 +21,7 @@ type Reading = SourcedMs | { readonly unknown: string };
 
 export interface TimersRead {
   readonly timers: ClusterTimers;
-  /** What is unknown, and why. */
+  /** One message, with the reason, for each timer that could not be determined. */
   readonly unknown: readonly string[];
 }
 
@@ -68,12 +68,12 @@ export function timersOf(
   return { timers, unknown };
 }
 
-/** Without a unit, as etcd's, a number is in milliseconds. */
+/** Parses a duration setting. A number without a unit, as etcd uses, means milliseconds. */
 function inMs(setting: Setting, defaultMs: number): Reading {
   if ('unknown' in setting) return setting;
   const { value, from } = setting;
   if (value === undefined) return { value: defaultMs, from: `default, not set in ${from}` };
-  // Go writes "1m30s".
+  // Go durations can have several parts, such as "1m30s".
   const parts = /^\d+$/.test(value) ? [`${value}ms`] : (value.match(/[\d.]+[a-z]+/g) ?? []);
   const times = parts.map((part) => durationOf(part) ?? NaN);
   const ms = times.reduce((sum, one) => sum + one, 0);

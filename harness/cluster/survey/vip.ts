@@ -12,21 +12,21 @@ import { addressOfKubeVip, kubeVipWith } from './kube-vip.ts';
 
 export interface FoundVip {
   readonly address: string;
-  /** By which clients know it, if they do not use the address. */
+  /** The DNS name of the VIP, if clients use a name instead of the address. */
   readonly name?: string;
   readonly prefixLength: number;
   readonly port: number;
   readonly facts: ClusterDescription['vip'];
   /** Set if every control-plane node announces the address to routers. */
   readonly routers?: BalancerTimes;
-  /** One per master if keepalived manages the VIP; otherwise empty. */
+  /** One instance per control-plane node if keepalived manages the VIP; otherwise empty. */
   readonly instances: readonly VrrpInstance[];
 }
 
 /**
  * @param server the URL that clients use
- * @param master resolves the URL's host name
- * @throws UsageError when it is a loopback address, and the hosts do not have exactly one VIP
+ * @param master the host on which the URL's host name is resolved
+ * @throws UsageError if the URL has a loopback address and the hosts do not have exactly one VIP
  */
 export async function findVip(
   server: string,
@@ -79,7 +79,7 @@ async function vipAt(url: URL, surveys: readonly HostSurvey[], master: Host): Pr
   };
 }
 
-/** Talos adds it with /32, beside the address of the host. */
+/** Detects a VIP that Talos manages: Talos adds the VIP as a /32 address next to the host's own address. */
 function isOwnVip(surveys: readonly HostSurvey[], address: string): boolean {
   return surveys.some(
     (survey) =>
@@ -101,7 +101,7 @@ function vipsOf(surveys: readonly HostSurvey[]): readonly string[] {
   return [...new Set(found.map((address) => address.split('/')[0] ?? ''))].filter((one) => isIP(one) === 4);
 }
 
-/** keepalived.conf, then the files next to it, which it may include. */
+/** Sorts keepalived.conf before the other files, which it may include. */
 function mainFirst(confs: HostSurvey['keepalivedConfs']): [string, string][] {
   const isMain = (file: string): boolean => file.endsWith('/keepalived.conf');
   return Object.entries(confs).toSorted(([one], [other]) => Number(isMain(other)) - Number(isMain(one)));
@@ -109,7 +109,7 @@ function mainFirst(confs: HostSurvey['keepalivedConfs']): [string, string][] {
 
 async function addressOf(hostname: string, host: Host): Promise<string> {
   if (isIP(hostname) !== 0) return hostname;
-  // A client may use either address of a name; only the IPv4 address can be followed between hosts.
+  // IPv4 is preferred: a client may use either address of a name, but holdfast can track only an IPv4 address between hosts.
   const script = 'getent ahostsv4 "$1" || getent ahosts "$1"';
   const { stdout } = await host.run(['sh', '-c', script, 'sh', hostname], { timeoutMs: 10_000 });
   return stdout.trim().split(/\s+/)[0] ?? hostname;
