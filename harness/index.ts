@@ -1,9 +1,9 @@
 /// <reference types="node" preserve="true" />
-// What scenarios and programs import from holdfast.
+// The public API: everything that scenarios and other programs can import from holdfast.
 export { useDns } from './lab/build/steps/dns.ts';
 export {
   reproducePreflightErrors,
-  // The name in holdfast 0.1, like the other aliases below.
+  // This alias, like the other aliases below, keeps a name from holdfast 0.1 working.
   reproducePreflightErrors as rehearsePitfalls,
 } from './lab/build/preflight.ts';
 export { randomToken } from './lab/build/kubeadm.ts';

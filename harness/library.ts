@@ -1,4 +1,4 @@
-// The library under the command. Its functions take and return plain data (docs/library.md).
+// The library that the command line is built on. Its functions take and return plain data (docs/library.md).
 import type { ChangeOutcome as OwnChangeOutcome } from './advise/try-change.ts';
 import { type PublicTopology, publicTopology } from './domain/topology/public-topology.ts';
 import type { RunOutcome as OwnRunOutcome } from './run/experiment.ts';
@@ -11,14 +11,14 @@ export type WatchOutcome = Public<OwnWatchOutcome>;
 export type ChangeOutcome = Public<OwnChangeOutcome> & { readonly before?: RunOutcome };
 export type Created = OwnCreated & { readonly lab: { readonly topology: PublicTopology } };
 
-/** Loads a function when it is first called: scenarios import this file too, and should start quickly. */
+/** Wraps a function so that its module is loaded at the first call. Scenarios import this file too, and should start quickly. */
 function onDemand<Args extends readonly unknown[], Result>(
   load: () => Promise<(...args: Args) => Promise<Result>>,
 ): (...args: Args) => Promise<Result> {
   return async (...args) => (await load())(...args);
 }
 
-/** Like onDemand, for a function whose result contains a topology. */
+/** Like `lazyFunction`, but also converts the result, which replaces the internal topology with the public one. */
 function converted<Args extends readonly unknown[], Own, Result>(
   load: () => Promise<(...args: Args) => Promise<Own>>,
   convert: (result: Own) => Result,
@@ -30,7 +30,7 @@ function publicOutcome<Outcome extends OwnRunOutcome>(outcome: Outcome): Public<
   return { ...outcome, report: { ...outcome.report, topology: publicTopology(outcome.report.topology) } };
 }
 
-/** Creates a cluster that stays up. */
+/** Creates a lab that keeps running until it is destroyed. */
 export const create = converted(
   async () => (await import('./run/labs/create.ts')).create,
   (created): Created => ({
@@ -38,9 +38,9 @@ export const create = converted(
     lab: { ...created.lab, topology: publicTopology(created.lab.topology) },
   }),
 );
-/** Runs scenarios on a cluster, by default on a new one that is removed afterwards. */
+/** Runs scenarios on a cluster. By default, the cluster is a new lab that is removed afterwards. */
 export const run = converted(async () => (await import('./run/run.ts')).run, publicOutcome<OwnRunOutcome>);
-/** Runs scenarios on a lab as it is, then on one with a change of its design, and compares the outages. */
+/** Runs scenarios on an unchanged lab, then on a lab with a design change, and compares the outages. */
 export const tryChange = converted(
   async () => (await import('./advise/try-change.ts')).tryChange,
   ({ before, ...after }): ChangeOutcome => ({
@@ -48,7 +48,7 @@ export const tryChange = converted(
     ...(before && { before: publicOutcome(before) }),
   }),
 );
-/** Measures what clients of any cluster see while others change it. Needs only a kubeconfig. */
+/** Measures what the clients of a cluster experience while someone else changes the cluster. Needs only a kubeconfig. */
 export const watch = converted(
   async () => (await import('./run/watch.ts')).watch,
   publicOutcome<OwnWatchOutcome>,
@@ -57,16 +57,16 @@ export const watch = converted(
 export const preview = onDemand(async () => (await import('./advise/preview.ts')).preview);
 /** Answers whether hosts of a running cluster may be taken down now. Needs only a kubeconfig. */
 export const lintWithout = onDemand(async () => (await import('./advise/without.ts')).lintWithout);
-/** Injects one fault into a running cluster, and heals it after its time. */
+/** Injects one fault into a running cluster, and heals the fault after the requested duration. */
 export const inject = onDemand(async () => (await import('./run/inject.ts')).inject);
 /** Heals faults that crashed runs left behind. */
 export const heal = onDemand(async () => (await import('./run/healing/heal.ts')).heal);
-/** Makes one run of several shards. */
+/** Merges the results of several shards into one run. */
 export const merge = converted(
   async () => (await import('./run/shards/merge.ts')).merge,
   publicOutcome<OwnRunOutcome>,
 );
-/** Removes clusters that holdfast created, and unregisters attached ones. */
+/** Removes the clusters that holdfast created, and unregisters attached clusters. */
 export const destroy = onDemand(async () => (await import('./run/testbeds/destroy.ts')).destroy);
 
 export type { ClusterChoice } from './run/testbeds/destroy.ts';

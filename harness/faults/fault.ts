@@ -1,12 +1,12 @@
-// A fault changes hosts, proves that it did, and can be healed. Everything is identified by name, so that another process can
-// heal it.
+// A fault changes hosts, collects evidence that the change took effect, and can be healed. A fault refers to everything by name, so that
+// another process can heal it.
 import type { Testbed } from '../hosts/provider.ts';
 import type { Description } from '../domain/description.ts';
 import type { Evidence, FaultEffect } from '../record/events.ts';
 
 export type FaultParams = Readonly<Record<string, string | number | boolean>>;
 
-/** Bounds of the moment at which the fault took effect, on CLOCK_MONOTONIC. */
+/** The fault took effect between these two times, which are read from CLOCK_MONOTONIC. */
 export interface InjectionTime {
   readonly fromNs: bigint;
   readonly toNs: bigint;
@@ -14,38 +14,47 @@ export interface InjectionTime {
 
 export interface FaultPlan {
   readonly topology: Description;
-  /** Host names. */
+  /** The names of the target hosts. */
   readonly targets: readonly string[];
-  /** Complete, defaults included. */
+  /** All parameters of the fault, with the defaults filled in. */
   readonly params: FaultParams;
 }
 
 export interface FaultCall extends FaultPlan {
   readonly testbed: Testbed;
-  /** Part of the names of everything that the fault creates on hosts: lower-case letters, digits and dashes. */
+  /**
+   * The id of this injection, in lower-case letters, digits and dashes. It is part of the name of everything that the fault creates on
+   * hosts.
+   */
   readonly id: string;
   /** After this time the fault is undone automatically, even if holdfast is no longer running. */
   readonly limitMs: number;
 }
 
-/** Scripts for POSIX sh that one host runs on itself. */
+/** The POSIX sh scripts with which one host injects and undoes a fault. */
 export interface HostAction {
   readonly host: string;
-  /** Runs before `inject`, for up to 60 s, for example until the target has recovered from an earlier fault. */
+  /** A script that runs before `inject`, for up to 60 s. For example, it waits until the target has recovered from an earlier fault. */
   readonly ready?: string;
   readonly inject: string;
-  /** Idempotent, and retried if it fails. It needs no free disk space, and runs its steps `independently`. */
+  /**
+   * The script that ends the fault. It must be idempotent, because it is retried. It must need no free disk space, and should combine its
+   * steps with `independentSteps`.
+   */
   readonly undo: string;
-  /** Tries what the undo needs on the host itself, without any effect on the cluster. Fails with a reason. */
+  /**
+   * A script that tests on the host whether the undo would work, without affecting the cluster. If not, the script prints the reason and
+   * fails.
+   */
   readonly trial?: string;
-  /** Of `inject`. Default: 30 s. */
+  /** The timeout of the `inject` script. The default is 30 s. */
   readonly timeoutMs?: number;
 }
 
 export interface Parameter {
-  /** A few words; printed by `holdfast list`. */
+  /** A description in a few words, which `holdfast list` prints. */
   readonly summary: string;
-  /** Without a default, the parameter is required. */
+  /** A parameter without a default is required. */
   readonly default?: string | number | boolean;
   readonly values?: readonly string[];
   readonly min?: number;
@@ -54,45 +63,48 @@ export interface Parameter {
 
 export interface Fault<Name extends string = string, ParameterName extends string = string> {
   readonly name: Name;
-  /** One sentence; printed by `holdfast list`. */
+  /** A one-sentence description, which `holdfast list` prints. */
   readonly summary: string;
   readonly parameters?: Readonly<Record<ParameterName, Parameter>>;
-  /** Input for the expectations. Pure. */
+  /** Returns what the fault breaks, as input for the model. Has no side effects. */
   effect(plan: FaultPlan): FaultEffect;
-  /** Whether it replaces the queueing discipline of its targets, which only one fault can do at a time. Pure. */
+  /** Returns whether the fault replaces the root qdisc of its targets, which only one fault can do at a time. Has no side effects. */
   replacesQueue?(plan: FaultPlan): boolean;
-  /** The reason why it cannot be injected here, or undefined. Changes nothing. */
+  /** Returns the reason why the fault cannot be injected on this testbed, or undefined if it can. Changes nothing on the hosts. */
   unavailable?(call: FaultCall): Promise<string | undefined>;
-  /** The scripts that the hosts would run, if they inject the fault themselves. Pure. */
+  /** Returns the scripts of a fault that the hosts inject themselves. Does not run the scripts. */
   scripts?(plan: FaultPlan & { readonly id: string }): readonly HostAction[];
-  /** The same as descriptions, for faults injected from outside the host. Pure; every fault has this or `scripts`. */
+  /**
+   * Describes in words the injection and undo of a fault that is injected from outside the host, such as a power cut. Every fault has
+   * either this method or `scripts`.
+   */
   outside?(plan: FaultPlan): readonly HostAction[];
-  /** Arms the automatic undo first. */
+  /** Arms the automatic undo, and then injects the fault. */
   inject(call: FaultCall): Promise<InjectionTime>;
-  /** Checks the effect independently of `inject`. */
+  /** Checks that the fault took effect, by observations that do not depend on `inject`. */
   evidence(call: FaultCall): Promise<readonly Evidence[]>;
   /**
-   * Checks just before the healing that the fault is still in force. Each host is asked only about itself, so the check is quick, and other
-   * faults cannot disturb it. Absent if the fault ends by itself.
+   * Checks just before healing that the fault is still active. Each host reports only its own state, so the check is quick and other faults
+   * cannot disturb it. A fault that ends by itself does not have this method.
    */
   remains?(call: FaultCall): Promise<readonly Evidence[]>;
-  /** Idempotent; works from any process. */
+  /** Ends the fault. Healing is idempotent, and also works from a process other than the one that injected the fault. */
   heal(call: FaultCall): Promise<void>;
 }
 
-/** For `Fault.effect`: the targets keep running, but nothing on them can be relied on. */
+/** Returns the `Fault.effect` of a fault whose targets keep running, but are unreliable. */
 export function impaired(targets: readonly string[], by: string): FaultEffect {
   return { impaired: targets.map((host) => ({ host, by })) };
 }
 
-/** For `Fault.evidence`: runs every check on every target. */
+/** Builds a `Fault.evidence` method that runs every check on every target. */
 export function onEachTarget(
   ...checks: readonly ((call: FaultCall, target: string) => Promise<Evidence>)[]
 ): Fault['evidence'] {
   return (call) => Promise.all(call.targets.flatMap((target) => checks.map((check) => check(call, target))));
 }
 
-/** For `Fault.unavailable`: the first target's reason. */
+/** Builds a `Fault.unavailable` method that checks all targets, and returns the first reason why one of them is unsuitable. */
 export function firstReason(
   reasonOn: (call: FaultCall, target: string) => Promise<string | undefined>,
 ): NonNullable<Fault['unavailable']> {

@@ -1,4 +1,4 @@
-// All faults by name. To add one, create its file and list it here.
+// The list of all faults. To add a fault, create its file and list the fault here.
 import { unknownName } from '../util/suggest.ts';
 import { apiFlood } from './api/api-flood.ts';
 import { drain } from './api/drain.ts';
@@ -69,7 +69,7 @@ export type KnownFault = (typeof faults)[number];
 export type FaultName = KnownFault['name'];
 export const FAULTS: readonly Fault[] = faults;
 
-/** @throws UsageError with the known names */
+/** @throws UsageError for an unknown name; the error lists the known faults */
 export function faultNamed(name: string): Fault {
   const fault = FAULTS.find((one) => one.name === name);
   if (fault) return fault;

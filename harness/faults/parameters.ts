@@ -1,4 +1,4 @@
-// Validates the parameters of a fault and adds the defaults.
+// Validation of a fault's parameters, which also fills in the defaults.
 import { UsageError } from '../util/errors.ts';
 import { unknownName } from '../util/suggest.ts';
 import type { Fault, FaultParams, Parameter } from './fault.ts';
@@ -7,7 +7,7 @@ type Value = FaultParams[string];
 
 /**
  * @param given values from a scenario, or text from the command line
- * @throws UsageError with the parameter and the expected values
+ * @throws UsageError for an unknown, missing or invalid parameter
  */
 export function completeParams(fault: Pick<Fault, 'name' | 'parameters'>, given: FaultParams): FaultParams {
   const known = fault.parameters ?? {};
@@ -25,7 +25,7 @@ export function completeParams(fault: Pick<Fault, 'name' | 'parameters'>, given:
   );
 }
 
-/** Converts text from the command line to a number or boolean where the parameter is one. */
+/** Validates one value. Text from the command line is converted if the parameter is a number or a boolean. */
 function checked(problem: string, parameter: Parameter, given: Value): Value {
   const { values, min, max } = parameter;
   const text = String(given).trim();

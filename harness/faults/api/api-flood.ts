@@ -1,8 +1,8 @@
-// One client lists everything again and again, as an agent does that was deployed without a cache. Priority and fairness should keep its
-// requests from delaying those of others (kubernetes.io, "API Priority and Fairness").
+// This fault starts a client that lists all objects again and again, like an agent that was deployed without a cache. API Priority and
+// Fairness should keep its requests from delaying other clients (kubernetes.io, "API Priority and Fairness").
 //
-// It uses the API as a service account, because administrators can be exempt from that. kubectl passes the requests on over one
-// connection. It does less while its host has no free CPU time: in a lab, that host shares its cores with the whole cluster.
+// The client impersonates a service account, because administrators can be exempt from Priority and Fairness. `kubectl proxy` forwards the
+// requests over one connection. The client slows down while its host has no idle CPU time, because the hosts of a lab share their cores.
 import { hostsWithRole } from '../../domain/description.ts';
 import { kubectlOf, releaseOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
@@ -13,20 +13,20 @@ import { onHosts } from '../undo/on-host.ts';
 import { independently } from '../undo/own-undo.ts';
 import { createObject, deleteObject, kubectl, whyNoObjects } from './api-objects.ts';
 
-/** It does not exist. The API needs only its name. */
+/** The service account that the client impersonates. The account does not have to exist: the API needs only its name. */
 const ACCOUNT = { namespace: 'default', name: 'holdfast-flood' };
 const VIEW = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' };
-/** What this role may list. */
+/** The API paths that the client lists. The ClusterRole `view` allows all of them. */
 const LISTS = [
   ...['pods', 'configmaps', 'events', 'services', 'endpoints', 'serviceaccounts'].map(
     (one) => `api/v1/${one}`,
   ),
   ...['deployments', 'replicasets'].map((one) => `apis/apps/v1/${one}`),
 ];
-/** Lists under way at most. */
+/** The number of loops that send list requests in parallel. */
 const AT_ONCE = 10;
 const ANSWER_S = 10;
-/** With less idle time, in percent, each loop leaves out all rounds but one of these. */
+/** While the CPU is less idle than this percentage, each loop sends its requests in only one of every `ROUNDS_PER_SEND_IF_BUSY` rounds. */
 const LEAST_IDLE = 10;
 const BUSY_ROUNDS = 5;
 const MEASURED_S = 4;
@@ -59,7 +59,7 @@ ${startHog(plan.id, `sh ${folder}/flood.sh`)}`,
     }),
   evidence: async (call) => [
     ...(await onEachTarget(checkAnswers)(call)),
-    // Afterwards, because the client needs some time to start.
+    // The priority level is checked second, because the client needs some time to start.
     ...(await onEachTarget(checkPriority)(call)),
   ],
 
@@ -70,7 +70,10 @@ function folderOf(id: string): string {
   return `/run/holdfast-${id}`;
 }
 
-/** Each of the loops writes how many lists were answered, and how often there was too little CPU time. */
+/**
+ * Returns the client's shell script. Each loop writes two counts to a file: the answered requests, and the rounds in which the CPU was
+ * busy.
+ */
 function floodScript({ topology, params, id }: FaultPlan & { readonly id: string }): string {
   const folder = folderOf(id);
   const roundS = (AT_ONCE * LISTS.length) / Number(params['perS']);
@@ -104,14 +107,14 @@ function accountInApi(): string {
   return `system:serviceaccount:${ACCOUNT.namespace}:${ACCOUNT.name}`;
 }
 
-/** Shell: a command line of curl, to which options are added. */
+/** Returns a curl command that requests `path` through `kubectl proxy`. Callers may append options. */
 function listing(id: string, path: string): string {
   return `curl -s -A ${USER_AGENT} -m ${ANSWER_S} --unix-socket ${socketOf(id)} 'http://localhost/${path}'`;
 }
 
 async function checkAnswers({ testbed, id, params }: FaultCall, target: string): Promise<Evidence> {
   const sum = `cat ${folderOf(id)}/*.count 2> /dev/null | awk '{ answered += $1; waited += $2 } END { print answered + 0, waited + 0 }'`;
-  // Each loop pauses before its first round.
+  // The measurement lasts one extra round, because each loop sleeps before it sends its first requests.
   const pauseS = MEASURED_S + (AT_ONCE * LISTS.length) / Number(params['perS']);
   const script = `sleep 1; ${sum}; date +%s.%N; sleep ${pauseS.toFixed(1)}; ${sum}; date +%s.%N`;
   const timeoutMs = 20_000 + 1_000 * pauseS;
@@ -129,7 +132,7 @@ async function checkAnswers({ testbed, id, params }: FaultCall, target: string):
   };
 }
 
-/** The level at which the API handles the client, and what became of all requests of that level since the apiserver started. */
+/** Reports the client's priority level in the API, and how many requests of that level are executing, are waiting or were rejected. */
 async function checkPriority({ testbed, topology, id }: FaultCall, target: string): Promise<Evidence> {
   const script = `uid=$(${listing(id, LISTS[0] ?? '')} -D - -o /dev/null | tr -d '\\r' | sed -n 's/^X-Kubernetes-Pf-Prioritylevel-Uid: //Ip')
 [ -n "$uid" ] || exit 0
@@ -140,7 +143,9 @@ ${kubectl(topology)} get --raw /debug/api_priority_and_fairness/dump_priority_le
   return { witness: 'priority and fairness', holds: true, detail: priorityInWords(stdout) };
 }
 
-/** @param text the name of a level, and the table of all levels, whose columns are separated by commas */
+/**
+ * @param text the name of the client's priority level on the first line, followed by the apiserver's comma-separated table of all levels
+ */
 export function priorityInWords(text: string): string {
   const [level = '', ...table] = text.split('\n').map((line) => line.trim());
   if (level === '') return 'the API does not report a priority level';

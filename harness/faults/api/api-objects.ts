@@ -1,32 +1,35 @@
-// Objects that a fault creates in the API with the credentials of a control-plane node, and deletes when it is undone.
+// Helpers for the API objects that a fault creates with the credentials of a control-plane node, and deletes when it is undone.
 import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { inUrl, kubectlOf, kubectlProgram, serverNameOf } from '../../domain/facts.ts';
 import { FAULT_LABEL, FAULT_OBJECTS } from '../../domain/fault-objects.ts';
 import type { FaultCall } from '../fault.ts';
 
-/** kubectl itself takes seconds to start on a busy machine. */
+/** The timeout is long because kubectl takes seconds to start on a busy machine. */
 const TIMEOUT_S = 10;
 
 type Kind = keyof typeof FAULT_OBJECTS;
 
-/** Shell: the start of a command line. */
+/** Returns the start of a kubectl command line, which is killed after `timeoutS`. */
 export function kubectl(facts: Description, timeoutS = TIMEOUT_S): string {
   return `timeout ${timeoutS} ${kubectlOf(facts)}`;
 }
 
-/** Names are unique in the cluster. @param id of the fault */
+/**
+ * Includes the host, so that each target of a fault creates a separate object.
+ * @param id the id of the fault
+ */
 function nameOf(id: string, host: string): string {
   return `holdfast-${id}-${host}`;
 }
 
-/** For kubectl, which then uses no other version. */
+/** Returns `resource.version.group`, which makes kubectl use exactly that API version. */
 function typeOf(kind: Kind): string {
   const { apiVersion, resource } = FAULT_OBJECTS[kind];
   const [group = '', version = ''] = apiVersion.split('/');
   return `${resource}.${version}.${group}`;
 }
 
-/** Shell. @param content without its name */
+/** Returns a shell command that creates the object in the API, and adds the object's name and the fault label. */
 export function createObject(
   { topology, id }: Pick<FaultCall, 'topology' | 'id'>,
   host: string,
@@ -38,7 +41,7 @@ export function createObject(
   return `${kubectl(topology)} create -f - <<'OBJECT'\n${JSON.stringify(object)}\nOBJECT`;
 }
 
-/** Shell, idempotent. Fails until the object is gone, and is then retried. */
+/** Returns an idempotent shell script that deletes the object. The script fails until the object is gone, so that the undo is retried. */
 export function deleteObject(
   { topology, id }: { readonly topology: Description; readonly id: string },
   host: string,
@@ -51,8 +54,8 @@ export function deleteObject(
 }
 
 /**
- * Shell: runs an idempotent command of kubectl. Any apiserver will do, because the one that the kubeconfig names may be cut off by another
- * fault, or be that of a host which has just booted.
+ * Returns a shell script that runs an idempotent kubectl command, and tries all apiservers if the command fails. The apiserver in the
+ * kubeconfig may be cut off by another fault, or its host may have only just booted.
  */
 export function throughAnyApiserver(topology: Description, command: string): string {
   const name = serverNameOf(topology);
@@ -68,7 +71,10 @@ ask_api || {
 }`;
 }
 
-/** Why a host cannot create and delete such objects, or lacks a program. */
+/**
+ * Returns the reason why the target cannot create and delete objects of this kind, or lacks one of the programs. Returns undefined if all
+ * is well.
+ */
 export async function whyNoObjects(
   { testbed, topology }: FaultCall,
   target: string,

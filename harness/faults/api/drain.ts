@@ -1,4 +1,4 @@
-// Drains a node, as before maintenance: no new pods start there, and its pods move to other nodes.
+// This fault drains a node, as before maintenance: no new pods start on the node, and its pods move to other nodes.
 import { clusterMembers, type Description, hostsWithRole } from '../../domain/description.ts';
 import { kubeconfigOf, kubectlOf, kubectlProgram, releaseOf } from '../../domain/facts.ts';
 import { groupedBy } from '../../util/grouped.ts';
@@ -7,9 +7,9 @@ import { onHosts } from '../undo/on-host.ts';
 import { independently, UNDO_FOLDER, writeDurably } from '../undo/own-undo.ts';
 import { throughAnyApiserver } from './api-objects.ts';
 
-/** Pods take their grace period, and after a move of the VIP, kubelets may notice the eviction 45 s late. */
+/** The timeout covers the grace period of the pods. Also, after the VIP has moved, kubelets may notice an eviction 45 s late. */
 const DRAIN_TIMEOUT_S = 120;
-/** The undo also runs at boot, before the API is available, and is retried until it succeeds. */
+/** The request timeout is short because the undo also runs at boot, before the API is available, and is retried until it succeeds. */
 function kubectl(facts: Description): string {
   return `${kubectlOf(facts)} --request-timeout 5s`;
 }
@@ -18,7 +18,7 @@ export const drain = onHosts({
   name: 'drain',
   summary:
     'Drains a node, as before maintenance. Healing allows new pods there again, unless it was cordoned before.',
-  // Everything that control-plane nodes do for clients runs in static pods, which stay.
+  // Only workers are impaired: control-plane nodes serve clients from static pods, which a drain does not evict.
   effect: ({ targets, topology }) => {
     const workers = targets.filter((target) => drainedBy(target, topology) !== target);
     return workers.length > 0 ? impaired(workers, 'its pods are evicted') : {};
@@ -33,7 +33,7 @@ export const drain = onHosts({
   }),
   scripts: ({ targets, topology, id }) => {
     const { drainFlag } = releaseOf(topology);
-    /** Exists if the fault itself cordons the node. */
+    /** This marker file exists only if the fault cordoned the node. A node that was cordoned before stays cordoned. */
     const cordoned = (node: string): string => `${UNDO_FOLDER}/${id}.${node}.cordoned`;
     const inject = (node: string): string => `before=$(${isUnschedulable(node, topology)})
 [ "$before" = true ] || ${writeDurably(cordoned(node))} < /dev/null
@@ -58,14 +58,14 @@ rm -f ${cordoned(node)}`;
   }),
 });
 
-/** Only control-plane hosts have the credentials. */
+/** Returns the host on which kubectl drains the node. Only control-plane nodes have the credentials. */
 function drainedBy(node: string, topology: Description): string {
   const masters = hostsWithRole(topology, 'master').map(({ name }) => name);
   if (masters.includes(node)) return node;
   return masters.find((name) => !topology.protect?.includes(name)) ?? masters[0] ?? node;
 }
 
-/** Shell: prints "true" for a cordoned node. */
+/** Returns a shell command that prints "true" if the node is cordoned. */
 function isUnschedulable(node: string, facts: Description): string {
   return `${kubectl(facts)} get node ${node} -o 'jsonpath={.spec.unschedulable}'`;
 }

@@ -1,8 +1,8 @@
-// Replaces the certificates of control-plane nodes by copies that have expired, as a year after an installation with kubeadm. The clock
-// stays as it is, because the hosts of a lab share it.
+// This fault replaces the certificates of control-plane nodes with expired copies, as if a year had passed since `kubeadm init`. The clock
+// is not changed, because the hosts of a lab share it.
 //
-// The apiserver serves a changed certificate without a restart, and connections that are open stay open. The others read theirs
-// when they start.
+// The apiserver serves a changed certificate without a restart, and open connections stay open. The other components read their
+// certificates when they start.
 import { restartStaticPods } from '../../config/static-pods.ts';
 import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
 import type { Evidence } from '../../record/events.ts';
@@ -13,7 +13,7 @@ import { onHosts } from '../undo/on-host.ts';
 import { UNDO_FOLDER } from '../undo/own-undo.ts';
 
 const PKI = '/etc/kubernetes/pki';
-/** Certificate → its authority. */
+/** Maps each certificate to the certificate authority that signs it. */
 const CERTIFICATES = {
   apiserver: 'ca',
   'apiserver-kubelet-client': 'ca',
@@ -24,18 +24,18 @@ const NEEDED = [
   ...Object.entries(CERTIFICATES).flatMap(([name, ca]) => [`${name}.crt`, `${name}.key`, `${ca}.key`]),
   ...KUBECONFIGS.map((name) => `../${name}.conf`),
 ].map((file) => `${PKI}/${file}`);
-/** The apiserver looks for changes of its certificate every minute, if the kernel does not report them. */
+/** The apiserver polls its certificate file once a minute, in case the kernel does not report a change. */
 const SERVED_WITHIN_MS = 75_000;
-/** OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED. */
+/** What `openssl s_client` prints for X509_V_ERR_CERT_HAS_EXPIRED. */
 const HAS_EXPIRED = 'Verify return code: 10 ';
 
-/** Shell: expire <certificate> <key> <authority> prints the same certificate, expired a day ago. */
+/** Defines the shell function `expire <certificate> <key> <authority>`, which prints a copy of the certificate that expired a day ago. */
 const EXPIRE = `expire() {
   openssl x509 -in "$1" -x509toreq -signkey "$2" -copy_extensions copyall 2> /dev/null |
     openssl x509 -req -CA ${PKI}/$3.crt -CAkey ${PKI}/$3.key -copy_extensions copyall -set_serial $(date +%s) -days -1 2> /dev/null
 }`;
 
-/** Shell: sets $place to where the cluster has a file like $file. */
+/** A shell command that sets $place to the path at which the certificate or kubeconfig $file is installed. */
 const PLACE = `case $file in *.crt) place=${PKI}/\${file##*/} ;; *) place=/etc/kubernetes/\${file##*/} ;; esac`;
 
 export const expiredCerts = onHosts({
@@ -50,7 +50,7 @@ openssl version | grep -q '^OpenSSL [3-9]' || echo 'needs OpenSSL 3'`;
   }),
   scripts: ({ targets, id }) => {
     const kept = `${UNDO_FOLDER}/${id}.certificates`;
-    // A second name in the same folder, because a copy back would need space.
+    // The backup is a hard link in the same folder, because copying a file back would need free disk space.
     const original = `$place.holdfast-${id}`;
     return targets.map((host) => ({
       host,
@@ -79,7 +79,7 @@ for file in is/*; do
   mv $place.holdfast-new $place
 done
 ${restartStaticPods(['kube-controller-manager', 'kube-scheduler'])}`,
-      // Certificates that were renewed meanwhile stay.
+      // The undo does not overwrite certificates that were renewed during the fault.
       undo: `changed='' restored=true
 for file in ${kept}/is/*; do
   ${PLACE}

@@ -1,5 +1,5 @@
-// Makes a host leave the Kubernetes cluster: kubelet is stopped and its credentials are moved away. The undo puts them back,
-// unless the host has joined again.
+// This fault makes a host leave the Kubernetes cluster: it stops kubelet and moves kubelet's credentials away. The undo puts the
+// credentials back, unless the host has joined the cluster again.
 import { hostsWithRole } from '../../domain/description.ts';
 import { firstReason, onEachTarget } from '../fault.ts';
 import { startUnit } from '../process/processes.ts';
@@ -13,24 +13,23 @@ export const leaveCluster = onHosts({
   name: 'leave-cluster',
   summary: 'Stops kubelet and removes its credentials, so that the host has to join the cluster again.',
   effect: ({ targets }) => ({
-    // kubelet runs again as soon as the host has joined.
     processesDown: targets.map((host) => ({ host, process: 'kubelet', how: 'stopped', comesBack: true })),
-    // If its node was deleted meanwhile, kubelet ends the containers that it finds
+    // If the Node object was deleted during the fault, kubelet stops the containers that it finds when it rejoins
     // (test/fixtures/runs/cases/pods-restart-at-a-join.jsonl.gz).
     podsRestart: targets,
   }),
   unavailable: firstReason(async ({ topology, testbed }, target) => {
     if (hostsWithRole(topology, 'master').some(({ name }) => name === target))
       return `${target} is a control-plane node; only workers can leave the cluster and join again`;
-    // A kubelet may keep its credentials elsewhere.
+    // Some installers keep kubelet's credentials in other paths, where this fault cannot move them.
     const script = `for path in ${IDENTITY.join(' ')}; do [ -e $path ] || echo $path; done`;
     const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 10_000 });
     return stdout === '' ? undefined : `${target} has no ${stdout.trim().replaceAll('\n', ', ')}`;
   }),
   scripts: ({ targets, id }) => {
-    // In the same folder, because a copy needs space.
+    // The backup stays in the same folder, because a move to another file system would need free disk space.
     const kept = `$path.holdfast-${id}`;
-    // kubelet.conf is the last to return: it shows that the host is a member.
+    // kubelet.conf is restored last, because its presence marks the host as a member of the cluster.
     const restore = `if [ ! -e ${KUBELET_CONF} ]; then
   systemctl stop --no-block kubelet || true
   for path in ${IDENTITY.toReversed().join(' ')}; do [ ! -e ${kept} ] || { rm -rf $path; mv ${kept} $path; }; done

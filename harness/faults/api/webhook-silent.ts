@@ -1,7 +1,8 @@
-// An admission webhook that must answer, and does not: the API then rejects every new pod, also those that would repair the cluster.
+// This fault adds a required admission webhook that never answers. The API then rejects every new pod, including pods that would repair the
+// cluster.
 //
-// Its server is a port of the target at which nothing listens and every packet is dropped, as behind a lost host. The API asks no webhook
-// about webhook configurations (kubernetes.io, "Dynamic Admission Control"), so this one can always be deleted.
+// The webhook's URL points to a port of the target where all packets are dropped, as if the webhook's host were lost. The API never calls
+// webhooks for webhook configurations (kubernetes.io, "Dynamic Admission Control"), so the undo can always delete the configuration.
 import { inUrl } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, onEachTarget } from '../fault.ts';
@@ -12,9 +13,9 @@ import { onHosts } from '../undo/on-host.ts';
 import { independently } from '../undo/own-undo.ts';
 import { createObject, deleteObject, kubectl, whyNoObjects } from './api-objects.ts';
 
-/** "discard" (RFC 863). */
+/** The port of the "discard" service (RFC 863). */
 const PORT = 9;
-/** The API waits this long for each answer. Its default is 10 s. */
+/** How long the API waits for the webhook. The default of Kubernetes is 10 s. */
 const ANSWER_S = 5;
 const TO_SERVER = `-p tcp --dport ${PORT}`;
 const NEW_POD = '/api/v1/namespaces/default/pods?dryRun=All';
@@ -38,7 +39,7 @@ ${createObject(plan, host, { kind: 'webhook', webhooks: [webhookAt(addressOf(pla
     })),
   evidence: async (call) => [
     await checkNewPod(call),
-    // The question about that pod was dropped.
+    // The drop counters are read second: they must include the API's call to the webhook for that pod.
     ...(await onEachTarget((_, host) => checkDropCounters(call, host, ['in']))(call)),
   ],
 
@@ -52,13 +53,13 @@ function webhookAt(address: string): object {
     rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
     failurePolicy: 'Fail',
     timeoutSeconds: ANSWER_S,
-    // Without side effects it is also asked about dry runs, which the evidence uses.
+    // The evidence uses a dry run, and the API calls a webhook for dry runs only if the webhook declares no side effects.
     sideEffects: 'None',
     admissionReviewVersions: ['v1'],
   };
 }
 
-/** A dry run, so that no pod remains if the API accepts it. */
+/** Creates the pod as a dry run, so that no pod is left behind if the API accepts the request. */
 async function checkNewPod({ testbed, topology, targets: [target = ''], id }: FaultCall): Promise<Evidence> {
   const pod = {
     apiVersion: 'v1',

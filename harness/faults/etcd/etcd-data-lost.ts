@@ -1,14 +1,13 @@
-// Deletes the data of an etcd member. The member must not simply be restarted, because it has forgotten what it promised to the
-// other members.
+// This fault deletes the data of an etcd member. The undo must not simply restart the member, because the member has lost its Raft votes
+// and log.
 //
-// With three or more members, the others still have quorum. The member is removed first and added again afterwards: in the
-// other order the cluster would have one member more, two of them missing (etcd.io, "Runtime reconfiguration", "Replace a
-// failed machine").
+// With three or more members, the others still have quorum. The undo removes the member first and then adds it again. In the opposite
+// order, the cluster would have one more member, and two members would be down (etcd.io, "Runtime reconfiguration", "Replace a failed
+// machine").
 //
-// With two members, the remaining one has no quorum, and members can be neither removed nor added. But a quorum of two is both
-// members: the remaining one has everything that was ever committed, and no leader was elected without its vote. So the member
-// can safely rejoin empty under its old identity. The remaining one has the longer log, becomes the leader and sends it
-// everything.
+// With two members, the survivor has no quorum, so members can be neither removed nor added. But every commit and every election needed
+// both members, so the survivor has all committed entries. The empty member can therefore safely rejoin under its old identity: the
+// survivor has the longer log, becomes the leader and replicates everything.
 //
 // The data and units of the other members are never touched.
 import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
@@ -23,7 +22,7 @@ import { UNDO_FOLDER, writeDurably } from '../undo/own-undo.ts';
 
 const CLIENT_PORT = 2379;
 const DROP_INS = '/etc/systemd/system/etcd.service.d';
-/** Limit for one attempt; a timer retries. */
+/** How long one attempt of the undo waits for etcd to have quorum. A timer retries a failed undo. */
 const QUORUM_WITHIN_S = 15;
 
 export const etcdDataLost = onHosts({
@@ -41,7 +40,7 @@ export const etcdDataLost = onHosts({
 });
 
 function whyIrreplaceable(topology: Description, targets: readonly string[]): string | undefined {
-  // Replacing a member relies on the etcd unit that holdfast writes: configured by environment variables, without TLS.
+  // Replacing a member works only with the etcd unit that holdfast writes, which is configured by environment variables and has no TLS.
   const foreign = missingRequirement(topology, ['own build']);
   if (foreign !== undefined) return `${foreign}; an etcd member without its data could not be replaced`;
   const members = hostsWithRole(topology, 'etcd');
@@ -58,8 +57,8 @@ function scriptsFor({ topology, id }: FaultPlan & { readonly id: string }, targe
   const { member, lost, dropIn, environment } = pathsOf(plan, id);
   return {
     host: target,
-    // The condition also holds across a reboot: started without its data, etcd would begin a new cluster. The files with which
-    // it rejoins are written now, because the disk may be full by then.
+    // A systemd condition keeps etcd down, even across a reboot, because etcd would found a new cluster if it started without data. The
+    // files for rejoining are written now, because the disk may be full when the undo runs.
     inject: `[ -d ${member} ] || { echo "no data of etcd in ${member}" >&2; exit 1; }
 mkdir -p ${DROP_INS}
 printf 'ETCD_INITIAL_CLUSTER_STATE="existing"\\n' | ${writeDurably(environment)}
@@ -82,7 +81,7 @@ fi`,
   };
 }
 
-/** Shell, idempotent: makes an empty host a member again. */
+/** Returns an idempotent shell script that makes a host without etcd data a member again. */
 function rejoin(topology: Description, plan: HostPlan, id: string): string {
   const { lost, dropIn } = pathsOf(plan, id);
   const hasOthers = toleratedFailures(hostsWithRole(topology, 'etcd').length) > 0;
@@ -93,7 +92,10 @@ rm -f ${lost}
 ${startUnit('etcd')}`;
 }
 
-/** Shell: removes the member only if it is listed as started; a member that was just added again is not. */
+/**
+ * Returns a shell script that removes the etcd member and adds it again. A retry does not remove the new member, because only members
+ * listed as "started" are removed.
+ */
 function replaceMember(topology: Description, { name, address, etcdName }: HostPlan): string {
   const others = hostsWithRole(topology, 'etcd').filter((other) => other.name !== name);
   const endpoints = others.map((other) => `http://${other.address}:${CLIENT_PORT}`).join(',');

@@ -1,4 +1,5 @@
-// Defragments etcd members, as scheduled jobs do. A member does not answer meanwhile, which takes about ten seconds for each gigabyte.
+// This fault defragments etcd members, as scheduled maintenance jobs do. A member does not answer during a defragmentation, which takes
+// about ten seconds per gigabyte.
 import { askEtcd } from '../../kube/etcd.ts';
 import { etcdCurl } from '../../domain/etcd-shell.ts';
 import type { Evidence } from '../../record/events.ts';
@@ -6,9 +7,9 @@ import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts
 import { checkHog, startHog, stopHog } from '../machine/resources.ts';
 import { onHosts } from '../undo/on-host.ts';
 
-/** For a database of the largest size that etcd recommends. */
+/** The timeout is long enough for the largest database that etcd recommends. */
 const LONGEST_S = 300;
-/** How long the evidence waits for the end of one. */
+/** How long the evidence check waits for a defragmentation to finish. */
 const FINISHED_WITHIN_S = 60;
 
 export const etcdDefragment = onHosts({
@@ -40,7 +41,7 @@ function countBefore(id: string): string {
   return `/run/holdfast-${id}.defragmentations`;
 }
 
-/** Shell: prints how many the member has finished, and how many seconds they took. */
+/** Returns a shell command that prints how many defragmentations the member has finished, and their total duration in seconds. */
 function defragmentations(topology: FaultCall['topology'], host: string): string {
   return `${etcdCurl(topology, host, 'metrics')} | awk '/^etcd_disk_backend_defrag_duration_seconds_count/ { count = $2 } /^etcd_disk_backend_defrag_duration_seconds_sum/ { sum = $2 } END { print count + 0, sum + 0 }'`;
 }

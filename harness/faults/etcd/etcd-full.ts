@@ -1,8 +1,7 @@
-// Makes etcd refuse writes, as when its space quota is reached.
+// This fault makes etcd refuse writes, as it does when its space quota is reached.
 //
-// etcd then raises the alarm NOSPACE for the member, and every member refuses writes until the alarm is disarmed (etcd.io,
-// "Space quota"). This fault raises the same alarm through the API. It neither writes data nor changes the quota, so disarming is the
-// whole way back.
+// At the quota, etcd raises the NOSPACE alarm, and all members refuse writes until the alarm is disarmed (etcd.io, "Space quota"). The
+// fault raises the same alarm through etcd's API. It writes no data and keeps the quota, so the undo only has to disarm the alarm.
 import { alarmsOn, askEtcd } from '../../kube/etcd.ts';
 import { etcdShell } from '../../domain/etcd-shell.ts';
 import type { Evidence } from '../../record/events.ts';
@@ -24,7 +23,8 @@ export const etcdFull = onHosts({
 etcd maintenance/status '{}' | sed -n 's/.*"member_id": *"\\([0-9]*\\)".*/\\1/p' | ${writeDurably(memberOf(id))}
 [ -s ${memberOf(id)} ] || { echo "etcd does not answer" >&2; exit 1; }
 ${change('ACTIVATE', id)} | grep -q '"alarm": *"NOSPACE"'`,
-      // It fails until etcd has a quorum, and is then retried. Only an answer with a header is a list of alarms; errors have none.
+      // The undo fails, and is retried, until etcd has quorum. It tells a list of alarms from an error by the `header` field, which errors
+      // lack.
       undo: `if [ -s ${memberOf(id)} ]; then
   ${etcdShell(topology, host)}
   ${change('DEACTIVATE', id)} > /dev/null
@@ -38,7 +38,6 @@ rm -f ${memberOf(id)}`,
   remains: onEachTarget(checkAlarm),
 });
 
-/** The file with the ID of the member. */
 function memberOf(id: string): string {
   return `${UNDO_FOLDER}/${id}.member`;
 }
@@ -47,7 +46,7 @@ function change(action: 'ACTIVATE' | 'DEACTIVATE', id: string): string {
   return `etcd maintenance/alarm '{"action": "${action}", "alarm": "NOSPACE", "memberID": "'$(cat ${memberOf(id)})'"}'`;
 }
 
-/** An alarm that exists must not be disarmed afterwards. */
+/** The fault is refused if etcd already has an alarm, because the undo must not disarm a real alarm. */
 async function whyNot({ testbed, topology }: FaultCall, target: string): Promise<string | undefined> {
   if (topology.hosts.find(({ name }) => name === target)?.etcdDataDir === undefined)
     return `${target} does not run etcd`;
@@ -66,7 +65,7 @@ async function checkAlarm({ testbed }: FaultCall, target: string): Promise<Evide
   };
 }
 
-/** A lease of a second is a write that leaves nothing behind. */
+/** The test write is a one-second lease, which leaves nothing behind if etcd accepts it. */
 async function checkWrite({ testbed }: FaultCall, target: string): Promise<Evidence> {
   const { message = 'succeeded' } = await askEtcd(testbed, target, 'lease/grant', '{"TTL": "1"}');
   return {

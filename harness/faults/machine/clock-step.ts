@@ -1,17 +1,17 @@
-// Steps the wall clock of a host, and stops what would correct it. The undo restores the time from the time since boot, which a step does not
-// change.
+// This fault steps the wall clock of a host, and stops the services that would correct the clock. The undo calculates the correct time from
+// the uptime, which a step does not change.
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
 import { independently } from '../undo/own-undo.ts';
 import { IN_CONTAINER } from './resources.ts';
 
-/** Covers the normal clock difference between two hosts, the time to query both, and their whole seconds. */
+/** The tolerance covers the normal clock difference between two hosts, the time to query both, and the rounding to whole seconds. */
 const TOLERANCE_S = 3;
-/** Shell: wall-clock time of the boot, in seconds. */
+/** A shell command that prints the wall-clock time of the last boot, in seconds since the epoch. */
 const WALL_AT_BOOT = 'awk -v now=$(date +%s.%N) \'{ printf "%.3f", now - $1 }\' /proc/uptime';
 
-/** They would set the clock right immediately, and some of them notice each step. */
+/** The fault stops these services because they would correct the clock immediately. Some of them detect every step. */
 const SYNCHRONIZERS = 'systemd-timesyncd chronyd chrony ntpd ntp ntpsec openntpd';
 
 const kept = (id: string): string => `/run/holdfast-${id}.clock`;
@@ -39,13 +39,13 @@ export const clockStep = onHosts({
   scripts: ({ targets, params, id }) =>
     targets.map((host) => ({
       host,
-      // Checked again here, because in a container this would step the clock of the whole machine.
+      // The script checks again that the host is not a container, where it would step the clock of the whole machine.
       inject: `if ${IN_CONTAINER}; then echo "the clock is not this host's alone" >&2; exit 1; fi
 for unit in ${SYNCHRONIZERS}; do ! systemctl is-active --quiet $unit || echo $unit; done > ${stopped(id)}
 for unit in $(cat ${stopped(id)}); do systemctl stop $unit; done
 ${WALL_AT_BOOT} > ${kept(id)}
 date -s "@$(awk -v now=$(date +%s.%N) 'BEGIN { printf "%.3f", now + ${String(params['seconds'])} }')"`,
-      // After a reboot, the hardware clock has already set the time.
+      // After a reboot the files in /run are gone and the undo does nothing, because the hardware clock has already set the time.
       undo: independently(
         `if [ -s ${kept(id)} ]; then
   date -s "@$(awk -v boot=$(cat ${kept(id)}) '{ printf "%.3f", boot + $1 }' /proc/uptime)"

@@ -1,4 +1,4 @@
-// Busy loops compete with everything else on a host for its CPU.
+// This fault starts busy loops that compete with all other processes on a host for its CPU.
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
@@ -20,7 +20,9 @@ import {
 const PERIOD_US = 100_000;
 const CPU_STATISTICS = { v1: 'cpu/cpu.stat', v2: 'cpu.stat' };
 const MEASURED_S = 2;
-/** Minimum share of the available CPU time; the loops get less than all of it because other processes run too. */
+/**
+ * The evidence requires the loops to use this share of the available CPU time. They never get all of it, because other processes run too.
+ */
 const LEAST_SHARE = 0.2;
 
 export const cpuHog = onHosts({
@@ -56,9 +58,9 @@ ${startHog(id, loops)}`,
   remains: checkHog,
 });
 
-/** Measures the CPU time of the loops in /proc. */
+/** Reads from /proc how much CPU time the busy loops use. */
 async function checkLoops({ testbed, id, params, targets }: FaultCall, target: string): Promise<Evidence> {
-  // proc(5), stat: fields 14 and 15, in ticks.
+  // Fields 14 and 15 of /proc/<pid>/stat are the user and system time in clock ticks (proc(5)).
   const ticks = `for pid in $({ ${hogPids(id)}; }); do cat /proc/$pid/stat 2> /dev/null || true; done | awk '{ sum += $14 + $15 } END { print sum + 0 }'`;
   const throttled = `cat ${fileOf(CPU_STATISTICS)} 2> /dev/null | awk '/^nr_throttled/ { periods = $2 } END { print periods + 0 }'`;
   const reading = `echo $(${ticks}) $(date +%s.%N) $(${throttled})`;
@@ -71,10 +73,11 @@ echo $(getconf CLK_TCK) $(nproc); ${IN_CONTAINER} && echo limited || echo whole`
   const [spent = NaN, seconds = NaN, periods = NaN] = last.map((value, at) => value - (first[at] ?? NaN));
   const used = spent / perSecond / seconds;
   const loops = Number(params['loops']);
-  // Containers share the cores of one machine with each other, and with the rest of the cluster.
+  // Target containers share the cores of one machine with each other and with the rest of the cluster.
   const shared = Math.min(cores / (targets.length + 1), Number(params['cores']));
   const atMost = Math.min(loops, stdout.includes('limited') ? shared : cores);
-  // The programs of the host can take most of a low limit. It is short of CPU time all the same.
+  // Under a low CPU limit, the host's own programs can leave the loops little time. The fault still counts if the host is throttled half of
+  // the time.
   const isExhausted = used > 0 && periods * PERIOD_US >= (seconds * 1e6) / 2;
   return {
     witness: `kernel of ${target}`,

@@ -1,4 +1,4 @@
-// Fills a disk: every write that needs a new block fails, and programs that cannot handle that exit.
+// This fault fills a disk. Every write that needs a new block fails, and programs that cannot handle the error exit.
 import type { Host } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
@@ -7,9 +7,9 @@ import { independently } from '../undo/own-undo.ts';
 import { IN_CONTAINER, reviveUnits } from './resources.ts';
 
 const PATH = '/var';
-/** Major number of loop devices in Linux. */
+/** The major device number of loop devices in Linux. */
 const LOOP_MAJOR = '7';
-/** In the folder of the undo scripts, which are written before the disk is full. */
+/** The filler is in /var/lib/holdfast. That folder already exists, because the undo script is written below it before the injection. */
 const filler = (id: string): string => `${PATH}/lib/holdfast/filler-${id}`;
 
 export const diskFull = onHosts({
@@ -20,7 +20,7 @@ export const diskFull = onHosts({
   scripts: ({ targets, id }) =>
     targets.map((host) => ({
       host,
-      // fallocate reserves blocks without writing them. When a step no longer fits, the next one is half as large.
+      // fallocate reserves blocks without writing them. Whenever an allocation no longer fits, the script halves the size.
       inject: `step=$(( $(stat -f -c '%f * %S' ${PATH}) ))
 offset=0
 while [ $step -ge 4096 ]; do
@@ -31,7 +31,7 @@ done`,
   evidence: onEachTarget(checkFreeSpace, checkWriteFails),
 });
 
-/** Why /var must not be filled: on a shared file system, other hosts would run out of space too. */
+/** Returns a refusal if /var is on a file system that other hosts share, because those hosts would run out of space too. */
 async function whyShared(host: Host): Promise<string | undefined> {
   const script = `${IN_CONTAINER} && awk '$5 == "${PATH}" { device = $3 } END { print device }' /proc/self/mountinfo || echo own`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: 10_000 });

@@ -1,5 +1,5 @@
-// Limits the disk writes of a process in the control group that it already has, in both versions of control groups. Static pods have a
-// group of their own, and in version 2 units have one too.
+// Scripts that throttle the disk writes of a process in its current cgroup, with cgroup v1 or v2. A static pod always has its own cgroup
+// for disk I/O, and in v2 a systemd unit has one too.
 import { independently, UNDO_FOLDER } from '../undo/own-undo.ts';
 import { HAS_CGROUP_V2, startHog, stopHog } from './resources.ts';
 
@@ -7,7 +7,7 @@ const ROOT = '/sys/fs/cgroup';
 const EVERY_S = 1;
 
 /**
- * Shell: defines `io_group <pid>`, which prints the folder of the control group that limits the disk of a process
+ * Defines the shell function `io_group <pid>`, which prints the folder of the cgroup that controls the disk I/O of a process
  * (proc_pid_cgroup(5)).
  */
 export const IO_GROUP = `io_group() {
@@ -18,25 +18,25 @@ export const IO_GROUP = `io_group() {
 function paths(id: string): Readonly<Record<'worker' | 'limited' | 'enabled', string>> {
   return {
     worker: `${UNDO_FOLDER}/${id}.limit`,
-    /** "<group> <device> <limit before>" on each line. */
+    /** Each line of this file is "<cgroup> <device> <previous limit>". */
     limited: `${UNDO_FOLDER}/${id}.limited`,
-    /** Groups whose children did not have the controller before. */
+    /** This file lists the cgroups in which the fault enabled the io controller. */
     enabled: `${UNDO_FOLDER}/${id}.enabled`,
   };
 }
 
 export interface DiskLimit {
   readonly id: string;
-  /** Shell: prints process ids, one per line. */
+  /** A shell command that prints the ids of the processes to throttle, one per line. */
   readonly pids: string;
-  /** A shell word: "major:minor" of a whole disk. */
+  /** A shell word that expands to the "major:minor" number of a whole disk. */
   readonly device: string;
   readonly writesPerS: number;
 }
 
 /**
- * Shell. Repeated, because a restarted pod has another group. In version 2, the controller has to be enabled in all groups above
- * (Linux, Documentation/admin-guide/cgroup-v2.rst, "Enabling and Disabling").
+ * Returns a shell script that sets the limit in a background loop, because a restarted pod gets a new cgroup. In cgroup v2, the script also
+ * enables the io controller in all parent cgroups (Linux, Documentation/admin-guide/cgroup-v2.rst, "Enabling and Disabling").
  */
 export function limitDisk({ id, pids, device, writesPerS }: DiskLimit): string {
   const { worker, limited, enabled } = paths(id);
@@ -75,7 +75,9 @@ for tenth in $(seq 50); do [ -s ${limited} ] && break || sleep 0.1; done
 [ -s ${limited} ] || { echo "cannot limit the disk of its control group" >&2; exit 1; }`;
 }
 
-/** Shell, idempotent: restores the limits. Groups of pods that have ended are gone. */
+/**
+ * Returns an idempotent shell script that restores the previous limits. It skips cgroups that no longer exist because their pod has ended.
+ */
 export function unlimitDisk(id: string): string {
   const { worker, limited, enabled } = paths(id);
   const lift = `lifted=true

@@ -1,5 +1,5 @@
-// Slows down the disk for etcd alone. Every entry of etcd's log waits for a write (etcd.io, "What does the etcd warning 'failed
-// to send out heartbeat on time' mean?").
+// This fault slows down the disk for etcd only. etcd must write every log entry to disk before it continues (etcd.io, "What does the etcd
+// warning 'failed to send out heartbeat on time' mean?").
 import { etcdCurl } from '../../domain/etcd-shell.ts';
 import { supervisorOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
@@ -35,8 +35,8 @@ export const diskSlow = onHosts({
 });
 
 /**
- * In version 1 of control groups, units share a group for the disk, so etcd is moved to another one. Everywhere else, the limit is set in
- * the group that etcd has.
+ * In cgroup v1, all systemd units share one blkio cgroup, so an etcd unit is moved to a new cgroup. In all other cases, the limit is set in
+ * etcd's current cgroup.
  */
 function scriptsFor(
   plan: FaultPlan & { readonly id: string },
@@ -61,7 +61,9 @@ rm -f ${groupBefore(id)}`;
   };
 }
 
-/** Repeated, so that a restarted etcd is throttled too. */
+/**
+ * Returns a shell script that moves etcd to a throttled cgroup. The move is repeated in a loop, so that a restarted etcd is throttled too.
+ */
 function moveToOwnGroup({ id, pids, device, writesPerS }: DiskLimit): string {
   const group = ownGroup('blkio', id);
   const move = `while :; do for pid in $({ ${pids}; }); do echo $pid > ${group}/cgroup.procs; done; sleep ${MOVE_EVERY_S}; done`;
@@ -73,7 +75,7 @@ ${startHog(id, move)}
 for tenth in $(seq 50); do [ -s ${group}/cgroup.procs ] && break || sleep 0.1; done`;
 }
 
-/** The file with the control group that etcd was in. */
+/** Returns the path of the file that records which cgroup etcd was in before the fault. */
 function groupBefore(id: string): string {
   return `${UNDO_FOLDER}/${id}.blkio`;
 }
@@ -82,7 +84,10 @@ function dataDirOf({ topology }: FaultPlan, host: string): string {
   return topology.hosts.find(({ name }) => name === host)?.etcdDataDir ?? '/var/lib/etcd';
 }
 
-/** Shell: the disk that holds a folder, as "major:minor". Only whole disks can be throttled, not partitions. */
+/**
+ * Returns a shell command that prints the "major:minor" number of the disk that holds a folder. The kernel throttles only whole disks, not
+ * partitions.
+ */
 function deviceOf(folder: string): string {
   return `dev=$(findmnt -n -o MAJ:MIN -T ${folder} | tail -n 1 | tr -d " "); [ ! -e /sys/dev/block/$dev/partition ] || dev=$(cat /sys/dev/block/$dev/../dev); echo $dev`;
 }
@@ -106,7 +111,7 @@ dev=$(${deviceOf(folder)})
   return reason === '' ? undefined : `${target}: ${reason}`;
 }
 
-/** Writes from within etcd's control group, where the throttle applies too. */
+/** Times a few writes from inside etcd's cgroup, so that the throttle applies to them too. */
 async function checkWriteTime(call: FaultCall, target: string): Promise<Evidence> {
   const file = `${dataDirOf(call, target)}/holdfast-${call.id}`;
   const script = `${IO_GROUP}
@@ -122,12 +127,11 @@ date +%s%N; dd if=/dev/zero of=${file} bs=4k count=${TRIAL_WRITES} oflag=dsync 2
   };
 }
 
-/** Time between two writes at the configured rate. */
 function leastMs({ params }: FaultCall): number {
   return 1000 / Number(params['writesPerS']);
 }
 
-/** Reads etcd's own metric for fsync of its log. */
+/** Reads etcd's own metric for the fsync duration of its write-ahead log. */
 async function checkFsyncMetric(call: FaultCall, target: string): Promise<Evidence> {
   const metrics = `${etcdCurl(call.topology, target, 'metrics')} | awk '/^etcd_disk_wal_fsync_duration_seconds_(sum|count)/ { print $2 }'`;
   const script = `${metrics}; sleep ${METRICS_S}; ${metrics}`;
@@ -137,7 +141,7 @@ async function checkFsyncMetric(call: FaultCall, target: string): Promise<Eviden
   const meanMs = (1000 * (sum1 - sum0)) / syncs;
   return {
     witness: `etcd on ${target}`,
-    // Not a single finished write in that time also proves that the disk is slow.
+    // If no fsync finished during the measurement, that also counts as proof of a slow disk.
     holds: syncs === 0 || meanMs >= 0.5 * leastMs(call),
     detail:
       syncs === 0 ? `no write finished in ${METRICS_S} s` : `fsync of its log takes ${Math.round(meanMs)} ms`,

@@ -1,5 +1,5 @@
-// Freezes a host. No process runs, but the kernel of a container still answers pings and accepts connections, on which no reply
-// ever comes. A virtual machine freezes together with its kernel and does not answer at all.
+// This fault freezes a host, so that no process runs. The kernel of a frozen container still answers pings and accepts connections, but no
+// reply ever follows. A virtual machine freezes together with its kernel, and does not answer at all.
 import type { Description, HostRole } from '../../domain/description.ts';
 import { etcdUrl, releaseOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
@@ -35,7 +35,7 @@ export const freeze = {
   heal: (call) => healOutOfBand(call, (power) => power.thaw()),
 } as const satisfies Fault;
 
-/** A server on every host that answers HTTP immediately when it runs. */
+/** For each role, the URL of a server that answers immediately while the host is running. */
 const HTTP_URLS: Readonly<
   Record<Exclude<HostRole, 'balancer'>, (address: string, facts: Description) => string>
 > = {
@@ -43,10 +43,13 @@ const HTTP_URLS: Readonly<
   etcd: (address, facts) => `${etcdUrl(facts, address)}/version`,
   node: (address) => `https://${address}:10250/healthz`,
 };
-/** curl exit code for a timeout, before or after the connection was established. */
+/** curl exits with this code after a timeout, whether or not the connection was established. */
 const TIMED_OUT = 28;
 
-/** Expects a connection without an answer, or no connection at all if the kernel is frozen too. A refusal proves nothing. */
+/**
+ * Expects a connection that gets no answer, or no connection at all if the kernel is frozen too. A refused connection does not prove a
+ * freeze.
+ */
 async function hangs({ testbed, topology }: FaultCall, target: string): Promise<Evidence> {
   const plan = topology.hosts.find(({ name }) => name === target);
   const role = (['master', 'etcd', 'node'] as const).find((one) => plan?.roles.includes(one));

@@ -1,6 +1,7 @@
-// Leaves a host short of memory. The kernel first reclaims what it can, then kills processes.
+// This fault leaves a host short of memory. The kernel first reclaims what it can, and then kills processes.
 //
-// A container first limits its own memory (resources.ts). On a machine, the fault takes nearly all that is available.
+// A host that is a container first lowers its own memory limit (resources.ts). On any other host, the fault takes nearly all available
+// memory.
 import type { Host } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, firstReason, impaired, onEachTarget } from '../fault.ts';
@@ -24,22 +25,28 @@ import {
 
 const GROUP = '/sys/fs/cgroup/memory';
 const MIB = 1024 * 1024;
-/** Limit until the memory is taken or a process is killed. */
+/** How long the injection waits until the memory is used up or a process is killed. */
 const FILLED_WITHIN_S = 20;
-/** How long the evidence check waits for a kill. */
+/** How long the evidence check waits for the OOM killer to kill a process. */
 const KILLED_WITHIN_S = 15;
-/** Shell: makes the hog the first process to be killed. Raising the score needs no capability. */
+/** A shell command that makes the OOM killer choose the current process first. Raising the score needs no Linux capability. */
 const FIRST_VICTIM = 'echo 1000 > /proc/self/oom_score_adj';
 
-/** In version 1, the sum for all groups comes last. */
+/**
+ * A shell command that prints the inactive page cache in bytes. It takes the last match, because cgroup v1 lists the total of all cgroups
+ * last.
+ */
 const INACTIVE = `awk '$1 ~ /^(total_)?inactive_file$/ { bytes = $2 } END { print bytes }' ${fileOf({ v1: 'memory/memory.stat', v2: 'memory.stat' })}`;
-/** Shell: memory in use that the kernel cannot reclaim. */
+/** A shell expression for the bytes of memory that are in use and that the kernel cannot reclaim. */
 const IN_USE = `$(( $(cat ${fileOf({ v1: 'memory/memory.usage_in_bytes', v2: 'memory.current' })}) - $(${INACTIVE}) ))`;
-/** Shell: memory in KiB that a machine could give to processes (proc_meminfo(5)). */
+/** A shell command that prints how many KiB of memory the machine could still give to processes (proc_meminfo(5)). */
 const AVAILABLE_KIB = 'sed -n "s/^MemAvailable: *//p" /proc/meminfo | tr -dc 0-9';
-/** On a machine, several processes take the memory, because one would need too long. */
+/** On a host that is not a container, several processes allocate the memory, because a single process would take too long. */
 const HOGS = 8;
-/** Shell: one line per control group with killed processes, and their number; in version 2 and on a machine a single line. */
+/**
+ * A shell command that prints the number of OOM kills: one line for each affected cgroup in cgroup v1, and a single line in v2 or outside a
+ * container.
+ */
 const OOM_KILLS = `${IN_CONTAINER} || grep "^oom_kill " /proc/vmstat; { grep -H "^oom_kill " ${GROUP}.events; find ${GROUP} -name memory.oom_control -exec grep -H "^oom_kill " {} +; } 2> /dev/null | grep -v " 0$"`;
 
 export const memoryPressure = onHosts({
@@ -82,7 +89,7 @@ export const memoryPressure = onHosts({
     const kills = params['kills'] !== 'nobody';
     const limit = `$(( ${IN_USE} + ${kills ? left : left + held} ))`;
     const isVictim = params['kills'] === 'hog';
-    // tail buffers its input until the end of a line, which never comes in a stream of zeros.
+    // `tail` uses up the memory: it buffers its input until the end of a line, which never comes in a stream of zeros.
     const hog = `${isVictim ? `${FIRST_VICTIM}\n` : ''}${HAS_CGROUP_V2} || echo $$ > ${ownGroup('memory', id)}/cgroup.procs
 ${kills ? 'while :; do tail /dev/zero; sleep 1; done' : `head -c ${held} /dev/zero | tail | sleep infinity`}`;
     return targets.map((host) => ({
@@ -108,7 +115,10 @@ for tenth in $(seq ${FILLED_WITHIN_S}0); do ${isFull(kills, held, left, id)} && 
   ),
 });
 
-/** Shell without single quotes. If nobody is to be killed, the hogs are still the first victims, in case others need the rest. */
+/**
+ * Returns the script that uses up the memory of a host that is not a container. The script has no single quotes, as `startHogScript`
+ * requires. Even with kills=nobody, the OOM killer is told to choose the hogs first, in case other processes need the remaining memory.
+ */
 function hogOfMachine(kills: boolean, left: number, isVictim: boolean): string {
   const share = `$(( ($(${AVAILABLE_KIB}) * 1024 - ${left}) / ${HOGS} ))`;
   const each = kills
@@ -118,7 +128,10 @@ function hogOfMachine(kills: boolean, left: number, isVictim: boolean): string {
 for hog in $(seq ${HOGS}); do { ${each}; } & done; wait`;
 }
 
-/** Why the memory cannot be used up. A container shares the swap space of its machine, unless its control group forbids that. */
+/**
+ * Returns a refusal if the host can swap, because its memory then cannot be used up. A container shares the swap space of its machine,
+ * unless its cgroup forbids swapping.
+ */
 async function whyNotFilled(host: Host): Promise<string | undefined> {
   const script = `[ "$(wc -l < /proc/swaps)" -le 1 ] || { ${IN_CONTAINER} && grep -qsx 0 ${GROUP}.swap.max; } ||
   echo "its machine has swap space, which would be filled first; swapoff -a switches it off"`;
@@ -130,19 +143,19 @@ function killsBefore(id: string): string {
   return `/run/holdfast-${id}.oom-kills`;
 }
 
-/** Shell: control groups with kills since the fault was injected. */
+/** Returns a shell command that prints the cgroups in which processes were OOM-killed since the injection. */
 function killsSince(id: string): string {
   return `{ ${OOM_KILLS}; } | grep -vxFf ${killsBefore(id)}`;
 }
 
-/** Shell: whether the fault has taken effect. */
+/** Returns a shell condition that is true once the fault has taken effect. */
 function isFull(kills: boolean, held: number, left: number, id: string): string {
   if (kills) return `{ ${killsSince(id)} > /dev/null; }`;
   const usage = `cat ${fileOf({ v1: `memory/holdfast-${id}/memory.usage_in_bytes`, v2: `${hogGroup(id)}/memory.current` })}`;
   return `if ${IN_CONTAINER}; then [ $(${usage}) -ge ${Math.round(0.95 * held)} ]; else [ $(${AVAILABLE_KIB}) -le ${Math.round((1.5 * left) / 1024)} ]; fi`;
 }
 
-/** The counter disappears with its control group, so this waits for a kill whose group still exists. */
+/** Polls for an OOM kill in a cgroup that still exists, because the kill counter disappears with its cgroup. */
 async function checkKills({ testbed, id }: FaultCall, target: string): Promise<Evidence> {
   const script = `for fifth in $(seq ${5 * KILLED_WITHIN_S}); do ${killsSince(id)} && break || sleep 0.2; done`;
   const { stdout } = await testbed.host(target).run(['sh', '-c', script], { timeoutMs: 40_000 });
@@ -162,7 +175,7 @@ async function checkKills({ testbed, id }: FaultCall, target: string): Promise<E
   };
 }
 
-/** Accepts up to twice the requested amount, because processes that end in the meantime free memory. */
+/** Accepts up to twice the free memory that `leftMiB` asks for, because processes that end during the fault release memory. */
 async function checkFreeMemory({ testbed, params }: FaultCall, target: string): Promise<Evidence> {
   const script = `if ${IN_CONTAINER}; then cat ${fileOf(MEMORY_LIMIT)}; echo ${IN_USE}
 else total=$(sed -n 's/^MemTotal: *//p' /proc/meminfo | tr -dc 0-9); echo $(( total * 1024 )); echo $(( (total - $(${AVAILABLE_KIB})) * 1024 )); fi`;

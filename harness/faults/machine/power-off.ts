@@ -1,4 +1,4 @@
-// Cuts the power of a host: all its processes end at once without a clean shutdown.
+// This fault cuts the power of a host: all its processes end at once, without a clean shutdown.
 import type { Evidence } from '../../record/events.ts';
 import { type Fault, type FaultCall, onEachTarget } from '../fault.ts';
 import { checkNoAnswers } from '../network/network-evidence.ts';

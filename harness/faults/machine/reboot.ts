@@ -1,4 +1,4 @@
-// Reboots a host. The fault is healed once the host has booted.
+// This fault reboots a host. The fault is healed once the host has booted.
 import { rowOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
@@ -12,7 +12,9 @@ import {
 } from '../undo/out-of-band.ts';
 
 const ORDERLY = 'orderly';
-/** Minimum; the fault's own limit applies if it is longer, for machines that boot slowly. */
+/**
+ * The evidence check waits at least this long for the boot. For machines that boot slowly, the fault's time limit applies if it is longer.
+ */
 const BOOTED_TIMEOUT_MS = 30_000;
 
 export const reboot = {
@@ -29,7 +31,7 @@ export const reboot = {
   effect: ({ targets, params }) => ({
     hostsDown: targets,
     hostsComeBack: targets,
-    // In a clean shutdown keepalived releases the VIP, so the others do not wait for missed adverts.
+    // In a clean shutdown keepalived releases the VIP, so the standby does not have to wait for missed VRRP adverts.
     ...(params['how'] === ORDERLY && {
       processesDown: targets.map((host) => ({
         host,
@@ -58,7 +60,8 @@ export const reboot = {
     const injected = await injectOutOfBand(call, (power) =>
       call.params['how'] === ORDERLY ? power.shutDown() : power.off(),
     );
-    // Not awaited, so that the scenario continues while the hosts boot. Healing switches them on again and reports errors.
+    // The power-on is not awaited, so that the scenario continues while the hosts boot. Healing switches the hosts on again and reports any
+    // error.
     for (const target of call.targets) {
       call.testbed
         .power(target)
@@ -72,7 +75,7 @@ export const reboot = {
 
   async heal(call) {
     await healOutOfBand(call, (power) => power.on());
-    // Left over if holdfast ended before the reboot.
+    // The boot marker is still there if holdfast ended before the host rebooted.
     await Promise.all(
       call.targets.map((target) =>
         call.testbed.host(target).run(['rm', '-f', markerOf(call)], { timeoutMs: 10_000 }),
@@ -81,7 +84,7 @@ export const reboot = {
   },
 } as const satisfies Fault;
 
-/** A file in memory, which is gone after the reboot. */
+/** Writes a marker file to /run. A reboot empties /run, so a missing marker proves the reboot. */
 async function leaveMarker(call: FaultCall, target: string): Promise<void> {
   await call.testbed.host(target).upload(markerOf(call), 'of the boot before\n');
 }

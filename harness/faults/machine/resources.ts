@@ -1,7 +1,8 @@
-// Shared by the resource faults: transient units that use up a resource ("hogs"), and limits that a host sets on itself.
+// Helpers for the CPU, memory and disk faults: transient systemd units that use up a resource ("hogs"), and cgroup limits that a host sets
+// on itself.
 //
-// A host that is a container sees the cores and memory of the whole machine. Using them up would also affect every other host
-// and the measurements. So such a host first limits its own root control group, and then fills that.
+// A host that is a container sees the cores and memory of the whole machine. Using them up would disturb all other hosts and the
+// measurements. Such a host therefore first limits its own root cgroup, and then uses up only what that limit allows.
 import type { Host } from '../../hosts/host.ts';
 import { setOwnLimit } from '../../hosts/own-limits.ts';
 import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
@@ -9,30 +10,30 @@ import { onEachTarget } from '../fault.ts';
 import { checkLoop } from '../process/process-evidence.ts';
 import { begunPath, CLUSTER_UNITS, stopUnit, UNDO_FOLDER } from '../undo/own-undo.ts';
 
-/** Shell: whether the host is a container (systemd, container interface). */
+/** A shell condition that is true if the host is a container (systemd, "Container Interface"). */
 export const IN_CONTAINER = '[ -e /run/systemd/container ]';
 
 const GROUPS = '/sys/fs/cgroup';
 
-/** Shell: whether the host uses version 2 of control groups for its resources. */
+/** A shell condition that is true if the host uses cgroup v2. */
 export const HAS_CGROUP_V2 = `[ -e ${GROUPS}/cgroup.controllers ]`;
 
-/** A setting of the host's root control group: its file in each version. */
+/** The file of one cgroup setting in cgroup v1 and in v2, relative to /sys/fs/cgroup. */
 export interface Limit {
   readonly v1: string;
   readonly v2: string;
 }
 
-/** Microseconds in each period, whose default of 100 ms is kept. */
+/** The CPU quota is in microseconds per CFS period. The faults keep the default period of 100 ms. */
 export const CPU_QUOTA: Limit = { v1: 'cpu/cpu.cfs_quota_us', v2: 'cpu.max' };
 export const MEMORY_LIMIT: Limit = { v1: 'memory/memory.limit_in_bytes', v2: 'memory.max' };
 
-/** A shell word. */
+/** Returns a shell word that expands to the path of the setting in the host's cgroup version. */
 export function fileOf({ v1, v2 }: Limit): string {
   return `${GROUPS}/$(${HAS_CGROUP_V2} && echo ${v2} || echo ${v1})`;
 }
 
-/** The reason why a host that is a container cannot limit itself, or undefined. Tries it by writing the current limit. */
+/** Returns the reason why a container host cannot change its own limit, or undefined if it can. The test writes the current value back. */
 export async function cannotLimit(host: Host, limit: Limit): Promise<string | undefined> {
   const script = `file=${fileOf(limit)}
 if ${IN_STAYING_POD}; then echo "its commands run in a pod, which is kept apart from the other programs"
@@ -45,14 +46,17 @@ fi`;
   return reason === '' ? undefined : `${host.name}: ${reason}`;
 }
 
-/** Shell: saves the current limit and sets a new one. @param value a shell word */
+/**
+ * Returns a shell script that saves the current limit and sets a new limit.
+ * @param value a shell word that expands to the new limit
+ */
 export function limitItself(limit: Limit, value: string, id: string): string {
   return `file=${fileOf(limit)} value=${value}
 cat "$file" > ${keptLimit(id)}
 ${setOwnLimit('"$file"', '"$value"')}`;
 }
 
-/** Shell, idempotent: restores the saved limit. */
+/** Returns an idempotent shell script that restores the limit that `setCgroupLimitScript` saved. */
 export function liftLimit(limit: Limit, id: string): string {
   return `if [ -s ${keptLimit(id)} ]; then
   file=${fileOf(limit)} value=$(cat ${keptLimit(id)})
@@ -65,12 +69,15 @@ function keptLimit(id: string): string {
   return `${UNDO_FOLDER}/${id}.former-limit`;
 }
 
-/** The fault's own control group, below the host's root. */
+/** Returns the path of the cgroup that the fault creates below the host's root cgroup (cgroup v1). */
 export function ownGroup(controller: string, id: string): string {
   return `${GROUPS}/${controller}/holdfast-${id}`;
 }
 
-/** Shell, idempotent. Remaining processes are moved to another group. @param to a shell word; default: the root group */
+/**
+ * Returns an idempotent shell script that moves the remaining processes out of the fault's cgroup, and removes the cgroup.
+ * @param to a shell word for the cgroup that receives the processes; the default is the root cgroup
+ */
 export function removeGroup(controller: string, id: string, to = ''): string {
   const group = ownGroup(controller, id);
   return `if [ -d ${group} ]; then
@@ -81,23 +88,23 @@ export function removeGroup(controller: string, id: string, to = ''): string {
 fi`;
 }
 
-/** Shell: runs a script in a transient unit. The script must not contain single quotes. */
+/** Returns a shell command that runs `script` in a transient systemd unit. The script must not contain single quotes. */
 export function startHog(id: string, script: string): string {
-  // systemd.service(5), "Command lines": $$ stands for one dollar sign.
+  // Dollar signs are doubled, because systemd would expand them as variables (systemd.service(5), "Command lines").
   const shell = script.replaceAll('$', () => '$$');
   return `systemd-run --quiet --unit=${hogUnit(id)} sh -c '${shell}'`;
 }
 
-/** Shell, idempotent. Waits until all processes of the hog have ended. */
+/** Returns an idempotent shell script that stops the hog's unit, and waits until all its processes have ended. */
 export function stopHog(id: string): string {
   return `${stopUnit(hogUnit(id))}
 systemctl reset-failed ${hogUnit(id)} 2> /dev/null || true`;
 }
 
-/** For `Fault.remains`. */
+/** A `Fault.remains` method that checks that the hog's unit is still active on each target. */
 export const checkHog = onEachTarget((call, target) => checkLoop(call, target, hogUnit(call.id)));
 
-/** Shell: prints the process ids of the hog, one per line. */
+/** Returns a shell command that prints the process ids of the hog, one per line. */
 export function hogPids(id: string): string {
   const group = `${hogGroup(id)}/cgroup.procs`;
   return `cat ${GROUPS}/systemd/${group} 2> /dev/null || cat ${GROUPS}/${group}`;
@@ -112,8 +119,8 @@ function hogUnit(id: string): string {
 }
 
 /**
- * Shell, idempotent: restarts units that failed too often for systemd to retry (systemd.unit(5), StartLimitBurst), except those that
- * had failed before the fault.
+ * Returns an idempotent shell script that restarts the cluster's units that failed too often for systemd to retry (systemd.unit(5),
+ * StartLimitBurst). Units that had already failed before the fault are left alone.
  */
 export function reviveUnits(id: string): string {
   return `revived=true

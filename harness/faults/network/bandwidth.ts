@@ -1,4 +1,4 @@
-// Limits a host's outgoing bandwidth with a token bucket on its interface (tc-tbf(8)).
+// This fault limits a host's outgoing bandwidth with a token bucket filter on its interface (tc-tbf(8)).
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
@@ -7,11 +7,11 @@ import { addressOf, ownTargets } from './network-hosts.ts';
 import { findInterface } from './network-isolation.ts';
 import { checkQueue, clearQueue, layQueue, queueRehearsal } from './network-queues.ts';
 
-/** Smaller buckets cannot sustain rates around 100 Mbit/s. */
+/** The size of the token bucket. A smaller bucket cannot sustain rates around 100 Mbit/s. */
 const BURST_BYTES = 16_384;
-/** Packets queued for longer are dropped. */
+/** The token bucket filter drops packets that would wait longer than this. */
 const LONGEST_WAIT_MS = 1000;
-/** Largest payload of an IPv4 ping; it is sent in fragments. */
+/** The largest payload of an IPv4 ping. Such a ping is sent in fragments. */
 const LARGEST_PING_BYTES = 65_507;
 const MEASURED_MS = 300;
 
@@ -47,8 +47,8 @@ function bucketOf(plan: FaultPlan): string {
 }
 
 /**
- * Sends one ping that is larger than the burst: its answer cannot arrive before the bucket has enough tokens. Other traffic
- * can only delay or drop it.
+ * Sends one ping that is larger than the token bucket, so that the limit must delay the reply by a known minimum. Other traffic can only
+ * add to the delay or cause a drop.
  */
 async function checkPingTime(call: FaultCall, host: string): Promise<Evidence> {
   const rate = rateOf(call);

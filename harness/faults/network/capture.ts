@@ -1,15 +1,16 @@
-// Captures packets on a host while others are sent to it, as evidence of what arrives.
+// Packet captures with tcpdump, which show as evidence which packets reach a host.
 import type { Host } from '../../hosts/host.ts';
 import { asError } from '../../util/errors.ts';
 import { findDevice } from './network-rules.ts';
 
-/** The capture ends by itself after this, also if holdfast is gone. */
+/** tcpdump stops after this time, even if holdfast is no longer running. */
 const MOST_S = 15;
 
 /**
- * @param address on the interface to capture on
- * @param send starts when tcpdump listens, which takes a while on a busy host. The capture ends with it
- * @returns the lines of `tcpdump -v`
+ * Captures packets on a host while `send` runs.
+ * @param address an IP address of the interface to capture on
+ * @param send called once tcpdump is listening, which takes a while on a busy host; the capture ends when `send` finishes
+ * @returns the output lines of `tcpdump -v`
  */
 export async function captureWhile(
   host: Host,

@@ -1,4 +1,5 @@
-// Cuts the links between two groups of hosts, or only some TCP ports on them: for example control-plane nodes from etcd.
+// This fault cuts the links between two groups of hosts, or only some TCP ports on those links. For example, it cuts control-plane nodes
+// off from etcd.
 import { inUrl } from '../../domain/facts.ts';
 import { hostsMeant } from '../../domain/topology/hosts-meant.ts';
 import type { Evidence } from '../../record/events.ts';
@@ -30,7 +31,7 @@ export const cutLink = cutFault({
   effect: (plan) => {
     const ports = portsOf(plan);
     if (ports.length === 0) return cutsInEffect(cutsOf(plan));
-    // The model follows only etcd's ports, so it expects nothing of the targets.
+    // The model understands cuts of etcd's ports only, so the targets count as impaired.
     const by = `TCP traffic with ${othersOf(plan).join(', ')} is lost on port ${ports.join(', ')}`;
     const portCuts = plan.targets.flatMap((from) => othersOf(plan).map((to) => ({ from, to, ports })));
     return { ...impaired(ownTargets(plan), by), portCuts };
@@ -61,7 +62,7 @@ function portsOf({ params }: FaultPlan): readonly number[] {
   });
 }
 
-/** Connects from the sending end of every cut: a connection fails whichever direction is lost. */
+/** Tries to connect from the sending end of every cut. A TCP connection fails no matter which direction is cut. */
 async function checkConnections(call: FaultCall): Promise<readonly Evidence[]> {
   const senders = await runningHosts(call, [...new Set(cutsOf(call).map(({ from }) => from))]);
   return Promise.all(senders.map((host) => checkConnectionsFrom(call, host)));
@@ -77,7 +78,7 @@ async function checkConnectionsFrom(call: FaultCall, host: string): Promise<Evid
   });
   const argv = ['sh', '-c', [NEEDS_CURL, ...tries, 'wait'].join('\n')];
   const { stdout } = await testbed.host(host).run(argv, { timeoutMs: 10_000 });
-  // Without a connection, its time is zero.
+  // curl reports a connect time of zero if it could not connect.
   const connected = [...stdout.matchAll(/^(\S+) (.*)$/gm)].flatMap(([, end = '', time = '']) =>
     /^0[.,]?0*$/.test(time) ? [] : end,
   );

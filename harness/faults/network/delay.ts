@@ -1,4 +1,4 @@
-// Delays the packets that a host sends (tc-netem(8)). Not every kernel has netem.
+// This fault delays the packets that a host sends (tc-netem(8)). Not every kernel has netem.
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
@@ -47,7 +47,7 @@ function netemOf(plan: FaultPlan): string {
   return `netem delay ${delayMs}ms${jitterMs === 0 ? '' : ` ${jitterMs}ms`}`;
 }
 
-/** No answer can arrive before the queue releases it. */
+/** The qdisc delays every reply, so even the fastest ping must take at least the delay minus the jitter. */
 async function checkPingTime(call: FaultCall, host: string): Promise<Evidence> {
   const { delayMs, jitterMs } = numbersOf(call);
   const { observer } = call.testbed;

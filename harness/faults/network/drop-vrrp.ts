@@ -1,4 +1,4 @@
-// Drops only VRRP. Control-plane nodes that receive no adverts from each other all take the VIP.
+// This fault drops only VRRP packets. Control-plane nodes that receive no adverts from each other all take the VIP.
 import { missingRequirement } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import { letTimePass } from '../../util/wait.ts';
@@ -11,10 +11,12 @@ import { addressOf, machinesOf, ownTargets } from './network-hosts.ts';
 import { dropsOnInterface } from './network-isolation.ts';
 import { clearDrops, findDevice, layDrops, tryClearing } from './network-rules.ts';
 
-/** RFC 3768, section 5.2.4. */
+/** The IP protocol number of VRRP (RFC 3768, section 5.2.4). */
 const VRRP_PROTOCOL = 112;
 const TIMEOUT_MS = 10_000;
-/** Added to the advert interval, or to a second if that is longer: keepalived sends a little late. */
+/**
+ * The listener waits this much longer than the advert interval (at least one second), because keepalived sends its adverts slightly late.
+ */
 const LISTEN_EXTRA_MS = 400;
 const LISTEN_MOST_MS = 2_600;
 
@@ -63,7 +65,10 @@ export const dropVrrp = onHosts({
   remains: onEachTarget((call, host) => checkDropCounters(call, host, waysOf(call))),
 });
 
-/** Hosts that holdfast did not install may lack the programs that gather the evidence. */
+/**
+ * Returns what the observer and the targets lack to collect evidence, or undefined. Hosts that holdfast did not install may not have the
+ * programs.
+ */
 async function witnessMissing(call: FaultCall): Promise<string | undefined> {
   const { topology, testbed } = call;
   const script = `for program in tcpdump socat ping timeout; do command -v $program > /dev/null || echo "has no $program"; done
@@ -78,8 +83,8 @@ async function witnessMissing(call: FaultCall): Promise<string | undefined> {
 }
 
 /**
- * Captures on the observer what the host sends. Pings must arrive, which proves that the capture works, and VRRP must not. A
- * standby sends no adverts, so the host also sends one VRRP packet to the observer.
+ * Captures the host's packets on the observer. Pings must arrive, which proves that the capture works, and VRRP packets must not. A standby
+ * sends no adverts, so the check makes the host send dummy VRRP packets.
  */
 async function checkAdvertsSent(call: FaultCall, host: string): Promise<Evidence> {
   const { observer } = call.topology;
@@ -98,7 +103,10 @@ async function checkAdvertsSent(call: FaultCall, host: string): Promise<Evidence
   };
 }
 
-/** VRRP packets must reach the host but no process on it. A packet from the host itself proves that the process listens. */
+/**
+ * Checks that VRRP packets reach the host's interface, but not a process that listens on the host. Packets from the host itself prove that
+ * the listener works.
+ */
 async function checkAdvertsReceived(call: FaultCall, host: string): Promise<Evidence> {
   const own = addressOf(call.topology, host);
   let ear = '';
@@ -121,14 +129,17 @@ async function checkAdvertsReceived(call: FaultCall, host: string): Promise<Evid
   };
 }
 
-/** Shell: runs a command several times, because a listener takes a while to start on a busy machine. */
+/** Returns a shell loop that runs a command four times, because a listener takes a while to start on a busy machine. */
 function repeated(command: string): string {
   return `for time in 1 2 3 4; do\nsleep 0.25\n${command}\ndone`;
 }
 
 const MARKER = 'holdfast';
 
-/** Shell: prints how many of its own packets it received, and how many bytes from other hosts. */
+/**
+ * Returns a shell script that listens for VRRP. It prints how many of its own test packets it received, and how many bytes came from other
+ * hosts.
+ */
 function listenToVrrp(lengthMs: number): string {
   return `heard=$(mktemp)
 timeout ${(lengthMs / 1000).toFixed(1)} socat -u IP4-RECV:${VRRP_PROTOCOL} "OPEN:$heard" &
@@ -139,12 +150,12 @@ echo "$own $(($(wc -c < "$heard") - ${MARKER.length} * own))"
 rm "$heard"`;
 }
 
-/** Shell: sends a VRRP packet without meaning. It may fail, because the fault can block it. */
+/** Returns a shell command that sends a dummy VRRP packet. Errors are ignored, because the fault may block the packet. */
 function sendVrrp(address: string): string {
   return `echo holdfast | socat -u - IP4-SENDTO:${address}:${VRRP_PROTOCOL} 2> /dev/null || true`;
 }
 
-/** Lasts for an advert interval at least. */
+/** Counts the VRRP and ICMP packets that a host captures while `send` runs, and for at least `listenDurationMs`. */
 async function captured(
   call: FaultCall,
   host: string,

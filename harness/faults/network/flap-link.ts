@@ -1,4 +1,4 @@
-// Takes a host's link down and up repeatedly, with a loop that runs on the host.
+// This fault takes a host's link down and up repeatedly, with a loop that runs on the host.
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, impaired, onEachTarget } from '../fault.ts';
 import { checkLoop } from '../process/process-evidence.ts';
@@ -50,7 +50,7 @@ done
 LOOP
 } > ${loopFile(plan.id)}
 systemd-run --quiet --unit=${loopUnit(plan.id)} sh -eu ${loopFile(plan.id)}`,
-      // Stops the loop first, because it would add the rules again.
+      // The undo stops the loop first, because the loop would add the drop rules again.
       undo: independently(
         `${stopUnit(loopUnit(plan.id))}
 systemctl reset-failed ${loopUnit(plan.id)} 2> /dev/null || true
@@ -77,7 +77,7 @@ function loopFile(id: string): string {
   return `/run/holdfast-${id}.loop`;
 }
 
-/** Pings for up to two seconds, starting just after the link went down. */
+/** Pings the host for up to two seconds, starting just after the link went down, and expects at least one lost ping. */
 function checkInterrupted(call: FaultCall, host: string): Promise<Evidence> {
   const { offS, onS } = secondsOf(call);
   const count = Math.min(PINGS_MOST, Math.ceil(((offS + onS) * 1000) / PING_INTERVAL_MS));

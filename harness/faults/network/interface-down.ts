@@ -1,4 +1,5 @@
-// Takes a host's interface down. The host notices: the kernel also removes the routes through it.
+// This fault takes a host's interface down. Unlike with dropped packets, the host notices, and its kernel removes the routes through the
+// interface.
 import { hostsWithRole } from '../../domain/description.ts';
 import { hasVrrp } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
@@ -15,7 +16,7 @@ export const interfaceDown = onHosts({
   summary: "Takes a host's network interface down, which the host itself notices.",
   effect: (plan) => {
     const hosts = ownTargets(plan);
-    // Without its interface keepalived enters FAULT state and releases the VIP as if it were stopped.
+    // Without its interface, keepalived enters the FAULT state and releases the VIP, as if it had been stopped.
     const masters = hasVrrp(plan.topology)
       ? hostsWithRole(plan.topology, 'master').filter(({ name }) => hosts.includes(name))
       : [];

@@ -1,12 +1,12 @@
-// What the kernel removes when an interface goes down: IPv6 addresses, routes in all tables, and static neighbours, also those of the
-// VLANs on it. IPv4 addresses stay.
+// Scripts that save and restore what the kernel removes when an interface goes down: IPv6 addresses, the routes in all tables, and static
+// neighbours, including those of VLANs on the interface. IPv4 addresses are not removed.
 
 /**
- * Shell function: lists what goes with $devices, as arguments of ip(8) that create it. The kernel puts new IPv6 addresses first, so the
- * last one comes first.
+ * Defines the shell function `list_network`, which prints the ip(8) arguments that recreate the configuration of $devices. IPv6 addresses
+ * are listed in reverse, because the kernel puts each new address first.
  *
- * Left out is what others put back: dynamic addresses and routes (router advertisements), and what keepalived or kube-vip may have
- * moved to another host in the meantime. These set IPv6 addresses without duplicate address detection, or with /128.
+ * The list omits what other programs restore: dynamic addresses and routes from router advertisements, and addresses that keepalived or
+ * kube-vip may have moved to another host. Those two programs add IPv6 addresses with `nodad` or as /128.
  */
 const LIST_NETWORK = `list_network() {
   floating=no
@@ -37,12 +37,12 @@ const LIST_NETWORK = `list_network() {
     }'; done
 }`;
 
-/** In /run, because a reboot sets up the interface anyway. */
+/** The file is in /run, because a reboot configures the interface anyway. */
 function keptNetwork(id: string): string {
   return `/run/holdfast-${id}.network`;
 }
 
-/** Shell; needs $device. The file is renamed into place, so it is never incomplete. */
+/** Returns a shell script that saves the network configuration of $device. The file is renamed into place, so it is never incomplete. */
 export function keepNetwork(id: string): string {
   const file = keptNetwork(id);
   return `${LIST_NETWORK}
@@ -59,8 +59,8 @@ mv ${file}.new ${file}`;
 }
 
 /**
- * Shell, idempotent. Repeated, because routes with a source address have to wait until the address has been checked for duplicates.
- * Routes from addresses that have moved to another host are not restored.
+ * Returns an idempotent shell script that brings the interface up and restores its configuration. The script retries, because a route with
+ * a source address can be added only after duplicate address detection. It skips routes whose source address has moved to another host.
  */
 export function restoreNetwork(id: string): string {
   const file = keptNetwork(id);
@@ -85,7 +85,7 @@ fi
 rm -f ${file} ${file}.new`;
 }
 
-/** Shell; needs $device. Fails if its routes could not be restored. */
+/** A shell script that fails if the routes of $device use nexthop objects, which the undo could not restore. */
 export const REFUSE_NEXTHOP_OBJECTS = `if ip -o route show table all | grep " dev $device" | grep -q ' nhid '; then
   echo "routes on $device use nexthop objects (nhid), which could not be restored"
   exit 1

@@ -1,4 +1,4 @@
-// Drops all packets of a host, in one direction or both, while its interface stays up: as if its cable were unplugged unnoticed.
+// This fault drops all packets of a host, in one direction or both. The interface stays up, so the host does not notice that it is cut off.
 import { type FaultPlan, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
 import {

@@ -1,5 +1,5 @@
-// Drops large packets, as a network does that carries less than its hosts assume (MTU) and does not report it: connections open, and
-// answers of more than one packet never arrive.
+// This fault drops large packets, like a network that silently has a smaller MTU than its hosts assume. Connections open, but responses
+// that need a full-size packet never arrive.
 import type { Evidence } from '../../record/events.ts';
 import { type FaultCall, type FaultPlan, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
@@ -9,7 +9,7 @@ import { ownTargets } from './network-hosts.ts';
 import { dropsOnInterface, findInterface } from './network-isolation.ts';
 import { clearDrops, layDrops, tryClearing } from './network-rules.ts';
 
-/** The largest length in IPv4. Packets are this large before the interface divides them. */
+/** The maximum length of an IPv4 packet. With segmentation offload, packets can be this large when they pass iptables. */
 const LARGEST = 65_535;
 const PINGS = 2;
 
@@ -34,7 +34,7 @@ export const largePacketsLost = onHosts({
       trial: tryClearing(plan.id),
     })),
   evidence: async (call) => [
-    // Before the counters, which count the large ones.
+    // The pings are sent before the drop counters are read, so that the counters include the large pings.
     ...(await onEachTarget(checkPings)(call)),
     ...(await onEachTarget((_, host) => checkDropCounters(call, host, waysOf(call)))(call)),
   ],
@@ -46,12 +46,12 @@ function mtuOf({ params }: FaultPlan): number {
   return Number(params['mtu']);
 }
 
-/** iptables-extensions(8), length. */
+/** Returns the iptables match for packets that are larger than the MTU (iptables-extensions(8), "length"). */
 function tooLarge(plan: FaultPlan): string {
   return `-m length --length ${mtuOf(plan) + 1}:${LARGEST}`;
 }
 
-/** From both ends, because the host may send no large packets by itself. */
+/** Pings in both directions, because the target might otherwise send no large packet that its rules could drop. */
 async function checkPings(call: FaultCall, target: string): Promise<Evidence> {
   const { testbed } = call;
   const [host, { observer }] = [testbed.host(target), testbed];

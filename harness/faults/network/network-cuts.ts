@@ -1,5 +1,6 @@
-// Cuts links between hosts, one direction at a time. Packets are dropped where they arrive: there the sender is recognised by
-// its link address whatever IP address it uses, and its gratuitous ARP can be dropped, which no rule on the sender would stop.
+// Helpers for faults that cut links between hosts, one direction at a time. The receiver drops the packets, for two reasons. It recognises
+// the sender by its MAC address, whatever IP address the sender uses. It can also drop the sender's gratuitous ARP, which no rule on the
+// sender would stop.
 import { hasVipHolder } from '../../domain/facts.ts';
 import type { Evidence, FaultEffect } from '../../record/events.ts';
 import type { Fault, FaultCall, FaultPlan, HostAction, Parameter } from '../fault.ts';
@@ -20,7 +21,7 @@ import {
 } from './network-rules.ts';
 import { FIND_OWN_CONNECTION } from './own-connection.ts';
 
-/** Packets of `from` do not reach `to`. */
+/** A one-way cut: packets from the host `from` do not reach the host `to`. */
 export interface Cut {
   readonly from: string;
   readonly to: string;
@@ -37,7 +38,10 @@ export function waysOf({ params }: FaultPlan): readonly Way[] {
   return direction === 'in' || direction === 'out' ? [direction] : ['in', 'out'];
 }
 
-/** Without duplicates. @param direction as in DIRECTION_PARAMETER */
+/**
+ * Returns the cuts between each of the first hosts and each of the others, without duplicates.
+ * @param direction a value of DIRECTION_PARAMETER, as seen from the first hosts
+ */
 export function cutsBetween(
   some: readonly string[],
   others: readonly string[],
@@ -57,13 +61,16 @@ type CutFault<Name extends string, ParameterName extends string> = Pick<
   Fault<Name, ParameterName>,
   'name' | 'summary' | 'parameters'
 > & {
-  /** Pure. @throws UsageError for invalid parameters */
+  /**
+   * Returns the links that the fault cuts. Has no side effects.
+   * @throws UsageError for invalid parameters
+   */
   readonly cuts: (plan: FaultPlan) => readonly Cut[];
-  /** iptables matches that restrict what is dropped; default: everything. */
+  /** Returns iptables matches that restrict which packets are dropped. By default, all packets are dropped. */
   readonly only?: (plan: FaultPlan) => string | undefined;
-  /** Default: derived from the cuts. */
+  /** By default, the effect is derived from the cuts. */
   readonly effect?: (plan: FaultPlan) => FaultEffect;
-  /** Evidence in addition to the rule counters; default: pings along the cuts. */
+  /** Collects evidence in addition to the drop counters. By default, the hosts ping each other across the cuts. */
   readonly witnesses?: (call: FaultCall) => Promise<readonly Evidence[]> | undefined;
 };
 
@@ -109,15 +116,15 @@ const REHEARSAL =
 
 interface HostRules {
   readonly host: string;
-  /** The hosts whose packets it drops. */
+  /** The hosts whose packets this host drops. */
   readonly senders: readonly string[];
-  /** Whether it drops its own packets to the observer. */
+  /** Whether this host drops its own packets to the observer. */
   readonly losesObserver: boolean;
 }
 
 /**
- * The observer gets no rules, so traffic to it is dropped at the sender. That does not stop gratuitous ARP: a new VIP holder that is
- * cut off from the observer can still redirect it. isolate-host has no such gap.
+ * The observer gets no rules, so packets to the observer are dropped at the sender. That does not stop gratuitous ARP: a new VIP holder
+ * that is cut off from the observer can still attract the observer's traffic. isolate-host does not have this gap.
  */
 function rulesFor({ topology }: FaultPlan, cuts: readonly Cut[]): readonly HostRules[] {
   const observer = topology.observer.name;
@@ -149,7 +156,7 @@ function scriptsFor(
   const peers = senders.map((name, index) => ({ name, address: addresses[index] ?? '' }));
   return {
     host,
-    // The rules need link addresses, which cannot be resolved after the cut.
+    // The pings fill the ARP cache: the rules need the MAC addresses of the senders, which cannot be resolved after the cut.
     ready: pingEach(peers),
     inject: [FIND_OWN_CONNECTION, RULE_FUNCTIONS, ...arp, layDrops(id, drops)].join('\n'),
     undo: independently(clearDrops(id), clearArpDrops(id)),
@@ -157,7 +164,7 @@ function scriptsFor(
   };
 }
 
-/** Pings from the sending end of every cut: a ping fails whichever direction is lost. */
+/** Pings from the sending end of every cut, and expects no replies. A ping fails no matter which direction is cut. */
 export async function pingsAlong(call: FaultCall, cuts: readonly Cut[]): Promise<readonly Evidence[]> {
   const senders = await runningHosts(call, [...new Set(cuts.map(({ from }) => from))]);
   return Promise.all(

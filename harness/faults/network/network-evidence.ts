@@ -1,4 +1,4 @@
-// Evidence for lost packets: the counters of the rules, and pings between hosts that stay unanswered.
+// Evidence that packets are lost: the counters of the drop rules, and unanswered pings between hosts.
 import { ANY_EXIT_CODE, type Host, shellQuote, YIELD } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
 import { filterAsync } from '../../util/filter-async.ts';
@@ -14,17 +14,20 @@ import {
 
 const TIMEOUT_MS = 10_000;
 const PINGS_TIMEOUT_MS = 20_000;
-/** Up to the release 20210202, ping refuses shorter intervals to users without root, and so does -f. */
+/** Up to iputils 20210202, ping allows shorter intervals and the flag -f only for root. */
 export const PING_INTERVAL_MS = 200;
 const PING = ['ping', '-n', '-q', '-i', (PING_INTERVAL_MS / 1000).toFixed(1)];
 
-/** Shell: how long ping waits for an answer. That of macOS counts in milliseconds. */
+/** The ping option that waits one second for a reply. On macOS, the value is in milliseconds. */
 const WAIT_A_SECOND = '-W $([ "$(uname)" = Darwin ] && echo 1000 || echo 1)';
 
-/** Shell. With eBPF host routing, the packets of pods do not pass the firewall of their host. */
+/**
+ * A shell command that prints "cilium" if Cilium runs on the host. With its eBPF host routing, the packets of pods bypass the host's
+ * firewall.
+ */
 const FIND_CILIUM = '[ ! -e /sys/class/net/cilium_host ] || echo cilium';
 
-/** Every direction must have dropped at least one packet. */
+/** Checks that the fault's rules on the host have dropped at least one packet in each of the given directions. */
 export async function checkDropCounters(
   { testbed, id }: FaultCall,
   host: string,
@@ -42,19 +45,22 @@ export async function checkDropCounters(
   };
 }
 
-/** Leaves out hosts that are off or frozen by another fault, because they cannot run checks. */
+/** Leaves out hosts that another fault has switched off or frozen, because those hosts cannot run checks. */
 export async function runningHosts(
   { testbed, topology }: FaultCall,
   hosts: readonly string[],
 ): Promise<readonly string[]> {
-  // The observer is not one of the hosts, and no fault switches it off.
+  // The observer always counts as running: it has no power control, and no fault switches it off.
   return filterAsync(
     hosts,
     async (name) => name === topology.observer.name || (await testbed.power(name).state()) === 'on',
   );
 }
 
-/** Pings a host several times. @returns the shortest and mean time until an answer; NaN without answers */
+/**
+ * Pings an address several times.
+ * @returns the minimum and mean round-trip time, both NaN if there was no reply
+ */
 export async function ping(
   from: Host,
   address: string,
@@ -67,7 +73,10 @@ export async function ping(
   return { leastMs, meanMs };
 }
 
-/** At least one of several pings must stay unanswered. @param atOnce processes that send `count` pings each */
+/**
+ * Checks that at least one of several pings gets no reply.
+ * @param parallelism the number of ping processes, each of which sends `count` pings
+ */
 export async function checkPingsMissed(
   from: Host,
   to: Pick<Host, 'name' | 'address'>,
@@ -75,7 +84,7 @@ export async function checkPingsMissed(
   atOnce = 1,
 ): Promise<Evidence> {
   const ping = `${shellQuote(PING)} -c ${count} ${WAIT_A_SECOND} ${to.address}`;
-  // "10 packets transmitted, 8 received, 20% packet loss, time 1840ms"
+  // awk sums up summary lines such as "10 packets transmitted, 8 received, 20% packet loss, time 1840ms".
   const script = `{ for one in $(seq ${atOnce}); do ${ping} & done; wait; } |
   awk '/ packets transmitted/ { sent += $1; received += $4 } END { print sent + 0, received + 0 }'`;
   const { stdout, stderr } = await from.run(['sh', '-c', script], { timeoutMs: PINGS_TIMEOUT_MS });
@@ -87,13 +96,13 @@ export async function checkPingsMissed(
   };
 }
 
-/** One ping to each of the others, all at once. */
+/** Sends one ping from the host to each of the other hosts in parallel, and expects no replies. */
 export async function checkNoAnswers(
   { testbed }: FaultCall,
   host: string,
   others: readonly string[],
 ): Promise<Evidence> {
-  // Otherwise a missing program would look like a cut.
+  // The script fails if ping is not installed, because that would otherwise look like a cut link.
   const script = `command -v ping > /dev/null || { echo "it has no ping" >&2; exit 127; }\n${pingEach(others.map((other) => testbed.host(other)))}`;
   const { stdout } = await testbed.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
   const answered = stdout.split('\n').filter((line) => line !== '');
@@ -105,9 +114,10 @@ export async function checkNoAnswers(
   };
 }
 
-/** Shell: pings all hosts at once and prints the names of those that answer. */
+/** Returns a shell script that pings all hosts in parallel, and prints the names of the hosts that reply. */
 export function pingEach(hosts: readonly Pick<Host, 'name' | 'address'>[]): string {
-  // Older records have the loopback address for an observer that is this machine. Every host answers that itself.
+  // Older records give 127.0.0.1 as the address of an observer on the local machine. That address is skipped, because every host would
+  // answer its own ping.
   const pings = hosts
     .filter(({ address }) => address !== '127.0.0.1')
     .map(
@@ -117,18 +127,20 @@ export function pingEach(hosts: readonly Pick<Host, 'name' | 'address'>[]): stri
   return [...pings, 'wait'].join('\n');
 }
 
-/** Shell scripts; both have $device and the variables of FIND_OWN_CONNECTION. */
+/**
+ * Shell scripts that test whether a host supports a network fault. Both scripts can use $device and the variables of FIND_SSH_CONNECTION.
+ */
 export interface Rehearsal {
-  /** Runs in the host's own network and only reads. May export variables for `attempt`. */
+  /** A read-only script that runs in the host's real network namespace. It may export variables for the other script. */
   readonly look: string;
-  /** Runs in a temporary network namespace. */
+  /** A script that tries the fault's commands in a temporary network namespace. */
   readonly attempt: string;
 }
 
 /**
- * Tries the commands of a fault on each host in a temporary network namespace, to find out whether its kernel and programs
- * support them.
- * @returns the error message of the first command that failed on each host; undefined if all succeeded
+ * Tries the commands of a fault on each host in a temporary network namespace, to find out whether the host's kernel and programs support
+ * them.
+ * @returns the first error message of each host on which a command failed, or undefined if all commands succeeded
  */
 export async function refusalOf(
   call: Pick<FaultCall, 'testbed' | 'topology'>,
@@ -140,9 +152,9 @@ export async function refusalOf(
 }
 
 /**
- * For faults that take the whole interface down, which must not be the one that SSH uses.
- * @param check shell; has $device, and fails with a reason
- * @returns like `refusalOf`
+ * Checks that a fault may take the hosts' interfaces down. The interface must not be the one that SSH uses.
+ * @param check an additional shell script, which can use $device, and prints a reason if it fails
+ * @returns the reasons of the hosts that failed, or undefined
  */
 export async function refusalOfDown(
   call: Pick<FaultCall, 'testbed' | 'topology'>,

@@ -1,9 +1,9 @@
-// The machines that network faults concern.
+// Helpers that look up the hosts and addresses that a network fault affects.
 import type { Description } from '../../domain/description.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { FaultPlan } from '../fault.ts';
 
-/** All hosts and the observer, because an isolated host is cut off from the observer too. */
+/** Network faults need the observer in this list, because an isolated host is cut off from the observer too. */
 export function machinesOf({ hosts, observer }: Description): readonly string[] {
   return [...hosts, observer].map(({ name }) => name);
 }
@@ -15,8 +15,8 @@ export function addressOf({ hosts, observer }: Description, name: string): strin
 }
 
 /**
- * The targets of a fault that the hosts inject themselves.
- * @throws UsageError for the observer, where nothing would undo the fault if holdfast ended
+ * Returns the targets of a network fault.
+ * @throws UsageError if the observer is a target, because nothing on the observer would undo the fault if holdfast ended
  */
 export function ownTargets({ targets, topology }: FaultPlan): readonly string[] {
   if (targets.includes(topology.observer.name)) {

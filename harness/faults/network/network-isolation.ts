@@ -1,4 +1,4 @@
-// Drops everything that passes a host's interface, in one direction or both. The host does not notice.
+// Scripts that drop all traffic on a host's interface, in one direction or both, without the host noticing.
 import { hasVipHolder } from '../../domain/facts.ts';
 import type { FaultPlan } from '../fault.ts';
 import { independently } from '../undo/own-undo.ts';
@@ -17,20 +17,25 @@ import {
 } from './network-rules.ts';
 import { FIND_OWN_CONNECTION } from './own-connection.ts';
 
-/** Shell: finds the host's interface and the connection that must be let through on it. Rules and queues need both. */
+/**
+ * Returns a shell script that finds the host's interface, and the SSH connection that the fault must let through. Drop rules and qdiscs
+ * need both.
+ */
 export function findInterface({ topology }: FaultPlan, host: string): string {
   return `${findDevice(addressOf(topology, host))}\n${FIND_OWN_CONNECTION}`;
 }
 
-/** Drops packets that pass the host's interface; `match` restricts them. */
+/** Returns rules that drop the packets that pass the host's interface. `match` restricts the rules to some packets. */
 export function dropsOnInterface(ways: readonly Way[], match = ''): readonly Drop[] {
   return ways.map((way) => ({ way, match: `${way === 'in' ? '-i' : '-o'} $device${match}` }));
 }
 
 /**
- * keepalived sends gratuitous ARP through a packet socket, which bypasses all ARP and IP rules: an isolated standby would keep
- * redirecting the clients of the VIP to itself. Only the queue of the interface stops that.
- * @returns shell; `lay` needs `findInterface`, `clear` is idempotent
+ * Returns the shell scripts that isolate a host (`lay`, which needs `findInterfaceScript` first) and that end the isolation (`clear`, which
+ * is idempotent).
+ *
+ * Outgoing traffic is also dropped by a qdisc, because keepalived sends gratuitous ARP through a packet socket, which bypasses all ARP and
+ * IP rules. Without the qdisc, an isolated standby would keep attracting the clients of the VIP.
  */
 export function isolation(
   id: string,
@@ -49,7 +54,7 @@ export function isolation(
 
 const DROPS_ALL = 'pfifo limit 0';
 
-/** Shell for `refusalOf`. The queue stops outgoing ARP even without ARP tables. */
+/** ARP tables are required only if no outgoing traffic is dropped, because otherwise the qdisc stops outgoing ARP. */
 export function isolationRehearsal({ topology }: FaultPlan, ways: readonly Way[]): Rehearsal {
   const queue = ways.includes('out') ? queueRehearsal(DROPS_ALL) : undefined;
   return {

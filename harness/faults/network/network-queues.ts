@@ -1,5 +1,6 @@
-// Queueing disciplines at the root of a host's interface. Each fault has its own handle, so it only ever removes its own. If
-// SSH uses the interface, the fault's discipline applies to one class and SSH gets another.
+// Scripts that add and remove the root queueing discipline (qdisc) of a host's interface. Each fault uses its own handle, so it never
+// removes the qdisc of another fault. If SSH uses the interface, the fault's qdisc is attached to one HTB class, and SSH gets another
+// class.
 import type { Evidence } from '../../record/events.ts';
 import type { FaultCall } from '../fault.ts';
 import { addressOf } from './network-hosts.ts';
@@ -14,12 +15,15 @@ import {
   restoreQueues,
 } from './queues-before.ts';
 
-/** Faster than any interface, so the class itself limits nothing. The quantum is the amount sent per turn. */
+/**
+ * The rate exceeds that of any interface, so the class itself limits nothing. The quantum is the number of bytes that the class may send
+ * per turn.
+ */
 const OPEN_CLASS = 'htb rate 100gbit quantum 60000';
 
 /**
- * Shell; needs $device and FIND_OWN_CONNECTION. Fails if another fault already has a discipline there. One that the interface had
- * before is saved.
+ * Returns a shell script that saves the current qdiscs of $device, and installs the fault's qdisc. The script needs FIND_SSH_CONNECTION
+ * first, and fails if another fault already has a qdisc on the interface.
  */
 export function layQueue(id: string, discipline: string): string {
   const handle = handleOf(id);
@@ -32,7 +36,10 @@ ${chooseBySshDevice({
 })}`;
 }
 
-/** Shell. Uses tc-htb(8) and tc-u32(8), which more kernels have than other classful disciplines and filters. */
+/**
+ * Returns a shell script that adds one class for SSH and one for the fault. It uses tc-htb(8) and tc-u32(8), which more kernels have than
+ * other classful qdiscs and filters.
+ */
 function fillClasses(handle: string, discipline: string): string {
   return `tc class add dev "$device" parent ${handle}: classid ${handle}:1 ${OPEN_CLASS}
 ${allowInQueue(handle, `${handle}:1`)}
@@ -40,7 +47,7 @@ tc class add dev "$device" parent ${handle}: classid ${handle}:2 ${OPEN_CLASS}
 tc qdisc add dev "$device" parent ${handle}:2 ${discipline}`;
 }
 
-/** For `refusalOf`: tries a discipline on the loopback interface, where it does no harm. */
+/** Returns a test that tries a qdisc on the loopback interface of a temporary network namespace, where it does no harm. */
 export function queueRehearsal(discipline: string): Rehearsal {
   const classes = ['tc qdisc add dev lo root handle 1: htb default 2', fillClasses('1', discipline)];
   return {
@@ -58,7 +65,10 @@ ${chooseBySshDevice({
   };
 }
 
-/** Shell, idempotent. The kernel's default discipline comes back by itself. The kernel removes none that has another handle. */
+/**
+ * Returns an idempotent shell script that removes the fault's qdisc and restores the previous qdiscs. The kernel restores a default qdisc
+ * by itself, and refuses to delete a qdisc that has another handle.
+ */
 export function clearQueue(id: string): string {
   return restoreQueues(
     id,
@@ -67,14 +77,14 @@ export function clearQueue(id: string): string {
   );
 }
 
-/** Shell: prints the fault's discipline with its statistics, or nothing. Needs $device. */
+/** Returns a shell script that prints the fault's qdisc on $device with its statistics, or nothing if the qdisc is gone. */
 function showQueue(id: string): string {
   const handle = handleOf(id);
   return `queues=$(tc -s qdisc show dev "$device")
 echo "$queues" | grep -A 3 ' parent ${handle}:2 ' || echo "$queues" | grep -A 3 ' ${handle}: root' || true`;
 }
 
-/** 1 to 7ffe: the kernel assigns handles from 8000 on, and 0 and ffff are reserved. */
+/** Derives a handle between 1 and 7ffe from the fault's id. The kernel assigns handles from 8000 upwards, and 0 and ffff are reserved. */
 function handleOf(id: string): string {
   return (1 + (parseInt(digestOf(id, 6), 16) % 0x7ffe)).toString(16);
 }

@@ -1,26 +1,30 @@
-// Packet and ARP rules of a fault, in chains of its own that are added atomically and removed by name. One native rule of
-// nftables makes a table unreadable for iptables, so tables are never listed. The chains are in the mangle table, which comes before the
-// filter table: there, kube-proxy accepts packets of known connections before any rule of ours.
+// The iptables and arptables rules of a fault. Each fault has its own chains, which are removed by name; the iptables chains are added
+// atomically. Whole tables are never listed, because one native nftables rule makes a table unreadable for iptables. The chains are in the
+// mangle table, which packets pass before the filter table. In the filter table, kube-proxy would accept packets of established connections
+// before they reached the fault's rules.
 import { createHash } from 'node:crypto';
 import { independently } from '../undo/own-undo.ts';
 import { allowInArp, allowInRules } from './own-connection.ts';
 
-/** Seen from the host on which the rule stands. */
+/** The direction of a packet, as seen from the host that has the rule. */
 export type Way = 'in' | 'out';
 
 export interface Drop {
   readonly way: Way;
-  /** In the syntax of iptables(8); expanded by the host's shell, see `RULE_FUNCTIONS`. */
+  /**
+   * The packets to drop, in the syntax of iptables(8). The host's shell expands the text, so it can call the functions in
+   * `MAC_MATCH_SHELL_FUNCTIONS`.
+   */
   readonly match: string;
 }
 
 const WAYS: readonly Way[] = ['in', 'out'];
-/** Forwarded packets belong to pods. */
+/** FORWARD is included because the packets of pods pass through that chain. */
 const HOOKS = { in: ['INPUT', 'FORWARD'], out: ['OUTPUT', 'FORWARD'] } as const;
 const ARP_HOOKS = { in: ['INPUT'], out: ['OUTPUT'] } as const;
 const IPTABLES = 'iptables -w -t mangle';
 
-/** At most 28 characters, the limit of iptables. */
+/** The name has at most 28 characters, which is the limit of iptables. */
 export function chainOf(id: string, way: Way): string {
   return `${chainPrefix(id)}-${way}`;
 }
@@ -29,31 +33,35 @@ export function chainPrefix(id: string): string {
   return `holdfast-${digestOf(id, 12)}`;
 }
 
-/** A short form of the fault's id. */
 export function digestOf(id: string, digits: number): string {
   return createHash('sha256').update(id).digest('hex').slice(0, digits);
 }
 
-/** Shell: sets $device to the interface with the host's own address, and fails if there is none. */
+/** Returns a shell script that sets $device to the interface that has the address, and fails if there is no such interface. */
 export function findDevice(address: string): string {
   return `${lookForDevice(address)}
 [ -n "$device" ] || { echo "${address} is on no interface here" >&2; exit 1; }`;
 }
 
-/** Shell: like `findDevice`, but $device may be empty. */
+/**
+ * Returns a shell command that sets $device to the interface that has the address, or to the empty string if there is no such interface.
+ */
 export function lookForDevice(address: string): string {
   return `device=$(ip -4 -o address show to ${address}/32 | awk '{ print $2; exit }')`;
 }
 
 /**
- * Shell: matches all packets from a neighbour by its link address, because packets from its pods or from the VIP have other IP
- * addresses. Falls back to its IP address if the link address is unknown.
+ * Defines shell functions that match all packets from another host by its MAC address, because packets from its pods or from the VIP have
+ * other IP addresses. If the MAC address is unknown, the functions match the host's IP address.
  */
 export const RULE_FUNCTIONS = `link_of() { ip -4 neigh show to "$1" | sed -n 's/.* lladdr \\([0-9a-f:]*\\).*/\\1/p' | head -n 1; }
 from_link() { link=$(link_of "$1"); [ -n "$link" ] && echo "-m mac --mac-source $link" || echo "-s $1"; }
 arp_from_link() { link=$(link_of "$1"); [ -n "$link" ] && echo "--source-mac $link" || echo "-s $1"; }`;
 
-/** Shell: adds all rules atomically. They apply to established connections too, except the one from FIND_OWN_CONNECTION. */
+/**
+ * Returns a shell script that adds all drop rules atomically. The rules also apply to established connections, except for the one that
+ * FIND_SSH_CONNECTION found.
+ */
 export function layDrops(id: string, drops: readonly Drop[]): string {
   const ways = WAYS.filter((way) => drops.some((drop) => drop.way === way));
   return [
@@ -68,7 +76,10 @@ export function layDrops(id: string, drops: readonly Drop[]): string {
   ].join('\n');
 }
 
-/** Shell: stops a host from exchanging ARP, which announces the VIP. Does nothing without ARP tables; see `REQUIRE_ARP_TABLES`. */
+/**
+ * Returns a shell script that drops ARP packets, with which the VIP is announced. The script does nothing on a host without ARP tables;
+ * `REQUIRE_ARP_TABLES` tests for them.
+ */
 export function layArpDrops(id: string, drops: readonly Drop[]): string {
   const ways = WAYS.filter((way) => drops.some((drop) => drop.way === way));
   const chains = ways.map((way) => {
@@ -86,26 +97,27 @@ export function layArpDrops(id: string, drops: readonly Drop[]): string {
   return chains.flat().join('\n');
 }
 
-/** Shell, for a temporary network namespace. */
+/** A shell script that fails if the host has no ARP tables. It adds a rule, so it must run in a temporary network namespace. */
 export const REQUIRE_ARP_TABLES = `arptables -A INPUT --source-mac 02:00:00:00:00:01 -j DROP 2> /dev/null || {
   echo "it has no ARP tables (arptables), so announcements of the VIP would pass the cut"
   exit 1
 }`;
 
-/** Shell, idempotent: removes the fault's chains and the jumps to them, and nothing else. */
+/** Returns an idempotent shell script that removes the fault's iptables chains and the jumps to them, and nothing else. */
 export function clearDrops(id: string): string {
   return independently(...WAYS.map((way) => clear(IPTABLES, chainOf(id, way), HOOKS[way])));
 }
 
-/** Shell, idempotent. */
+/** Returns an idempotent shell script that removes the fault's arptables chains. */
 export function clearArpDrops(id: string): string {
   const chains = WAYS.map((way) => clear('arptables', chainOf(id, way), ARP_HOOKS[way]));
   return `if command -v arptables > /dev/null; then\n${independently(...chains)}\nfi`;
 }
 
 /**
- * An empty chain ends the fault, and so does one without jumps. A reloaded firewall may have removed the chain, or doubled the jumps. Any
- * other error must not be taken for a chain that is gone.
+ * Returns a shell script that flushes a chain, deletes the jumps to it, and deletes the chain. Either of the first two steps ends the
+ * fault. A firewall reload may have removed the chain or duplicated the jumps. Only known error messages count as "the chain is already
+ * gone".
  */
 function clear(command: string, chain: string, hooks: readonly string[]): string {
   return `said=$(${command} -F ${chain} 2>&1) || case $said in *'No chain'* | *'not exist'* | *'not supported'*) exit 0 ;; esac
@@ -113,7 +125,7 @@ for hook in ${hooks.join(' ')}; do for _ in 1 2 3; do ${command} -D $hook -j ${c
 ${command} -X ${chain}`;
 }
 
-/** For `HostAction.trial`: adds and removes chains that drop nothing. */
+/** Returns a script for `HostFaultScripts.trial`, which adds an empty chain and tests that the undo can remove it. */
 export function tryClearing(id: string): string {
   const trial = `${id}-trial`;
   const chain = chainOf(trial, 'in');
@@ -122,7 +134,7 @@ ${IPTABLES} -I INPUT -j ${chain} || true
 ${clearDrops(trial)}`;
 }
 
-/** Shell: prints one line per drop rule of the fault, such as "in 12" for twelve incoming packets dropped. */
+/** Returns a shell script that prints one line per drop rule of the fault, such as "in 12" for twelve dropped incoming packets. */
 export function countDrops(id: string): string {
   const counts = WAYS.map(
     (way) => `${IPTABLES} -v -S ${chainOf(id, way)} | sed -n '/-j DROP/s/.* -c \\([0-9]*\\) .*/${way} \\1/p'
@@ -131,7 +143,7 @@ arptables -L ${chainOf(id, way)} -v -n -x | sed -n '/-j DROP/s/.*pcnt=\\([0-9]*\
   return `exec 2> /dev/null\n${counts.join('\n')}`;
 }
 
-/** @param counts as printed by `countDrops` */
+/** @param counts the output of `dropCountersScript` */
 export function droppedIn(counts: string, way: Way): number {
   return counts
     .split('\n')

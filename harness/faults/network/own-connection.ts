@@ -1,11 +1,11 @@
-// The SSH connection through which holdfast controls a host. Network faults on the host let it through, because an unreachable
-// host can neither provide evidence nor be healed before its time limit. The host finds the connection when the fault is
-// injected: TCP between the client's address and sshd's port, and ARP between the host and its next hop.
+// Scripts that exempt holdfast's own SSH connection from network faults. An unreachable host could neither provide evidence nor be healed
+// before the fault's time limit. The host finds the connection at injection time, and lets through TCP between the client's address and
+// sshd's port, and ARP between the host and its next hop.
 
 /**
- * Shell: sets $ssh_client, $ssh_server, $ssh_port, $ssh_hop (IPv4) and $ssh_device. All are empty for `docker exec` and for the
- * loopback interface. sudo removes SSH_CONNECTION from the environment, so the parent processes are searched too. For IPv6 only
- * $ssh_device is set, because the rules are IPv4 only.
+ * A shell script that sets $ssh_client, $ssh_server, $ssh_port, $ssh_hop and $ssh_device. All are empty for `docker exec` and for
+ * connections over the loopback interface. The script also searches the parent processes, because sudo removes SSH_CONNECTION from the
+ * environment. For IPv6 it sets only $ssh_device, because the rules support only IPv4.
  */
 export const FIND_OWN_CONNECTION = `# The SSH connection by which this came; it is let through.
 ssh_client='' ssh_server='' ssh_port='' ssh_hop='' ssh_device='' ssh_found='' ancestor=$$
@@ -26,19 +26,22 @@ if [ -n "$ssh_found" ]; then
   fi
 fi`;
 
-/** Hint for a connection that cannot be let through. */
+/** The hint that the user sees if a fault cannot let the SSH connection through. */
 export const USE_MANAGEMENT_NETWORK =
   'reach it by an address of another network (host: of its ssh: in the inventory)';
 
 const PARTS = ['ssh_client', 'ssh_server', 'ssh_port', 'ssh_hop', 'ssh_device'];
 
-/** Variable names, for `export`. */
+/** The names of the SSH variables, as arguments for the shell's `export`. */
 export const OWN_CONNECTION_PARTS = PARTS.join(' ');
 
-/** Assignments for a here-document, for background processes that cannot find the connection themselves. */
+/** Assignments that copy the SSH variables into a here-document, for background processes that cannot find the connection themselves. */
 export const OWN_CONNECTION_AS_FOUND = PARTS.map((part) => `${part}='$${part}'`).join(' ');
 
-/** A line for iptables-restore in a here-document; empty without an SSH connection. */
+/**
+ * Returns an iptables-restore line that exempts the SSH connection. In a here-document, the line expands to nothing if there is no SSH
+ * connection.
+ */
 export function allowInRules(chain: string, way: 'in' | 'out'): string {
   const ends =
     way === 'in'
@@ -47,13 +50,16 @@ export function allowInRules(chain: string, way: 'in' | 'out'): string {
   return `\${ssh_client:+-A ${chain} ${ends} -j RETURN}`;
 }
 
-/** Shell. Lets through no ARP about the VIP. */
+/** Returns a shell command that exempts ARP between the host's SSH address and its next hop. ARP about the VIP is not exempt. */
 export function allowInArp(chain: string, way: 'in' | 'out'): string {
   const ends = way === 'in' ? '-s "$ssh_hop" -d "$ssh_server"' : '-s "$ssh_server" -d "$ssh_hop"';
   return `[ -z "\${ssh_client:-}" ] || arptables -A ${chain} ${ends} -j RETURN`;
 }
 
-/** Shell: runs `apart` if SSH uses $device, otherwise `shared`. Fails without running either if SSH uses it over IPv6. */
+/**
+ * Returns a shell script that runs `apart` if SSH uses $device, and `shared` otherwise. If SSH uses $device over IPv6, the script runs
+ * neither and fails.
+ */
 export function chooseBySshDevice({
   apart,
   shared,
@@ -71,12 +77,13 @@ ${apart}
 fi`;
 }
 
-/** Shell: filters that put the connection and its ARP into a class of a queueing discipline on $device. */
+/** Returns a shell script that adds tc filters on $device, which send the SSH connection and its ARP packets to the given class. */
 export function allowInQueue(handle: string, classId: string): string {
   const add = `tc filter add dev "$device" parent ${handle}:`;
   const tcp =
     'match ip protocol 6 0xff match ip src "$ssh_server/32" match ip dst "$ssh_client/32" match ip sport "$ssh_port" 0xffff';
-  // RFC 826, for Ethernet and IPv4: the sender's address is at 14, which u32 matches by halves, the target's at 24.
+  // In an ARP packet for Ethernet and IPv4 (RFC 826), the sender's IP address is at offset 14, where u32 must match it in two halves. The
+  // target's IP address is at offset 24.
   const arp =
     'match u16 "0x$1$2" 0xffff at 14 match u16 "0x$3$4" 0xffff at 16 match u32 "0x$5$6$7$8" 0xffffffff at 24';
   return `set -- $(printf '%02x ' $(echo "$ssh_server.$ssh_hop" | tr . ' '))

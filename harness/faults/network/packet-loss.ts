@@ -1,4 +1,4 @@
-// Drops random packets, as a bad cable would: before any process on the host receives them, or after they were sent.
+// This fault drops random packets, as a bad cable would: before any process on the host receives them, or after a process has sent them.
 import { type FaultPlan, impaired, onEachTarget } from '../fault.ts';
 import { onHosts } from '../undo/on-host.ts';
 import { DIRECTION_PARAMETER, waysOf } from './network-cuts.ts';
@@ -33,9 +33,9 @@ export const packetLoss = onHosts({
   },
   evidence: async (call) => {
     const { observer } = call.testbed;
-    // The chance of losing no ping is e⁻¹⁰.
+    // With this many pings, the chance that none is lost is about e⁻¹⁰.
     const count = Math.ceil(1000 / percentOf(call) / PINGS_AT_ONCE);
-    // From both ends, because the host itself may send nothing but the SSH traffic that is let through.
+    // The pings go in both directions, because the target might otherwise send only SSH traffic, which is never dropped.
     const pings = await Promise.all(
       call.targets
         .map((name) => call.testbed.host(name))
@@ -57,7 +57,7 @@ function percentOf({ params }: FaultPlan): number {
   return Number(params['percent']);
 }
 
-/** iptables-extensions(8), statistic. */
+/** Returns the iptables match for a random share of all packets (iptables-extensions(8), "statistic"). */
 function byChance(percent: number): string {
   return `-m statistic --mode random --probability ${(percent / 100).toFixed(4)}`;
 }

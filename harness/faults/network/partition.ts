@@ -1,4 +1,4 @@
-// Splits hosts into sides that cannot reach each other. Hosts on no side reach all others.
+// This fault splits hosts into sides that cannot reach each other. A host that is on no side still reaches all other hosts.
 import { hostsMeant } from '../../domain/topology/hosts-meant.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { FaultPlan } from '../fault.ts';
@@ -44,7 +44,10 @@ export const partition = cutFault({
   },
 });
 
-/** A host that is named twice belongs to the first side: "master1|masters" separates master1 from the other masters. */
+/**
+ * Parses the `sides` parameter. A host that is named twice belongs to the first side, so "master1|masters" separates master1 from the other
+ * control-plane nodes.
+ */
 function explicitSides({ topology, targets }: FaultPlan, text: string): readonly Hosts[] {
   const placed = new Set<string>();
   const sides = text.split('|').map((side) => {
@@ -81,7 +84,10 @@ function sidesOf({ targets, params }: FaultPlan): readonly Hosts[] {
   return [hosts.slice(0, first), hosts.slice(first)];
 }
 
-/** Every host receives from itself and its nearest neighbours, which together are a majority. */
+/**
+ * Returns cuts that let each host receive only from its nearest neighbours in a ring. Together with the host, those neighbours form a
+ * majority.
+ */
 function ringCuts(hosts: Hosts): readonly Cut[] {
   const majority = Math.floor(hosts.length / 2) + 1;
   return hosts.flatMap((to, place) =>

@@ -1,14 +1,20 @@
-// The queueing disciplines that an interface had before a fault, for example fq, which Cilium installs. The fault replaces them, and
-// its undo puts them back. `unavailable` refuses those that cannot be put back exactly.
+// Scripts that save and restore the queueing disciplines (qdiscs) that an interface had before a fault, such as the fq that Cilium
+// installs. A fault is unavailable if its undo could not restore the qdiscs exactly.
 import { UNDO_FOLDER } from '../undo/own-undo.ts';
 
-/** Those without classes, which a listing of the disciplines would not show. */
+/** Only these qdiscs can be restored. Other qdiscs may have configured classes, which `tc qdisc show` does not list. */
 const KINDS = 'fq|fq_codel|fq_pie|codel|cake|sfq|tbf|pfifo|bfifo|pfifo_fast|mq';
 
-/** Shell function: lists the disciplines of $device. Those at ffff: (ingress, clsact) do not depend on the root and stay. */
+/**
+ * Defines the shell function `list_queues`, which lists the qdiscs of $device. It omits the qdiscs at ffff: (ingress, clsact), which
+ * survive a change of the root qdisc.
+ */
 const LIST_QUEUES = `list_queues() { tc qdisc show dev "$device" | sed 's/ refcnt [0-9]*//; s/ *$//' | awk '$5 !~ /^ffff:/' | sort -k 4r; }`;
 
-/** Shell function: creates the listed disciplines on $device. The root comes first. Disciplines with the handle 0 come by themselves. */
+/**
+ * Defines the shell function `lay_queues`, which recreates the output of `list_queues` on $device, root first. It skips qdiscs with handle
+ * 0, which the kernel creates by itself.
+ */
 const LAY_QUEUES = `lay_queues() { awk -v device="$device" '$3 != "0:" {
     isRoot = $4 == "root"
     line = "qdisc replace dev " device " " (isRoot ? "root" : "parent " $5) " handle " $3 " " $2
@@ -17,8 +23,8 @@ const LAY_QUEUES = `lay_queues() { awk -v device="$device" '$3 != "0:" {
   }' | tc -batch -; }`;
 
 /**
- * Shell: sets $queues_before to the disciplines of $device, or to nothing if they are the kernel's default (handle 0). Fails if
- * another fault has one there.
+ * A shell script that sets $queues_before to the qdiscs of $device, or to nothing if they are the kernel's defaults (handle 0). The script
+ * fails if another fault has a qdisc on the interface.
  */
 export const FIND_QUEUES = `${LIST_QUEUES}
 queues_before=$(list_queues)
@@ -27,18 +33,23 @@ for handle in $(echo "$queues_before" | awk '$4 == "root" { print $3 }'); do
   ! grep -qsF "root handle $handle" ${UNDO_FOLDER}/*.sh || { echo "$device has the queueing discipline of another fault" >&2; exit 1; }
 done`;
 
-/** In /run, because a reboot sets up the interface anyway. */
+/** The file is in /run, because a reboot configures the interface anyway. */
 function keptQueues(id: string): string {
   return `/run/holdfast-${id}.queues`;
 }
 
-/** Shell; needs FIND_QUEUES. The file is renamed into place, so it is never incomplete. */
+/**
+ * Returns a shell script that saves the qdiscs that FIND_PREVIOUS_QDISCS found. The file is renamed into place, so it is never incomplete.
+ */
 export function keepQueues(id: string): string {
   const file = keptQueues(id);
   return `printf '%s\\n' "$device" "$queues_before" > ${file}.new; mv ${file}.new ${file}`;
 }
 
-/** Shell, idempotent. @param remove ends the fault on $device; runs unless the former disciplines have replaced it */
+/**
+ * Returns an idempotent shell script that restores the saved qdiscs.
+ * @param remove a script that deletes the fault's qdisc from $device; it runs if no qdiscs were saved, or if restoring them failed
+ */
 export function restoreQueues(id: string, remove: string): string {
   const file = keptQueues(id);
   return `if [ -e ${file} ]; then
@@ -55,7 +66,10 @@ rm -f ${file} ${file}.new`;
 
 const REFUSE = `refuse() { echo "$device has a queueing discipline that could not be restored exactly: $(echo "$queues_before" | head -n 1)" >&2; exit 1; }`;
 
-/** Shell, for the network of the host; changes nothing. Exports what REHEARSE_RESTORING needs. */
+/**
+ * A read-only shell script that inspects the host's real qdiscs, and fails if they could not be restored. It exports the variables that
+ * TEST_QDISC_RESTORE needs.
+ */
 export const LOOK_AT_QUEUES = `[ -n "$device" ] || { echo "no interface has its address" >&2; exit 1; }
 ${FIND_QUEUES}
 ${REFUSE}
@@ -68,7 +82,10 @@ transmit_queues=$#
 mtu=$(cat "/sys/class/net/$device/mtu")
 export queues_before transmit_queues mtu`;
 
-/** Shell, for a temporary network namespace: restores the disciplines on an interface like $device and compares the result. */
+/**
+ * A shell script for a temporary network namespace. It recreates the qdiscs on an interface like $device, and fails if the result differs
+ * from the original.
+ */
 export const REHEARSE_RESTORING = `if [ -n "$queues_before" ]; then
   ${REFUSE}
   ${LIST_QUEUES}

@@ -1,4 +1,4 @@
-// Kills a process repeatedly, so that its supervisor waits longer before each restart.
+// This fault kills a process repeatedly, so that its supervisor waits longer and longer before each restart.
 import { onEachTarget } from '../fault.ts';
 import { independently } from '../undo/own-undo.ts';
 import { checkLoop, checkProcessStates } from './process-evidence.ts';

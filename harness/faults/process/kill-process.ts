@@ -1,4 +1,4 @@
-// Kills a process without a clean shutdown. Its supervisor restarts it, unless `stays` is set.
+// This fault kills a process without a clean shutdown. The supervisor restarts the process, unless the parameter `stays` is set.
 import { releaseOf } from '../../domain/facts.ts';
 import type { Evidence } from '../../record/events.ts';
 import type { FaultCall } from '../fault.ts';
@@ -32,8 +32,8 @@ export const killProcess = processFault({
         ? { inject: `${killed}\n${keepEnding(shell, id)}`, undo: `${endLoop(id)}\n${forget}` }
         : { inject: killed, undo: forget };
     }
-    // systemd restarts immediately, so that is prevented first. kubelet takes seconds, but without the manifest it would stop the
-    // pod cleanly, so the manifest is removed afterwards.
+    // systemd restarts a unit immediately, so restarts are disabled before the kill. kubelet takes seconds to restart a static pod, and
+    // would stop the pod cleanly if its manifest were gone, so the manifest is hidden after the kill.
     return unit
       ? {
           inject: `${stays ? forbidRestart(unit, id) : ''}\n${killed}\n`,
@@ -53,7 +53,10 @@ async function checkStays(call: FaultCall): Promise<readonly Evidence[]> {
   return call.params['stays'] === true ? checkKeptDown(call) : [];
 }
 
-/** Shell: until kubelet notices that the manifest is gone, it restarts the pod, which is then killed again. */
+/**
+ * Returns a shell script that hides the manifest of a static pod. kubelet restarts the pod until it notices the change, so the script keeps
+ * killing the pod for that long.
+ */
 function withdraw({ withdrawManifest, pids }: ProcessShell, id: string, noticedAfterMs: number): string {
   if (noticedAfterMs === 0) return withdrawManifest;
   const kill = `kill -KILL $({ ${pids}; }) 2> /dev/null`;
@@ -61,7 +64,7 @@ function withdraw({ withdrawManifest, pids }: ProcessShell, id: string, noticedA
 ${startLoop(id, `for fifth in $(seq ${noticedAfterMs / 200}); do ${kill}; sleep 0.2; done`)}`;
 }
 
-/** Shell: stops systemd from restarting the unit until `allowRestart` or the next boot. */
+/** Returns a shell script that stops systemd from restarting the unit, until `allowRestartScript` runs or the host reboots. */
 function forbidRestart(unit: string, id: string): string {
   const folder = `/run/systemd/system/${unit}.service.d`;
   return `mkdir -p ${folder}
@@ -69,7 +72,7 @@ printf '[Service]\\nRestart=no\\n' > ${folder}/holdfast-${id}.conf
 systemctl daemon-reload`;
 }
 
-/** Shell, idempotent. */
+/** Returns an idempotent shell script that undoes `forbidRestartScript`. */
 function allowRestart(unit: string, id: string): string {
   const folder = `/run/systemd/system/${unit}.service.d`;
   return `if [ -e ${folder}/holdfast-${id}.conf ]; then

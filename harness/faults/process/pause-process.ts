@@ -1,4 +1,4 @@
-// Suspends a process: a grey failure. Its connections stay open, and its supervisor still sees it running.
+// This fault suspends a process, which is a grey failure: the connections stay open, and the supervisor still sees a running process.
 import { checkProcessStates } from './process-evidence.ts';
 import { PROCESS_PARAMETER, processFault, signal } from './processes.ts';
 
@@ -9,11 +9,12 @@ export const pauseProcess = processFault({
   down: () => ({ how: 'paused' }),
   scripts: (shell) => ({
     inject: `${shell.remember}\n${signal('STOP', shell)}`,
-    // Those that were suspended, even if they cannot be listed now. Processes that run ignore the signal.
+    // The undo resumes the recorded processes as well as the current ones, because listing processes may fail now. SIGCONT does not harm a
+    // running process.
     undo: `kill -CONT ${shell.recorded} $({ ${shell.pids}; } || true) 2> /dev/null || true\n${shell.forget}`,
   }),
   evidence: (call) => checkProcessStates(call, 'stopped'),
 
-  // A liveness probe may replace the process. That is the reaction of the cluster, not the end of the fault.
+  // A liveness probe may replace the suspended process. That is the cluster's reaction to the fault, so the fault still counts as active.
   remains: (call) => checkProcessStates(call, 'stopped or killed'),
 });

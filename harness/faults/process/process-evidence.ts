@@ -1,18 +1,18 @@
-// Evidence for faults on processes: their state in /proc, their supervisor and the process table.
+// Evidence for faults on processes, taken from /proc, from the supervisor and from the process table.
 import type { Host } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
 import { letTimePass } from '../../util/wait.ts';
 import { type FaultCall, onEachTarget } from '../fault.ts';
 import { loopUnit, processShell } from './processes.ts';
 
-/** Signals take effect with a delay, and a killed process first has to release its memory. */
+/** The checks retry every 100 ms, because signals take effect with a delay, and a killed process first has to release its memory. */
 const DONE_WITHIN_TENTHS = 30;
 
-/** States in proc(5), stat field 3, or "gone". */
+/** Readable names for the state letters in field 3 of /proc/<pid>/stat (proc(5)). */
 const STATES: Readonly<Record<string, string>> = { T: 'stopped', Z: 'defunct' };
 const WANTED = { killed: ['Z', 'gone'], stopped: ['T'], 'stopped or killed': ['T', 'Z', 'gone'] };
 
-/** Checks the state of the recorded processes on each target. */
+/** Checks on each target that the processes that were recorded before the fault are now in the expected state. */
 export async function checkProcessStates(
   call: FaultCall,
   wanted: keyof typeof WANTED,
@@ -40,14 +40,14 @@ export async function checkProcessStates(
     const found = processes.map(([pid = '', state = '']) => `process ${pid} is ${STATES[state] ?? state}`);
     return {
       witness: `kernel of ${host.name}`,
-      // Child processes may have ended by themselves, so one process in the wanted state is enough.
+      // Child processes may have ended by themselves, so it is enough if one process is in the expected state and the others are gone.
       holds: processes.some(isAsWanted) && processes.every((one) => isAsWanted(one) || one[1] === 'gone'),
       detail: `expected ${wanted}: ${found.join(', ')}`,
     };
   }
 }
 
-/** Checks that no such process runs, and that its supervisor starts none. */
+/** Checks that the process does not run on any target, and that its supervisor will not start it. */
 export async function checkKeptDown(call: FaultCall): Promise<readonly Evidence[]> {
   return (await Promise.all([checkNoneRunning(call), checkSupervisor(call)])).flat();
 }
@@ -85,7 +85,7 @@ echo "$left"`;
   };
 });
 
-/** Checks the transient unit of a fault that repeats an action. */
+/** Checks that the transient systemd unit in which a fault runs its loop is still active. */
 export async function checkLoop({ testbed }: FaultCall, target: string, unit: string): Promise<Evidence> {
   const argv = ['systemctl', 'is-active', unit];
   const { stdout } = await testbed.host(target).run(argv, { acceptExitCodes: [0, 3], timeoutMs: 10_000 });

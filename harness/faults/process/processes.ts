@@ -1,4 +1,4 @@
-// Faults on one process of each target, and the shell to find, stop and start it.
+// Helpers for faults that affect one process on each target, with the shell scripts that find, stop and start the process.
 import { manifestOf, staticPodPids } from '../../config/static-pods.ts';
 import { type Description, PROCESSES, type ProcessName } from '../../domain/description.ts';
 import { endingWith, missingRequirement, type Need, supervisorOf, unitOf } from '../../domain/facts.ts';
@@ -16,7 +16,7 @@ export const PROCESS_PARAMETER: Parameter = {
   values: PROCESSES,
 };
 
-/** kubelet waits 20 s before it restarts a static pod that has ended twice. */
+/** A fault polls for its process every 100 ms, for up to 45 s. kubelet waits 20 s before it restarts a static pod that has exited twice. */
 const AWAITED_TENTHS = 450;
 
 export function processFault<Name extends string, ParameterName extends string>({
@@ -40,7 +40,7 @@ export function processFault<Name extends string, ParameterName extends string>(
         processesDown: targets.flatMap((host) =>
           endingWith(process, topology, host).map((one) => ({ host, process: one, ...down(plan) })),
         ),
-        // By default dockerd stops its containers when it ends (Docker's manual, "Live restore").
+        // By default, dockerd stops its containers when it exits (Docker's manual, "Live restore").
         ...(isDocker && impaired(targets, 'docker may stop its containers')),
       };
     },
@@ -63,31 +63,37 @@ export function processFault<Name extends string, ParameterName extends string>(
   });
 }
 
-/** Shell scripts around the process of a fault. */
+/** The shell snippets with which a fault finds, records, stops and restores its target process. */
 export interface ProcessShell {
   readonly process: ProcessName;
-  /** Set if systemd supervises the process. */
+  /** The systemd unit of the process, or undefined if systemd does not supervise the process. */
   readonly unit: string | undefined;
-  /** The program that started the process starts it again, and nothing can forbid that: it is only kept down by `keepEnding`. */
+  /**
+   * Whether a parent program supervises the process. The parent cannot be told to stop restarting it, so only `killRestartsScript` keeps
+   * the process down.
+   */
   readonly isChild: boolean;
-  /** Prints the ids of the process and its children, one per line; fails if there are none. */
+  /** A command that prints the ids of the process and its children, one per line. It fails if there are none. */
   readonly pids: string;
-  /** Waits until the supervisor has restarted the process; fails immediately if it is not going to. */
+  /** A script that waits until the process runs. It fails immediately if the supervisor is not going to start the process. */
   readonly ready: string;
-  /** Records the process ids before the fault, for the evidence. */
+  /** A script that records the process ids before the fault, for the evidence checks. */
   readonly remember: string;
   readonly forget: string;
-  /** Where they are recorded. */
+  /** The path of the file with the recorded process ids. */
   readonly file: string;
-  /** All recorded process ids, for `kill`. */
+  /** A shell expression that expands to the recorded process ids, as arguments for `kill`. */
   readonly recorded: string;
-  /** Prints each recorded process id with its state (proc(5), stat field 3) or "gone". */
+  /** A script that prints each recorded process id with its state letter (field 3 of /proc/<pid>/stat), or with "gone". */
   readonly states: string;
-  /** Whether kubelet has a manifest for the pod. */
+  /** A shell condition that is true if kubelet has a static pod manifest for the process. */
   readonly hasManifest: string;
-  /** Gives the manifest a name that kubelet ignores, so that it stops the pod. In the same folder, because a copy needs space. */
+  /**
+   * A script that renames the manifest to a name that kubelet ignores, so that kubelet stops the pod. The file stays in its folder, because
+   * a copy would need free disk space.
+   */
   readonly withdrawManifest: string;
-  /** Idempotent. */
+  /** An idempotent script that gives the manifest its original name back. */
   readonly restoreManifest: string;
 }
 
@@ -140,30 +146,33 @@ rm -f ${from}`,
   };
 }
 
-/** Shell, as in ProcessShell. */
+/** Returns a shell command that prints the ids of the process and its children, one per line. */
 export function pidsOf(process: ProcessName, facts: Description, host = ''): string {
   if (supervisorOf(process, facts, host) !== 'systemd') return staticPodPids(process);
   const unit = unitOf(process, facts, host);
-  // The control group also contains the shims, which belong to the containers and outlive the runtime.
+  // For the container runtime, only the main process is listed. Its cgroup also contains the shims, which belong to the containers and
+  // outlive the runtime.
   if (process === 'containerd' || endingWith(process, facts, host).includes('containerd'))
     return `systemctl show -p MainPID ${unit} | sed 's/^MainPID=//' | grep -vx 0`;
   const group = `system.slice/${unit}.service/cgroup.procs`;
   return `cat /sys/fs/cgroup/systemd/${group} 2> /dev/null || cat /sys/fs/cgroup/${group} 2> /dev/null`;
 }
 
-/** Shell: signals all processes at once. Ones that have ended in the meantime are ignored. */
+/** Returns a shell command that sends a signal to all recorded processes at once. Processes that have already exited are ignored. */
 export function signal(name: 'KILL' | 'STOP' | 'TERM', { recorded }: ProcessShell): string {
   return `kill -${name} ${recorded} 2> /dev/null || for pid in ${recorded}; do [ ! -e /proc/$pid ] || kill -${name} $pid; done`;
 }
 
-/** Shell: repeats commands in a unit of its own, which outlives the injection. */
+/**
+ * Returns a shell command that runs a loop in a transient systemd unit, so that the loop continues after the injection script has ended.
+ */
 export function startLoop(id: string, commands: string): string {
   return `systemd-run --quiet --unit=${loopUnit(id)} sh -c '${commands.replaceAll("'", `'\\''`)}'`;
 }
 
 /**
- * Shell: kills each successor of the recorded processes as soon as its parent has started it, until `endLoop`. One that is only asked to end
- * serves while it shuts down.
+ * Returns a shell command that kills each replacement of the recorded processes as soon as it starts, until `stopLoopScript` runs. It uses
+ * SIGKILL, because after SIGTERM a process still serves requests while it shuts down.
  */
 export function keepEnding({ pids, file }: ProcessShell, id: string): string {
   return startLoop(
@@ -172,7 +181,7 @@ export function keepEnding({ pids, file }: ProcessShell, id: string): string {
   );
 }
 
-/** Shell, idempotent. */
+/** Returns an idempotent shell command that stops the loop of `startLoopScript`. */
 export function endLoop(id: string): string {
   return stopUnit(loopUnit(id));
 }
@@ -181,7 +190,10 @@ export function loopUnit(id: string): string {
   return `holdfast-loop-${id}`;
 }
 
-/** Shell, idempotent. Does not wait, because at boot that could be a deadlock. */
+/**
+ * Returns an idempotent shell script that starts a systemd unit. It does not wait for the unit, because that could deadlock when the undo
+ * runs at boot.
+ */
 export function startUnit(unit: string): string {
   return `systemctl reset-failed ${unit} 2> /dev/null || true
 systemctl start --no-block ${unit}`;

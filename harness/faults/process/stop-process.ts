@@ -1,10 +1,10 @@
-// Stops a process through its supervisor, with a clean shutdown, and keeps it down until healed.
+// This fault stops a process cleanly through its supervisor, and keeps the process down until the fault is healed.
 import { checkKeptDown } from './process-evidence.ts';
 import { endLoop, keepEnding, PROCESS_PARAMETER, processFault, signal, startUnit } from './processes.ts';
 
 /**
- * kubelet notices a changed manifest after up to 20 s, and an apiserver waits for its clients until the pod's grace period of 30 s ends.
- * systemd waits for 90 s.
+ * The timeout covers the slowest stop. kubelet notices a changed manifest after up to 20 s, and an apiserver then waits for its clients for
+ * the pod's grace period of 30 s. systemd waits for up to 90 s.
  */
 const GONE_WITHIN_S = 90;
 
@@ -15,7 +15,7 @@ export const stopProcess = processFault({
   down: () => ({ how: 'stopped' }),
   scripts: (shell, { id }) => {
     const { unit, isChild, pids, remember, states, forget, withdrawManifest, restoreManifest } = shell;
-    // A parent may start the next child immediately, so there may never be a moment without one.
+    // For a child process, the script waits only for the recorded ids, because the parent may start a replacement immediately.
     const isRunning = isChild ? `${states} | grep -v ' gone$'` : pids;
     const stop = unit
       ? `systemctl stop ${unit}`

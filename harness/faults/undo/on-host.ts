@@ -1,8 +1,8 @@
-// Faults that a host injects and undoes itself. The undo script is on the host before the fault is injected, so the fault ends
-// whatever happens to holdfast or to the network. Three things run that script:
-// - holdfast, over a path that no fault cuts;
+// Support for faults that a host injects and undoes itself. The undo script is on the host before the fault is injected, so the fault ends
+// whatever happens to holdfast or to the network. The script is run by:
+// - holdfast, over a connection that no fault cuts;
 // - a systemd timer, at the fault's time limit;
-// - a systemd unit, at boot, before any part of the cluster starts.
+// - a systemd unit at boot, before any part of the cluster starts.
 import { type Host, YIELD } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
 import { asError, CommandError, HoldfastError } from '../../util/errors.ts';
@@ -12,9 +12,9 @@ import { armUndo, beginInjection, UNDO_FOLDER, undoPath, undoScript } from './ow
 
 const TIMEOUT_MS = 30_000;
 const READY_TIMEOUT_MS = 60_000;
-/** Less than the 90 s that callers wait for healing. */
+/** How long healing retries an unreachable host. This must be less than the 90 s that callers wait for healing. */
 const REACH_TIMEOUT_MS = 60_000;
-/** Time for the host's own undo after its timer has fired. */
+/** How long a host may need to run the undo script after its timer has fired. */
 const OWN_UNDO_MS = 10_000;
 const REACH_INTERVAL_MS = 1_000;
 
@@ -36,13 +36,13 @@ export function onHosts<Name extends string, ParameterName extends string = neve
   };
 }
 
-/** The host's timer, a boot or `holdfast heal` may have undone the fault. */
+/** Checks that the undo script has not run yet. The host's timer, a reboot or `holdfast heal` may have run it. */
 async function checkNotUndone({ testbed, id }: FaultCall, host: string): Promise<Evidence> {
   const holds = (await pendingUndosOn(testbed.host(host))).includes(id);
   return { witness: `undo script on ${host}`, holds, detail: holds ? 'has not run' : 'has run already' };
 }
 
-/** Arms the undo on every host first, then injects on all hosts at once. */
+/** Arms the undo on every host first, and then injects the fault on all hosts at once. */
 async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): Promise<InjectionTime> {
   await Promise.all(scripts.map((one) => arm(call, one)));
   await Promise.all(
@@ -62,8 +62,8 @@ async function injectOnHosts(call: FaultCall, scripts: readonly HostAction[]): P
 }
 
 /**
- * Idempotent: without an undo script on the host, there is nothing to undo. Retries unreachable hosts until their own timer must
- * have undone the fault.
+ * Runs the undo script on each host that still has it, so a second call does nothing. An unreachable host is retried until its own timer
+ * must have undone the fault, for at most 60 s.
  */
 async function undoOnHosts(
   { testbed, id, limitMs }: FaultCall,
@@ -78,7 +78,7 @@ async function undoOnHosts(
     [...new Set(scripts.map(({ host }) => host))].map(async (host) => {
       const failure = await waitFor(`undo of ${id} on ${host}`, limit, async () => {
         try {
-          // The timer may remove it at the same moment.
+          // The host's timer may run and delete the script at the same moment, so a failure counts only if the script is still there.
           const argv = ['sh', '-c', `[ ! -e ${path} ] || sh ${path} || [ ! -e ${path} ]`];
           await testbed.host(host).run(argv, { timeoutMs: TIMEOUT_MS });
           return { done: undefined };
@@ -98,7 +98,7 @@ function byHand(host: string, ids: readonly string[]): { readonly hint: string }
   return { hint: `the host keeps trying; to see where it stops, run there as root (${host}): ${commands}` };
 }
 
-/** Ids of all faults in force on a host, from any run. */
+/** Returns the ids of all faults that are active on a host, whichever run injected them. */
 export async function pendingUndosOn(host: Host): Promise<readonly string[]> {
   const script = `for undo in ${UNDO_FOLDER}/*.sh; do [ ! -e "$undo" ] || basename "$undo" .sh; done`;
   const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
@@ -106,8 +106,8 @@ export async function pendingUndosOn(host: Host): Promise<readonly string[]> {
 }
 
 /**
- * Undoes all faults left on a host by any run, newest first, and returns their ids.
- * @throws HoldfastError with the faults that could not be undone, after trying all
+ * Undoes all faults that any run has left on a host, newest first, and returns their ids.
+ * @throws HoldfastError after all faults were tried, if some could not be undone
  */
 export async function undoAllOn(host: Host): Promise<readonly string[]> {
   const script = `for undo in $(ls -t ${UNDO_FOLDER}/*.sh 2> /dev/null); do

@@ -1,9 +1,10 @@
-// Faults that the host cannot undo itself, because it is off or frozen. The undo runs where its power is controlled.
+// Support for faults that a host cannot undo itself, because it is off or frozen. The undo runs on the machine that controls the host's
+// power.
 import type { Power, PowerState } from '../../hosts/host.ts';
 import type { Evidence } from '../../record/events.ts';
 import type { FaultCall, FaultPlan, HostAction, InjectionTime } from '../fault.ts';
 
-/** For Fault.unavailable: the reason why the power control of a target does not support the operation. */
+/** Builds a `Fault.unavailable` method that returns the reason why the power control of a target does not support the action. */
 export function unsupportedByPower(action: 'off' | 'freeze' | 'reboot') {
   return ({ testbed, targets }: FaultCall): Promise<string | undefined> =>
     Promise.resolve(
@@ -11,7 +12,7 @@ export function unsupportedByPower(action: 'off' | 'freeze' | 'reboot') {
     );
 }
 
-/** Arms the watchdog, then injects on all targets at once. */
+/** Arms the watchdog, and then injects the fault on all targets at once. */
 export async function injectOutOfBand(
   { testbed, id, targets, limitMs }: FaultCall,
   action: (power: Power) => Promise<void>,
@@ -22,7 +23,10 @@ export async function injectOutOfBand(
   return { fromNs, toNs: process.hrtime.bigint() };
 }
 
-/** Describes the fault for each target; `off` and `on` are the power commands of the topology, if configured. */
+/**
+ * Describes the fault for each target. `describe` receives the host's power commands from the topology, or "by the provider" if none are
+ * configured.
+ */
 export function describeOutOfBand(
   { topology, targets }: FaultPlan,
   describe: (commands: { readonly off: string; readonly on: string }) => { inject: string; undo: string },
@@ -34,7 +38,10 @@ export function describeOutOfBand(
   });
 }
 
-/** Heals before disarming: if holdfast ends in between, a watchdog is left over, not a broken host. */
+/**
+ * The hosts are healed before the watchdog is disarmed. If holdfast ends in between, it leaves a harmless watchdog behind instead of a
+ * broken host.
+ */
 export async function healOutOfBand(
   { testbed, id, targets }: FaultCall,
   restore: (power: Power) => Promise<void>,
@@ -46,7 +53,7 @@ export async function healOutOfBand(
 export function checkPowerState(wanted: PowerState) {
   return async ({ testbed }: FaultCall, target: string): Promise<Evidence> => {
     const state = await testbed.power(target).state();
-    // Power commands report no state, so an unreachable host counts as off. The ping confirms it.
+    // User-defined power commands report no state, so an unreachable host counts as off. A separate ping check confirms that.
     const holds = state === wanted || (wanted === 'off' && state === 'unreachable');
     return { witness: 'power state', holds, detail: `${target} is ${state}` };
   };

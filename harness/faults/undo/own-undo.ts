@@ -1,16 +1,20 @@
-// The undo that a host runs by itself: the script, the timer that runs it at the fault's time limit, and the unit that runs it at
-// boot. All of it works with systemd 219, which CentOS 7 has: transient services have no Restart= there, and a service of the type
-// oneshot cannot have it before version 244. So the retries are loops of the shell. On hosts without systemd, a pod plays its part
+// The undo that a host runs without holdfast: the script, the timer that runs the script at the fault's time limit, and the unit that runs
+// it at boot.
+//
+// Everything must work with systemd 219 (CentOS 7), whose transient services have no Restart=. Oneshot services cannot have Restart= before
+// version 244. Retries are therefore shell loops. On hosts without systemd, a pod takes over the role of systemd
 // (harness/hosts/pod-access/stay.sh).
 
 import { IN_STAYING_POD } from '../../hosts/pod-access/host-access.ts';
 import { PARENT_UNITS } from '../../domain/distributions.ts';
 
-/** Also for what an undo needs: it survives a reboot. */
+/** The folder for undo scripts and for the files that they need. It survives a reboot. */
 export const UNDO_FOLDER = '/var/lib/holdfast/undo';
 const BOOT_UNIT = 'holdfast-undo.service';
 const UNIT_FOLDER = '/etc/systemd/system';
-/** What `systemctl enable` creates, without its reload of all units, because the next boot reads them anyway. */
+/**
+ * The symlink that `systemctl enable` would create. Creating it directly avoids a reload of all units, which the next boot reads anyway.
+ */
 const BOOT_LINK = `${UNIT_FOLDER}/multi-user.target.wants/${BOOT_UNIT}`;
 const RETRY_S = 3;
 
@@ -25,8 +29,9 @@ export const CLUSTER_UNITS = [
 ];
 
 /**
- * The units of the cluster wait until every undo has run once. Undos that fail are retried in the background, because some need the
- * API or etcd. The last undo deletes this unit, and systemd must not notice that before the unit has started, or it fails.
+ * The unit that runs all undo scripts at boot. The cluster's units wait until every script has run once. Failed scripts are retried in the
+ * background, because some need the API or etcd. The last undo deletes this unit, and the reload of systemd is delayed, because the unit
+ * would fail if it vanished while it was starting.
  */
 const BOOT_UNIT_TEXT = `[Unit]
 Description=Undoes faults of holdfast that survived a reboot
@@ -42,28 +47,34 @@ export function undoPath(id: string): string {
   return `${UNDO_FOLDER}/${id}.sh`;
 }
 
-/** Exists since the injection began. Contains its PATH, and the units that had failed before. */
+/**
+ * Returns the path of the file that is created when the injection begins. The file contains the injection's PATH, and the units that had
+ * already failed.
+ */
 export function begunPath(id: string): string {
   return `${UNDO_FOLDER}/${id}.begun`;
 }
 
 /**
- * Shell: writes its input to a file that a power cut does not empty. After one, ext4 has the files of the last seconds, but not yet what was
- * written to them.
+ * Returns a shell command that writes its input to a file and syncs it. Without the sync, ext4 can leave recently created files empty after
+ * a power cut.
  */
 export function writeDurably(path: string): string {
   return `dd of=${path} conv=fsync status=none`;
 }
 
-/** Shell, to run before a fault is injected: without this, the undo changes nothing. */
+/**
+ * Returns the shell script that must run before a fault is injected. It writes a marker file, without which the undo script changes
+ * nothing.
+ */
 export function beginInjection(id: string): string {
   return `[ -e ${undoPath(id)} ] || { echo "its time limit passed before it was injected" >&2; exit 1; }
 { echo "$PATH"; systemctl list-units --failed --no-legend --plain | awk '{ print $1 }'; } | ${writeDurably(begunPath(id))}`;
 }
 
 /**
- * Shell: runs every step, each until its first error, and fails if one of them did. A shell ignores `set -e` in conditions and before `||`, so
- * this must not stand there.
+ * Returns a shell script that runs every step even if an earlier step failed, and then fails if any step did. Each step stops at its first
+ * error. Do not use the script in a condition or before `||`, where the shell ignores `set -e`.
  */
 export function independently(...steps: readonly string[]): string {
   const each = steps
@@ -72,7 +83,7 @@ export function independently(...steps: readonly string[]): string {
   return `(set +e; failed=0\n${each.join('\n')}\nexit $failed)`;
 }
 
-/** Shell, idempotent: fails only if the unit keeps running. */
+/** Returns an idempotent shell command that stops a systemd unit, and fails only if the unit keeps running. */
 export function stopUnit(unit: string): string {
   return `systemctl stop ${unit} 2> /dev/null || if systemctl is-active --quiet ${unit}; then echo "cannot stop ${unit}" >&2; exit 1; fi`;
 }
@@ -82,8 +93,9 @@ function timerOf(id: string): string {
 }
 
 /**
- * Needs no disk space, and waits for no other fault. A second run waits for the first, and then has nothing to do. Timers have another PATH
- * than logins, so it uses that of the injection. The last undo removes the boot unit.
+ * Returns the complete undo script of a fault. The script needs no free disk space, and does not wait for other faults. If it is started
+ * twice, the second process waits for the first and then does nothing. It uses the PATH of the injection, because timers have a different
+ * PATH than logins. The last undo on a host removes the boot unit.
  */
 export function undoScript(id: string, undo: string): string {
   return `#!/bin/sh
@@ -107,8 +119,9 @@ fi
 }
 
 /**
- * Shell: runs a script after some time, again and again until it succeeds or is gone. Arguments are words of the shell. The loop has line
- * breaks instead of semicolons: systemd 252 writes "\;" into the unit, which a later `daemon-reload` reads as a part of the command.
+ * Returns a shell command that starts a timer, which retries a script until the script succeeds or is deleted. The arguments are shell
+ * words. The loop uses line breaks instead of semicolons, because systemd 252 writes "\;" into the unit, which a later `daemon-reload`
+ * misreads as part of the command.
  */
 function startTimer(unit: string, afterS: string, path: string): string {
   return `systemd-run --quiet --unit=${unit} --description='Undo of holdfast' --on-active=${afterS} \\
@@ -117,7 +130,7 @@ do sleep ${RETRY_S}
 done"`;
 }
 
-/** Shell. The undo script must be on the host. */
+/** Returns a shell script that installs the boot unit and starts the undo timer. The undo script must already be on the host. */
 export function armUndo(id: string, limitMs: number): string {
   return `
 dd if=/dev/null of=${undoPath(id)} conv=notrunc,nocreat,fsync status=none
@@ -131,8 +144,8 @@ ${startTimer(timerOf(id), (limitMs / 1000).toFixed(1), undoPath(id))}
 }
 
 /**
- * Shell: checks that the host can undo a fault by itself, with the same timer and unit as `armUndo`. Leaves nothing behind. Prints
- * the reason and fails if it cannot.
+ * A shell script that tests whether the host can undo a fault by itself, with the same timer and unit as `armUndoScript`. It leaves nothing
+ * behind. If the test fails, the script prints the reason.
  */
 export const UNDO_REHEARSAL = `exec 2>&1
 command -v flock > /dev/null || { echo "it has no flock"; exit 1; }
