@@ -1,4 +1,4 @@
-// The user's application, read and checked before anything is created.
+// The manifests and images of the user's application. They are read and validated before the lab is created.
 import type Docker from 'dockerode';
 import { type Manifest, readManifests } from '../../config/manifests.ts';
 import type { ApplicationPlan } from '../../domain/description.ts';
@@ -9,7 +9,7 @@ export interface Application {
   readonly images: readonly ImageSource[];
 }
 
-/** @throws UsageError for an invalid manifest or a missing image */
+/** @throws UsageError if a manifest is invalid or an image is missing */
 export async function readApplication(
   plan: ApplicationPlan,
   openEngine: () => Promise<Docker>,

@@ -11,23 +11,24 @@ import { readImageArchive } from '../images/archive/image-archive.ts';
 import { LOGAPI_IMAGES } from '../images/index.ts';
 
 export interface ImageSource {
-  /** Of the image, or the path of the archive. */
+  /** The name of the image, or the path of the archive. */
   readonly name: string;
-  /** Changes with the content. */
+  /** A value that changes whenever the content of the image changes. */
   readonly version: string;
-  /** An archive for containerd. */
+  /** Opens the image as a tar archive that containerd can import. */
   readonly open: () => Promise<Readable>;
 }
 
 export interface WantedImage {
   readonly name: string;
-  /** Where the user has named it. */
+  /** The place where the user named the image, for error messages. For example: "application.images[0]". */
   readonly at: string;
 }
 
 /**
- * @param openEngine called only for images that no archive has
- * @throws UsageError for a missing image or a damaged archive
+ * Finds a source for each requested image.
+ * @param openEngine is called only if an image is in none of the archives
+ * @throws UsageError if an image is missing or an archive is damaged
  */
 export async function findImages(
   wanted: readonly WantedImage[],
@@ -48,7 +49,7 @@ export async function findImages(
   return sources;
 }
 
-/** "nginx" is docker.io/library/nginx:latest. */
+/** Adds the default registry and tag to an image name. For example, "nginx" becomes "docker.io/library/nginx:latest". */
 export function fullName(image: string): string {
   const [first = '', second] = image.split('/');
   const hasRegistry = second !== undefined && /[.:]|^localhost$/.test(first);

@@ -1,4 +1,4 @@
-// Installs the user's application in a lab. One that has changed since the last time is removed first.
+// Installs the user's application in a lab. If the application has changed since its last installation, the old version is removed first.
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -15,24 +15,26 @@ import { importImage, kubectl, onEach, type Place } from '../build/context.ts';
 import type { Application } from './application.ts';
 
 const READY_TIMEOUT_MS = 180_000;
-/** Other objects cannot be created before these. */
+/** Objects of these kinds are applied first, because other objects depend on them. */
 const FIRST_KINDS = ['Namespace', 'CustomResourceDefinition'];
-/** The lab needs these, even if a manifest has described them too. */
+/** These namespaces are never deleted with the application, even if a manifest declares them, because the lab needs them. */
 const LAB_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease', 'holdfast'];
-/** The application's own webhook or definition may need some time. */
+/** Matches errors of kubectl apply that are worth a retry, for example because the application's own webhook is not ready yet. */
 const TOO_EARLY =
   /failed calling webhook|connection refused|i\/o timeout|\(Timeout\)|timed out|unable to handle the request/i;
-/** A kind that the cluster does not know has no objects. */
+/**
+ * Matches the output of kubectl delete for a kind that the cluster does not have. The error is harmless, because no such objects can exist.
+ */
 const UNKNOWN_KIND = /no matches for kind|^ensure CRDs are installed|^Warning: |^$/;
 
-/** In the notes of the lab. */
+/** The content of application.json, the file in the lab that records which application is installed. */
 interface Installed {
-  /** Absent until the installation is complete. */
+  /** A hash of the manifests and image versions. It is undefined until the installation is complete. */
   readonly version?: string;
   readonly objects: readonly Reference[];
 }
 
-/** @throws UsageError if the API refuses a manifest */
+/** @throws UsageError if the API rejects a manifest */
 export async function installApplication(
   cluster: Cluster,
   { manifests, images }: Application,
@@ -84,7 +86,7 @@ function listOf(items: readonly object[]): string {
 async function apply(place: Place, objects: readonly object[]): Promise<void> {
   if (objects.length === 0) return;
   const limit = { timeoutMs: READY_TIMEOUT_MS, intervalMs: 2_000, signal: place.signal };
-  // On the server, because large definitions do not fit into the annotation of the last applied configuration.
+  // Server-side apply is needed because large CRDs do not fit into the last-applied-configuration annotation.
   const words = ['apply', '--server-side', '--force-conflicts', '--filename', '-'];
   const refusal = await waitFor('the manifests of the application', limit, async () => {
     const { exitCode, stderr } = await kubectl(place, words, {
@@ -100,7 +102,7 @@ async function apply(place: Place, objects: readonly object[]): Promise<void> {
   });
 }
 
-/** Custom resources first, while the operator that removes their finalizers still runs. */
+/** Deletes custom resources before built-in objects, so that the operator is still running to remove their finalizers. */
 async function remove(place: Place, objects: readonly Reference[]): Promise<void> {
   const isBuiltIn = ({ apiVersion }: Reference): boolean => /^(\w+\/)?v\d\w*$|\.k8s\.io\//.test(apiVersion);
   const words = ['delete', '--ignore-not-found', '--cascade=foreground', '--timeout=100s', '--filename', '-'];

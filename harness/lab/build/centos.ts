@@ -1,18 +1,20 @@
-// Files for firewalld, NetworkManager and keepalived's RPM. A host gets each only if it has its folder.
+// Configuration files for CentOS hosts: for firewalld, NetworkManager and keepalived's RPM. Each file is written only if its folder exists
+// on the host.
 import type { Plan } from '../../domain/topology/topology.ts';
 import { KEEPALIVED_OPTIONS } from './keepalived.ts';
 import { ROUTES_UNIT } from './pod-network.ts';
 
 export const FIREWALLD_ZONE = '/etc/firewalld/zones/holdfast.xml';
 export const DISPATCHER_SCRIPT = '/etc/NetworkManager/dispatcher.d/50-holdfast';
-/** The sources that holdfast has added to firewalld's zone `trusted`. */
+/** This file lists the source addresses that holdfast has added to firewalld's zone `trusted`. */
 const NEWLY_TRUSTED = '/run/holdfast-trusted';
-/** The unit in keepalived's RPM reads it instead of /etc/default/keepalived. */
+/** The systemd unit in keepalived's RPM reads this file instead of /etc/default/keepalived. */
 export const KEEPALIVED_SYSCONFIG = '/etc/sysconfig/keepalived';
 
 /**
- * Shell, after the files are written. The zone applies from the next boot. Until then its sources are trusted ones, noted for restore.sh:
- * a reload would drop the rules that the owner has not saved, and all new connections if it fails.
+ * Returns the shell script that activates the files of `centosFiles`. The new firewalld zone applies only from the next boot, so the script
+ * adds the lab's addresses to the zone `trusted`, and records them for restore.sh. The script does not reload firewalld: a reload would
+ * drop the owner's unsaved rules, and a failed reload would block all new connections.
  */
 export function applyingFiles(topology: Plan): string {
   return `[ ! -e ${DISPATCHER_SCRIPT} ] || chmod 755 ${DISPATCHER_SCRIPT}
@@ -25,7 +27,7 @@ if systemctl is-active --quiet firewalld; then
 fi`;
 }
 
-/** Path → content. */
+/** Returns the content of each file, keyed by its path. */
 export function centosFiles(topology: Plan): Readonly<Record<string, string>> {
   return {
     [FIREWALLD_ZONE]: zoneOf(topology),
@@ -35,7 +37,7 @@ export function centosFiles(topology: Plan): Readonly<Record<string, string>> {
   };
 }
 
-/** firewalld keeps running, and refuses everybody else as before. */
+/** Returns a firewalld zone that accepts all traffic from the lab. firewalld keeps running, and treats other sources as before. */
 function zoneOf(topology: Plan): string {
   return `<?xml version="1.0" encoding="utf-8"?>
 <zone target="ACCEPT">

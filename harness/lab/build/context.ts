@@ -9,29 +9,29 @@ import type { Plan } from '../../domain/topology/topology.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 import type { JoinSecrets } from './kubeadm.ts';
 
-/** The part of the context that steps need on an existing cluster. */
+/** The part of the creation context that a step also needs when it runs on an existing cluster. */
 export interface Place {
   readonly lab: Testbed;
   readonly topology: Plan;
-  /** Aborted at the step's limit, or when another step fails. */
+  /** This signal is aborted when the step times out, or when another step fails. */
   readonly signal: AbortSignal;
-  /** Work on one host at a time, for comparison. */
+  /** If true, steps work on one host at a time. This exists to compare the duration with that of parallel work. */
   readonly sequential?: boolean;
 }
 
 export interface ClusterContext extends Place {
   readonly profile: Profile;
   readonly secrets: JoinSecrets;
-  /** An archive for containerd; set if the masters run kube-vip or HAProxy. */
+  /** The image archive of kube-vip or HAProxy, if the control-plane nodes run either program. */
   readonly endpointImage?: Buffer | undefined;
 }
 
-/** The master where kubeadm init runs: the preferred holder of the VIP. */
+/** Returns the control-plane node on which kubeadm init runs. It is the preferred VIP holder. */
 export function initMaster({ lab }: Pick<Place, 'lab'>): Host {
   return lab.host(preferredHolder(lab.descriptor.topology).name);
 }
 
-/** The masters that join after kubeadm init. */
+/** Returns the control-plane nodes that join after kubeadm init. */
 export function otherMasters({ topology }: Place): readonly HostPlan[] {
   return hostsWithRole(topology, 'master').filter((plan) => plan !== preferredHolder(topology));
 }
@@ -46,7 +46,7 @@ export async function onEach(
   else await Promise.all(plans.map((plan) => work(lab.host(plan.name), plan)));
 }
 
-/** Runs kubectl as administrator on the first master. Creation steps use it while the cluster is not complete. */
+/** Runs kubectl as administrator on the first control-plane node. Creation steps use this function while the cluster is incomplete. */
 export async function kubectl(
   context: Place,
   words: readonly string[],
@@ -56,7 +56,10 @@ export async function kubectl(
   return initMaster(context).run(argv, { timeoutMs: 120_000, signal: context.signal, ...options });
 }
 
-/** @param archive as `docker save` writes it */
+/**
+ * Imports an image into the host's containerd.
+ * @param archive a tar archive in the format of `docker save`
+ */
 export async function importImage(
   host: Host,
   archive: Buffer | Readable,

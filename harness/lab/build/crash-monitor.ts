@@ -1,21 +1,31 @@
-// Ends the work of kubeadm when kubelet or the apiserver cannot run. kubeadm would wait for them for minutes without saying why.
+// Aborts a kubeadm command when kubelet or the apiserver keeps crashing. kubeadm itself would wait for minutes without reporting the
+// reason.
 import type { Host } from '../../hosts/host.ts';
 import { asError, CommandError, HoldfastError } from '../../util/errors.ts';
 import { stretched } from '../../util/patience.ts';
 
 const INTERVAL_MS = 4_000;
-/** kubeadm restarts kubelet while it configures it, and an apiserver may start before etcd, so a single failure means nothing. */
+/**
+ * A program must keep failing for this long to count as crashing. A single failure is normal: kubeadm restarts kubelet while configuring
+ * it, and an apiserver may start before etcd.
+ */
 const CRASHES_FOR_MS = 8_000;
-/** Errors of Go programs: "E1222 08:41:39.123456 …", "error: …" or "panic: …". In a container's log, more precedes them. */
+/**
+ * This pipeline prints the last error in the log of a Go program, such as "E1222 08:41:39.123456 …", "error: …" or "panic: …". The pattern
+ * is not anchored, because container logs have a prefix on each line.
+ */
 const LAST_ERROR = `grep -oiE '(^|[ "])([EF][0-9]{4} |error:|panic:).*' | tail -n 1`;
 const APISERVER_LOGS = '/var/log/containers/*_kube-apiserver-*.log';
-/** kubelet's errors when the container runtime refuses to create the apiserver's pod, up to v1.5 and today. */
+/**
+ * This pipeline prints kubelet's errors about the container runtime failing to create the apiserver's pod. It matches the wording up to
+ * v1.5 and the current wording.
+ */
 const POD_REFUSED = `journalctl --unit kubelet --lines 300 --output short-unix --no-pager |
 grep -E '(pod infra container|CreatePodSandbox).*kube-apiserver-'`;
 
 interface Program {
   readonly name: string;
-  /** Shell: prints a number that grows with each failure, or nothing. */
+  /** A shell command that prints a number that grows with each failure of the program. It may print nothing. */
   readonly failures: string;
   readonly lastError: string;
 }
@@ -23,27 +33,27 @@ interface Program {
 const PROGRAMS: readonly Program[] = [
   {
     name: 'kubelet',
-    // Without credentials it has to fail.
+    // Restarts are ignored until kubelet has a kubeconfig, because kubelet always fails without credentials.
     failures: `! ls /etc/kubernetes/*kubelet.conf > /dev/null 2>&1 || systemctl show kubelet --property NRestarts | cut -d = -f 2`,
     lastError: `journalctl --unit kubelet --lines 100 --output cat --no-pager | ${LAST_ERROR}`,
   },
   {
     name: 'kube-apiserver',
-    // Every container has a new log.
+    // Each restart creates a new log file, so the time of the newest log grows with each crash.
     failures: `stat --format %Y ${APISERVER_LOGS} 2> /dev/null | sort -n | tail -n 1`,
     lastError: `tail -n 200 "$(ls -t ${APISERVER_LOGS} | head -n 1)" | ${LAST_ERROR}`,
   },
   {
     name: 'kube-apiserver',
-    // Without a container it has no log.
+    // If the pod cannot be created, the apiserver has no log, and only kubelet reports the error.
     failures: `${POD_REFUSED} | tail -n 1 | cut -d . -f 1`,
     lastError: `${POD_REFUSED} | ${LAST_ERROR}`,
   },
 ];
 
 /**
- * @param work gets a signal that is aborted when kubelet or the apiserver keeps crashing
- * @throws HoldfastError with its last error
+ * Runs `work`, and aborts its signal when kubelet or the apiserver keeps crashing.
+ * @throws HoldfastError with the last error of the crashing program
  */
 export async function unlessCrashing<T>(
   host: Host,
@@ -55,7 +65,7 @@ export async function unlessCrashing<T>(
   const looks = PROGRAMS.map((program) => crashMonitor(program, host, either));
   let timer: NodeJS.Timeout | undefined;
   const crashing = new Promise<never>((_, reject) => {
-    // A host that does not answer is the problem of kubeadm's command.
+    // Failed checks are ignored: if the host is unreachable, the kubeadm command reports that itself.
     const report = (thrown: unknown): void => {
       if (!(thrown instanceof CommandError)) reject(asError(thrown));
     };
@@ -69,7 +79,7 @@ export async function unlessCrashing<T>(
   }
 }
 
-/** @returns a function that looks at the program, and throws once it has been crashing for too long */
+/** @returns a function that checks the program once, and throws if the program has been crashing for too long */
 function crashMonitor(program: Program, host: Host, signal: AbortSignal): () => Promise<void> {
   const print = async (script: string): Promise<string> =>
     (await host.run(['sh', '-c', script], { signal, timeoutMs: 10_000 })).stdout.trim();

@@ -19,9 +19,9 @@ import { configureHosts, importOnMasters, verifyContainerd } from './steps/hosts
 import * as kubeVip from './steps/kube-vip.ts';
 import * as services from './steps/services.ts';
 
-/** Much more than a boot takes; then the cluster is created step by step. */
+/** This timeout is much longer than a boot from saved disks takes. After it, the cluster is created from scratch instead. */
 const RESTORE_TIMEOUT_MS = 120_000;
-/** For bash: waits until kubelet's apiserver accepts connections. */
+/** A bash script that waits until the apiserver in kubelet.conf accepts connections, and then restarts kubelet. */
 const RESTART_KUBELET = `server=$(sed -n 's|.*server.*https://\\([^"]*\\).*|\\1|p' /etc/kubernetes/kubelet.conf)
 until : > "/dev/tcp/\${server%:*}/\${server##*:}"; do sleep 0.2; done 2> /dev/null
 systemctl restart kubelet`;
@@ -68,25 +68,31 @@ const CLUSTER_STEPS: readonly ClusterStep[] = [
   step('VIP answering', ['keepalived on the other masters'], 90, services.verifyVip),
   step('all hosts Ready', ['nodes labelled', 'masters labelled'], 120, controlPlane.awaitHostsReady),
   step('kube-proxy on every host', ['all hosts Ready'], 200, controlPlane.awaitKubeProxy),
-  // Earlier, all pods would go to the first worker that is Ready.
+  // The workload waits for all hosts, because otherwise all its pods would be scheduled on the first worker that becomes Ready.
   step('workload deployed', ['all hosts Ready'], 30, services.deployWorkload),
   step('workload answering', ['workload deployed'], 120, services.verifyWorkload),
 ];
 
-/** Until kube-vip has the first lease, the VIP is the one that was bound for kubeadm. Whatever needs the VIP waits for kube-vip. */
+/**
+ * With kube-vip, a dependency on a step on the left becomes a dependency on the step on the right. kubeadm init uses the VIP that holdfast
+ * has bound by hand; all later steps that need the VIP wait for kube-vip.
+ */
 const WITH_KUBE_VIP: Readonly<Record<string, string>> = {
   'keepalived on the first master': 'VIP bound to the first master',
   'first master initialized': 'kube-vip on the first master',
   'keepalived on the other masters': 'kube-vip on the other masters',
 };
 
-/** Each follows the first step that it needs. */
+/** Each of these steps is inserted into the list after its first dependency. */
 const KUBE_VIP_STEPS: readonly ClusterStep[] = [
   step('kube-vip on the first master', ['first master initialized'], 120, kubeVip.startFirstKubeVip),
   step('kube-vip on the other masters', ['other masters joined'], 30, kubeVip.startOtherKubeVips),
 ];
 
-/** kubeadm init has the VIP that was bound for it. Whatever else needs the VIP waits for keepalived. */
+/**
+ * Returns the steps for a topology in which keepalived starts after kubeadm init. kubeadm init uses the VIP that holdfast has bound by
+ * hand; all later steps that need the VIP wait for keepalived.
+ */
 function withLateKeepalived(): readonly ClusterStep[] {
   const [first, initialized] = ['keepalived on the first master', 'first master initialized'];
   const instead: Readonly<Record<string, string>> = {
@@ -113,10 +119,10 @@ function keeperSteps(topology: Plan): readonly ClusterStep[] {
   ]);
 }
 
-/** Steps that a cluster without workers does not have. */
+/** These steps are left out for a cluster without workers. */
 const OF_WORKERS = ['workload deployed', 'nodes joined', 'nodes labelled', 'workload answering'];
 
-/** The common steps, plus the optional ones that the topology enables. */
+/** Returns the common creation steps, plus the optional steps that the topology enables. */
 export function stepsFor(topology: Plan): readonly ClusterStep[] {
   const { guard, dns = 'none' } = topology;
   const steps = [...keeperSteps(topology)];
@@ -133,7 +139,7 @@ export function stepsFor(topology: Plan): readonly ClusterStep[] {
     .map((one) => ({ ...one, needs: without(one.needs) }));
 }
 
-/** Waits until a cluster is steady whose hosts have booted from saved disks. */
+/** Waits for the steady state of a cluster whose hosts have booted from saved disks. */
 export async function restoreCluster(
   lab: Testbed,
   options: RunStepsOptions & Pick<ClusterContext, 'endpointImage'>,
@@ -165,8 +171,9 @@ export async function restoreCluster(
 }
 
 /**
- * All hosts boot at the same time, so kubelets start before the API. Since v1.18, they then wait longer and longer before they ask for their pods
- * again (kubernetes/kubernetes#87795): half a minute on a busy machine. Older ones report their static pods a minute later.
+ * Restarts each kubelet as soon as the API is up. All hosts boot at the same time, so the kubelets start before the API. Since v1.18 they
+ * then back off before they list their pods again (kubernetes/kubernetes#87795), for half a minute on a busy machine. Older kubelets report
+ * their static pods a minute late.
  */
 async function restartKubelets(lab: Testbed, signal: AbortSignal): Promise<void> {
   const topology = planIn(lab.descriptor.topology);

@@ -1,4 +1,4 @@
-// etcd configuration as in the design document (chapter 3.2): named members, plain HTTP on the lab network.
+// Generates the etcd configuration of the design document (chapter 3.2): named members, and plain HTTP on the lab network.
 import { type HostPlan, hostsWithRole } from '../../domain/description.ts';
 import { etcdEndpoints } from '../../domain/etcd-shell.ts';
 import { ETCD_PEER_PORT, ETCD_PORT } from '../../domain/ports.ts';
@@ -9,7 +9,7 @@ export function etcdServers(topology: Plan): readonly string[] {
   return topology.etcdServers === 'local' ? [`http://127.0.0.1:${ETCD_PORT}`] : etcdEndpoints(topology);
 }
 
-/** Content of Debian's /etc/default/etcd, with the variables of the design document's /etc/etcd/etcd.conf. */
+/** Returns the content of Debian's /etc/default/etcd, with the variables that the design document sets in /etc/etcd/etcd.conf. */
 export function etcdDefaults(topology: Plan, host: HostPlan): string {
   const members = hostsWithRole(topology, 'etcd')
     .map((member) => `${etcdMemberName(member)}=http://${member.address}:${ETCD_PEER_PORT}`)

@@ -1,4 +1,5 @@
-// HAProxy as a static pod on each master, as in kubeadm's guide: the holder of the VIP sends clients to any apiserver that is ready.
+// Runs HAProxy as a static pod on each control-plane node, as in kubeadm's guide. HAProxy on the VIP holder forwards clients to any
+// apiserver that is ready.
 import { stringify } from 'yaml';
 import { plannedHaproxyCfg } from '../../config/haproxy/planned.ts';
 import { hostsWithRole } from '../../domain/description.ts';
@@ -7,14 +8,14 @@ import { HAPROXY_IMAGE } from '../images/index.ts';
 
 const CONFIGURATION = '/etc/haproxy/haproxy.cfg';
 
-/** Path → content; none without a balancer. */
+/** Returns HAProxy's configuration and pod manifest, keyed by path. The result is empty if the topology has no HAProxy. */
 export function haproxyFiles(topology: Plan): Readonly<Record<string, string>> {
   if (!topology.haproxy) return {};
   const container = {
     name: 'haproxy',
     image: HAPROXY_IMAGE,
     imagePullPolicy: 'Never',
-    // As much as kubeadm requests for an apiserver. Without a request, clients would wait whenever the host is busy.
+    // HAProxy requests as much CPU as kubeadm requests for an apiserver. Without a request, clients would wait whenever the host is busy.
     resources: { requests: { cpu: '250m' } },
     volumeMounts: [{ name: 'configuration', mountPath: CONFIGURATION, readOnly: true }],
   };

@@ -1,5 +1,5 @@
-// keepalived.conf as in the design document (chapter 3.3.10): one MASTER, the others BACKUP, and a health check that lowers
-// the priority.
+// Generates keepalived.conf as in the design document (chapter 3.3.10). One host is MASTER, the others are BACKUP, and a failing health
+// check lowers the priority.
 import type { ConfSource } from '../../config/keepalived/keepalived-conf.ts';
 import { type HostPlan, vipHosts } from '../../domain/description.ts';
 import { endpointPort, preferredHolder } from '../../domain/facts.ts';
@@ -44,7 +44,7 @@ vrrp_instance VI_1 {
 `;
 }
 
-/** The configurations that `up` would write, with the host of each; none if kube-vip has the VIP. */
+/** Returns the keepalived.conf that `holdfast up` would write to each host. The list is empty if kube-vip manages the VIP. */
 export function plannedConfs(
   topology: Plan,
   profile: Profile,
@@ -78,7 +78,7 @@ function healthCheckCommand(topology: Plan, { apiServer }: Profile): string {
   return `/usr/bin/curl -fsk -m ${2 * (topology.slowness ?? 1)} -o /dev/null https://127.0.0.1:${endpointPort(topology)}${apiServer.healthPath}`;
 }
 
-/** From the design document: keepalived logs to syslog facility local0, which rsyslog writes to its own file. */
+/** As in the design document, keepalived logs to the syslog facility local0, which rsyslog writes to a separate file. */
 export const KEEPALIVED_OPTIONS = '-D -d -S 0';
 export const KEEPALIVED_DEFAULTS = `DAEMON_ARGS="${KEEPALIVED_OPTIONS}"\n`;
 export const KEEPALIVED_SYSLOG = 'local0.* /var/log/keepalived.log\n& stop\n';

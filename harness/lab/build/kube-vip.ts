@@ -1,4 +1,4 @@
-// kube-vip as a static pod on the masters, in ARP mode: the holder of its lease has the VIP.
+// Runs kube-vip in ARP mode as a static pod on the control-plane nodes. The node that holds kube-vip's lease has the VIP.
 import { stringify } from 'yaml';
 import { KUBE_VIP_LEASE } from '../../domain/kube-vip.ts';
 import { API_PORT } from '../../domain/ports.ts';

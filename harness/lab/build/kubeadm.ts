@@ -1,4 +1,4 @@
-// kubeadm configuration: external etcd, and the VIP as control-plane endpoint.
+// Generates kubeadm's configuration, with an external etcd and with the VIP as the control-plane endpoint.
 import { randomBytes } from 'node:crypto';
 import { stringify } from 'yaml';
 import { CONTROL_PLANE } from '../../domain/control-plane-pods.ts';
@@ -10,22 +10,23 @@ import { ZONE_LABEL } from '../../domain/zones.ts';
 import type { Profile } from '../images/profiles/profile.ts';
 import { etcdServers } from './etcd.ts';
 
-/** Secrets for joining hosts. Created for one cluster and never written to a record. */
+/** The secrets with which hosts join a cluster. They are created for one cluster, and never written to a record. */
 export interface JoinSecrets {
-  /** "<6>.<16>" lower-case letters and digits. */
+  /** A token of 6 lower-case letters or digits, a dot, and 16 more. */
   readonly bootstrapToken: string;
-  /** 32 bytes as hex: encrypts the certificates that the other masters download. */
+  /** The key that encrypts the certificates that joining control-plane nodes download: 32 bytes in hexadecimal. */
   readonly certificateKey: string;
-  /** Default: kubeadm's five minutes. */
+  /** The timeout for discovering the cluster. If it is undefined, kubeadm uses its default of five minutes. */
   readonly discoveryTimeoutS?: number;
 }
 
-/** On every host, for the versions of kubeadm that apply patches. */
+/** The folder on each host from which kubeadm reads patches for static pods, if its version supports patches. */
 export const PATCHES = '/run/kubeadm-patches';
 
 /**
- * Path → content. By default, kubelet asks only every 10 s whether a control-plane process has started, so its pod becomes Ready up
- * to 20 s after it works. Clients do not notice, but everyone who waits for a steady cluster does. The limit stays the same.
+ * Returns kubeadm's patches for the control-plane pods, keyed by path. By default, kubelet runs the startup probe only every 10 s, so a pod
+ * becomes Ready up to 20 s after its process works. That delay does not affect clients, but it slows every wait for the steady state. The
+ * patches probe more often, and keep the total startup timeout.
  */
 export function podPatches({ kubeadm }: Profile, slowness = 1): ReadonlyMap<string, string> {
   const startupProbe = { initialDelaySeconds: 0, periodSeconds: slowness, failureThreshold: 240 };
@@ -41,7 +42,6 @@ export function podPatches({ kubeadm }: Profile, slowness = 1): ReadonlyMap<stri
   );
 }
 
-/** A random bootstrap token in kubeadm's format. */
 export function randomToken(): string {
   return `${randomBytes(3).toString('hex')}.${randomBytes(8).toString('hex')}`;
 }
@@ -109,7 +109,7 @@ function patches({ kubeadm }: Profile): object {
   return kubeadm.patchesPods ? { patches: { directory: PATCHES } } : {};
 }
 
-/** In the form of this version of kubeadm's API. */
+/** Formats command-line flags for the profile's version of kubeadm's API: as a mapping, or as a list of names and values. */
 function extraArgs(flags: Readonly<Record<string, string>>, { kubeadm }: Profile): object {
   return kubeadm.extraArgs === 'mapping'
     ? flags
@@ -129,7 +129,10 @@ function nodeRegistration(topology: Plan, host: HostPlan, profile: Profile): obj
   };
 }
 
-/** In the design document, only labels determine where pods run. The user's application relies on kubeadm's taint instead. */
+/**
+ * Control-plane nodes are tainted only if the lab has workers and a user's application, which relies on kubeadm's taint. The design
+ * document places pods with labels alone.
+ */
 function taintsOfMasters(topology: Plan): readonly object[] {
   const isNeeded = topology.application && hostsWithRole(topology, 'node').length > 0;
   return isNeeded ? [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }] : [];
@@ -151,7 +154,7 @@ function clusterConfiguration(topology: Plan, profile: Profile): object {
   };
 }
 
-/** Only the newest version of kubeadm's API has these. */
+/** Returns the `timeouts` section, which exists only in the newest version of kubeadm's API. */
 function timeoutsOf({ slowness }: Plan, { kubeadm }: Profile, discovery?: string): object {
   if (kubeadm.discoveryTimeout === 'discovery.timeout' || (slowness ?? discovery) === undefined) return {};
   const stretched = slowness !== undefined && {
@@ -186,8 +189,8 @@ function kubeletConfiguration({ kubelet }: Profile): object {
     cgroupDriver: kubelet.cgroupDriver,
     failSwapOn: false,
     ...(kubelet.refusesCgroupV1 && { failCgroupV1: false }),
-    // By default the pause doubles with each failure, so the results of a scenario would depend on those before it. This is the shortest
-    // one that kubelet accepts, because a container that must wait for longer is tried again only after 10 to 15 s.
+    // By default, the restart back-off doubles with each crash, so a scenario's result would depend on earlier scenarios. One second is the
+    // shortest back-off that kubelet accepts. With a longer back-off, kubelet retries the container only after 10 to 15 s.
     ...(kubelet.limitsRestartPauses && {
       featureGates: { KubeletCrashLoopBackOffMax: true },
       crashLoopBackOff: { maxContainerRestartPeriod: '1s' },
@@ -207,7 +210,8 @@ function kubeProxyConfiguration(topology: Plan, { kubeProxy }: Profile): object 
     apiVersion: kubeProxy.apiVersion,
     kind: 'KubeProxyConfiguration',
     clusterCIDR: topology.podNetwork,
-    // Zero: do not change kernel settings. In a container that fails, and kube-proxy would exit.
+    // Zero values stop kube-proxy from changing the kernel's conntrack settings. In a container such a change fails, and kube-proxy would
+    // exit.
     conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
   };
 }

@@ -1,4 +1,4 @@
-// Creates a new cluster: hosts from a provider, then Kubernetes on them.
+// Creates a new cluster: gets hosts from a provider, and then installs Kubernetes on them.
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { collectHostLogs } from '../../cluster/state/host-logs.ts';
@@ -19,22 +19,22 @@ export interface NewClusterOptions {
   readonly runId: string;
   readonly instance?: number;
   readonly sequential?: boolean;
-  /** Create everything step by step, even if disks of the same cluster have been saved. */
+  /** If true, the cluster is created from scratch, even if disks of an identical cluster have been saved. */
   readonly fresh?: boolean;
   readonly progress: ProgressListener;
   readonly signal: AbortSignal;
-  /** Folder for the hosts' logs if creation fails. */
+  /** The folder to which the hosts' logs are copied if creation fails. */
   readonly logFolder: string;
-  /** An archive for containerd; set if the masters run kube-vip or HAProxy. */
+  /** The image archive of kube-vip or HAProxy, if the control-plane nodes run either program. */
   readonly endpointImage?: Buffer | undefined;
 }
 
-/** A way to create a cluster. */
+/** A method of creating a cluster with a certain Kubernetes version. */
 export interface ClusterBuild {
-  /** Recorded with the cluster: "v1.20.2", "release-v1.36.2". */
+  /** The name that is recorded with the cluster, such as "v1.20.2" or "release-v1.36.2". */
   readonly name: string;
   readonly kubernetesVersion: string;
-  /** Why holdfast chose it; undefined if the user did. */
+  /** The reason why holdfast chose this build. It is undefined if the user chose the build. */
   readonly reason?: string;
   make(options: NewClusterOptions): Promise<NewCluster>;
 }
@@ -57,7 +57,7 @@ export async function makeCluster(
   return fromSavedDisks({
     options: { ...options, needs },
     name: profile.name,
-    // Every program and manifest that the steps write to the hosts.
+    // The hash covers every program and manifest that the creation steps write to the hosts.
     dependsOn: async () => {
       const content = await contentOf('harness/lab/build', 'fixtures/manifests', 'fixtures/guard');
       const { endpointImage } = options;
@@ -71,14 +71,14 @@ export async function makeCluster(
 
 export interface ClusterOnDisks {
   readonly options: NewClusterOptions & Pick<ProvisionOptions, 'needs'>;
-  /** Recorded with the cluster. */
+  /** The name of the build, which is recorded with the cluster. */
   readonly name: string;
-  /** Changes with everything that would make another cluster, except hosts and topology. */
+  /** Returns a hash of all inputs of the cluster except its hosts and topology. Saved disks are reused only if the hash is the same. */
   readonly dependsOn: () => Promise<string>;
   readonly create: (lab: Testbed) => Promise<readonly StepTime[]>;
 }
 
-/** Boots the hosts from the disks of an earlier cluster, or creates one and saves its disks. */
+/** Boots the hosts from the saved disks of an identical cluster. If there are no such disks, it creates the cluster and saves its disks. */
 export async function fromSavedDisks(cluster: ClusterOnDisks): Promise<NewCluster> {
   const { name, dependsOn, create, options } = cluster;
   const { provider, progress, signal, sequential = false, fresh = sequential } = options;
@@ -94,7 +94,7 @@ export async function fromSavedDisks(cluster: ClusterOnDisks): Promise<NewCluste
     });
   const made = await make(disks).catch((thrown: unknown) => {
     if (disks === undefined || isNew || signal.aborted) throw thrown;
-    // Disks that cannot be used must not prevent a cluster.
+    // If the saved disks are unusable, the cluster is created from scratch.
     return make();
   });
   const { lab } = made;
@@ -105,7 +105,10 @@ export async function fromSavedDisks(cluster: ClusterOnDisks): Promise<NewCluste
   return made;
 }
 
-/** @param folders of this project. @returns a digest of all their files except tests */
+/**
+ * Returns a SHA-256 digest of all files in the folders, except tests.
+ * @param folders paths relative to the root of this project
+ */
 export async function contentOf(...folders: readonly string[]): Promise<string> {
   const root = new URL('../../../', import.meta.url);
   const files = await Promise.all(folders.map((folder) => readContext(fileURLToPath(new URL(folder, root)))));
@@ -114,7 +117,7 @@ export async function contentOf(...folders: readonly string[]): Promise<string> 
   return hash.digest('hex');
 }
 
-/** If `create` fails, this collects the hosts' logs and removes the hosts before it throws. */
+/** Provisions hosts and runs `create` on them. If `create` fails, the hosts' logs are collected and the hosts are removed. */
 async function onNewHosts(
   options: NewClusterOptions & Pick<ProvisionOptions, 'needs' | 'savedAs'>,
   create: ClusterOnDisks['create'],

@@ -10,13 +10,13 @@ export async function writeMarker(lab: Testbed, profile: string): Promise<void> 
   await host.upload(posix.join(folder, MARKER), `${text}\n`);
 }
 
-/** For a cluster that no longer is what its profile says. */
+/** Removes the marker. Call this when the cluster no longer matches the profile that the marker names. */
 export async function removeMarker(lab: Testbed): Promise<void> {
   const { host, folder } = testbedNotes(lab);
   await host.run(['rm', '-f', posix.join(folder, MARKER)]);
 }
 
-/** The profile of the cluster; undefined when its creation did not finish. */
+/** Returns the name of the cluster's profile, or undefined if the creation of the cluster did not finish. */
 export async function readMarker(lab: Testbed): Promise<string | undefined> {
   const { host, folder } = testbedNotes(lab);
   const script = `cat ${posix.join(folder, MARKER)} 2>/dev/null || true`;

@@ -1,5 +1,5 @@
-// The pod network: the standard CNI plugins `bridge` and `host-local` on every host, and static routes to the pods of the
-// other hosts. Being static, it works again after a power cycle without any other component.
+// Configures the pod network: the standard CNI plugins `bridge` and `host-local` on every host, and static routes to the pods of the other
+// hosts. Because the routes are static, the network works again after a power cycle without any other component.
 import ipaddr from 'ipaddr.js';
 import type { HostPlan } from '../../domain/description.ts';
 import type { Plan } from '../../domain/topology/topology.ts';
@@ -7,7 +7,7 @@ import type { Plan } from '../../domain/topology/topology.ts';
 export const ROUTES_UNIT = 'holdfast-pod-routes.service';
 const POD_SUBNET_PREFIX_LENGTH = 24;
 
-/** The n-th /24 of the pod network for the n-th host of the topology. */
+/** Returns the host's pod subnet. The n-th host of the topology gets the n-th /24 of the pod network. */
 export function podSubnet(topology: Plan, host: HostPlan): string {
   const index = topology.hosts.indexOf(host);
   if (index < 0) throw new Error(`${host.name} is not in topology ${topology.name}`);
@@ -43,7 +43,10 @@ export function cniConfiguration(topology: Plan, host: HostPlan): string {
   return `${JSON.stringify(configuration, undefined, 2)}\n`;
 }
 
-/** A oneshot unit that sets the routes to the other hosts' pods at every boot. NetworkManager sets the address after network.target. */
+/**
+ * Returns a oneshot systemd unit that adds the routes to the other hosts' pods at every boot. The unit waits for the host's address,
+ * because NetworkManager sets it after network.target.
+ */
 export function podRoutesUnit(topology: Plan, host: HostPlan): string {
   const routes = topology.hosts
     .filter((other) => other !== host)

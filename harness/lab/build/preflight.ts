@@ -6,15 +6,15 @@ import type { Host } from '../../hosts/host.ts';
 import { HoldfastError } from '../../util/errors.ts';
 
 export interface Pitfall {
-  /** Description. */
+  /** A description of the problem, such as "port 2379 is in use". */
   readonly what: string;
-  /** Name of kubeadm's check. */
+  /** The name of kubeadm's preflight check that detects the problem. */
   readonly check: string;
-  /** Before the error was caused, while it was present, and after the fix. */
+  /** The preflight checks that failed before the problem was caused, while it was present (`laid`), and after the fix (`cleared`). */
   readonly errors: Readonly<Record<'before' | 'laid' | 'cleared', readonly string[]>>;
 }
 
-/** `lay` causes the error, `clear` fixes it; both are shell code. */
+/** In each case, `lay` is the shell command that causes the error, and `clear` is the shell command that fixes it. */
 const PITFALLS = [
   {
     what: '/etc/kubernetes is not empty',
@@ -44,7 +44,7 @@ export async function reproducePreflightErrors(host: Host): Promise<readonly Pit
   return readPitfalls(stdout);
 }
 
-/** @param output the script's output: one section for each moment of each pitfall */
+/** @param output the output of `PREFLIGHT_SCRIPT`, which has three sections for each error: before, during and after */
 export function readPitfalls(output: string): readonly Pitfall[] {
   const sections = sectionsOf(output);
   const errorsIn = (title: string): readonly string[] => {
@@ -65,7 +65,7 @@ export function readPitfalls(output: string): readonly Pitfall[] {
   }));
 }
 
-/** Without external etcd, because kubeadm checks etcd's directory and port only then. */
+/** The script's kubeadm configuration has no external etcd, because kubeadm checks etcd's directory and port only for a local etcd. */
 const SCRIPT = `set -u
 mount --make-rprivate /
 mkdir -p /var/lib/etcd

@@ -10,7 +10,7 @@ import type { JoinSecrets } from './kubeadm.ts';
 import { readMarker } from './marker.ts';
 import { join, label } from './steps/control-plane.ts';
 
-/** Enough for several attempts. */
+/** This timeout is long enough for several discovery attempts of kubeadm join. */
 const DISCOVERY_TIMEOUT_S = 5;
 const KUBELET_IDENTITIES = ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/bootstrap-kubelet.conf'];
 
@@ -27,8 +27,9 @@ export async function joinNode(cluster: Cluster, name: string, signal: AbortSign
 }
 
 /**
- * The error of a kubeadm join that is expected to fail; undefined if it succeeds.
- * @param bootstrapToken as in JoinSecrets
+ * Runs a kubeadm join that is expected to fail.
+ * @param bootstrapToken a token in the format of `JoinSecrets.bootstrapToken`
+ * @returns the error message, or undefined if the join succeeded
  */
 export async function joinError(
   cluster: Cluster,
@@ -45,21 +46,21 @@ export async function joinError(
   }
 }
 
-/** A bootstrap token that has just expired. */
+/** Creates a bootstrap token with a lifetime of one second, and waits until it has expired. */
 export async function expiredToken(cluster: Cluster, signal: AbortSignal): Promise<string> {
   const token = await newToken(cluster, '1s', signal);
   await letTimePass(1_500, signal);
   return token;
 }
 
-/** Whether the host has a kubelet kubeconfig of a cluster. */
+/** Returns whether the host has a kubeconfig for kubelet, which kubeadm join writes. */
 export async function hasIdentity({ lab }: Cluster, name: string): Promise<boolean> {
   const script = `for file in ${KUBELET_IDENTITIES.join(' ')}; do [ ! -e $file ] || echo $file; done`;
   const { stdout } = await lab.host(name).run(['sh', '-c', script], { timeoutMs: 10_000 });
   return stdout.trim() !== '';
 }
 
-/** The token from kubeadm init may have expired. */
+/** Creates a new bootstrap token, because the token from kubeadm init may have expired. */
 async function newToken(cluster: Cluster, ttl: string, signal: AbortSignal): Promise<string> {
   const argv = ['kubeadm', 'token', 'create', '--ttl', ttl];
   return (await initMaster(cluster).run(argv, { timeoutMs: 20_000, signal })).stdout.trim();
@@ -76,7 +77,7 @@ async function joinWith(
   if (profileName === undefined || !plan)
     throw new HoldfastError(`${name} cannot join: it is not a node of a cluster that holdfast created`);
   const profile = profileNamed(profileName);
-  // Only joining masters need the certificate key.
+  // The certificate key is empty, because only joining control-plane nodes need it.
   await join(
     { lab, topology: planIn(topology), profile, secrets: { ...secrets, certificateKey: '' }, signal },
     [plan],
@@ -88,7 +89,7 @@ export async function labelAllNodes({ lab, topology }: Cluster): Promise<void> {
   await label({ lab, topology: planIn(topology), signal: new AbortController().signal }, 'node');
 }
 
-/** For waitFor: undefined when the node is Ready. */
+/** A condition for waitFor: returns undefined if the node is Ready, and "not yet" otherwise. */
 export async function notReady(cluster: Cluster, name: string): Promise<string | undefined> {
   const { ready } = await cluster.nodeStates();
   return ready.includes(name) ? undefined : 'not yet';

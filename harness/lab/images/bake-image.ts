@@ -1,4 +1,5 @@
-// Imports container images into containerd inside of an image, with fixtures/images/host/bake-container-images.
+// Creates a host image whose containerd already contains the container images ("baking"). The script
+// fixtures/images/host/bake-container-images does the import.
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
@@ -10,9 +11,9 @@ import { BAKE_LABEL_VALUE, execWithInput, labelChanges, type Making } from './en
 const SCRIPT = '/usr/local/sbin/bake-container-images';
 
 export interface BakeImageOptions extends Making {
-  /** Reference of the image to start from. */
+  /** The reference of the image to start from. */
   readonly parent: string;
-  /** With `from` as an existing tag. */
+  /** The images to import. Here, `from` is the tag of an existing image instead of a name in the catalogue. */
   readonly containerImages: readonly ContainerImage[];
   readonly storeFolder: string;
 }
@@ -20,7 +21,7 @@ export interface BakeImageOptions extends Making {
 export async function bakeImage(options: BakeImageOptions): Promise<void> {
   const { docker, parent, signal, log } = options;
   const container = await createBakery(docker, parent, [SCRIPT, 'serve'], '/bake');
-  // Stops all commands in the container.
+  // Killing the container also stops all commands that run in it.
   const stop = (): void => void container.kill().catch(() => undefined);
   signal.addEventListener('abort', stop, { once: true });
   try {
@@ -42,8 +43,8 @@ export async function bakeImage(options: BakeImageOptions): Promise<void> {
 }
 
 /**
- * A container that may mount file systems, but has no network.
- * @param volume an empty folder on the disk of the machine
+ * Creates a container that may mount file systems, but has no network.
+ * @param volume the path at which the container gets an empty folder on the machine's disk
  */
 export async function createBakery(
   docker: Docker,
@@ -58,10 +59,11 @@ export async function createBakery(
     Labels: { [LABEL]: BAKE_LABEL_VALUE },
     HostConfig: {
       NetworkMode: 'none',
-      // For mounts: containerd mounts each layer once to unpack it.
+      // containerd needs SYS_ADMIN, because it mounts each layer once to unpack it.
       CapAdd: ['SYS_ADMIN'],
       SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined'],
-      // overlayfs does not work on overlayfs. Not a volume of the image, because commit would keep it.
+      // A volume is needed because overlayfs does not work on top of overlayfs. The image does not declare the volume, because a commit
+      // would keep the declaration.
       Mounts: [{ Type: 'volume', Source: '', Target: volume }],
     },
   });
@@ -69,12 +71,15 @@ export async function createBakery(
 
 interface Import {
   readonly image: ContainerImage;
-  /** The name in its archive. */
+  /** The name that the image has in its archive. */
   readonly reference: string;
   readonly names: readonly string[];
 }
 
-/** One for each archive. Imports run at the same time and remove their reference, which another of the same archive would still need. */
+/**
+ * Groups the images into one import for each archive. Imports run at the same time and each removes its reference at the end, so two
+ * imports of the same archive would conflict.
+ */
 export function importsOf(images: readonly ContainerImage[]): readonly Import[] {
   const byArchive = groupedBy(images, (one) => ('from' in one ? `docker.io/${one.from}` : one.reference));
   return [...byArchive].flatMap(([reference, same]) =>

@@ -1,4 +1,4 @@
-// Makes a Vagrant box of the host image and a kernel, so that virtual machines have everything that hosts in containers have.
+// Builds a Vagrant box from the host image and a kernel, so that virtual machines have the same software as hosts in containers.
 import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -10,13 +10,13 @@ import { ensureNamed, type EnsureImagesOptions } from './ensure-images.ts';
 import type { RemovedImages } from './manage-images.ts';
 import { publishedTag } from './registry.ts';
 
-/** In the image (vagrant/box/Dockerfile). */
+/** The path of the script inside the machine image (see vagrant/box/Dockerfile). */
 const SCRIPT = '/usr/local/lib/holdfast/disk-of-container.sh';
 const VOLUME = '/mnt';
 
 /**
- * Makes the box unless the folder has it. Boxes are named by their content, like images.
- * @returns its path
+ * Builds the Vagrant box unless the folder already contains it. Like images, boxes are named by a hash of their content.
+ * @returns the path of the box
  */
 export async function ensureBox(options: EnsureImagesOptions, folder: string): Promise<string> {
   const [image = ''] = await ensureNamed(options, ['machine']);
@@ -27,7 +27,7 @@ export async function ensureBox(options: EnsureImagesOptions, folder: string): P
   return box;
 }
 
-/** Vagrant has its own copies (docs/vagrant.md). */
+/** Removes holdfast's box files. The copies that Vagrant has imported remain (see docs/vagrant.md). */
 export async function removeBoxes(folder: string): Promise<Pick<RemovedImages, 'removed' | 'freedBytes'>> {
   const paths = (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
   const sizes = await Promise.all(paths.map(async (path) => (await stat(path)).size));
@@ -49,7 +49,7 @@ async function writeBox({ docker, signal }: EnsureImagesOptions, image: string, 
       const output = await logsOf(container);
       throw new EnvironmentError(`the box could not be written (exit code ${exitCode}): ${output}`);
     }
-    // The engine's answer is a tar archive, as boxes are.
+    // The Docker Engine returns a tar archive, which is already the format of a box.
     const files = await container.getArchive({ path: `${VOLUME}/box/.` });
     await pipeline(files, createWriteStream(unfinished), { ...(signal && { signal }) });
     await rename(unfinished, box);

@@ -11,7 +11,7 @@ import { followEngine, type Making } from './engine.ts';
 
 export interface BuildImageOptions extends Making {
   readonly recipe: BuildRecipe;
-  /** Build argument → image reference. */
+  /** Maps each build argument to the reference of a parent image. */
   readonly parents: Readonly<Record<string, string>>;
 }
 
@@ -21,9 +21,9 @@ export async function buildImage(options: BuildImageOptions): Promise<void> {
   const answer = await docker.buildImage(Readable.from([context]), {
     t: image.tag,
     labels: imageLabels(image.spec.name),
-    // The engine keeps the variables of a proxy out of the image and its history.
+    // The Docker Engine does not store proxy variables in the image or its history.
     buildargs: { ...proxyVariables(), ...options.parents, ...recipe.args },
-    // For apt: the default bridge has no internet access on some machines.
+    // apt needs the host's network, because the default bridge has no internet access on some machines.
     networkmode: 'host',
     rm: true,
     forcerm: true,

@@ -20,7 +20,7 @@ export class BuildLog {
     this.#onLine = onLine;
   }
 
-  /** Accepts partial lines. */
+  /** Appends text to the log. The text may end in the middle of a line. */
   write(text: string): void {
     const lines = (this.#rest + stripVTControlCharacters(text)).split(/\r?\n/);
     this.#rest = lines.pop() ?? '';
@@ -31,7 +31,7 @@ export class BuildLog {
     return this.#lastLines;
   }
 
-  /** The current step of the Dockerfile: "Step 3/7 : RUN …". */
+  /** Returns the current step of the Dockerfile, such as "Step 3/7 : RUN …". */
   step(): string | undefined {
     return this.#step;
   }
@@ -53,7 +53,7 @@ export class BuildLog {
   }
 }
 
-/** The message has the image, the failed step, its last output and the path of the full log. */
+/** A failed image build. The message names the image, the failed step, its last output and the path of the full log. */
 export class ImageBuildError extends EnvironmentError {
   readonly image: string;
   readonly logFile: string;

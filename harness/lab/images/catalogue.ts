@@ -1,4 +1,4 @@
-// All images of holdfast and how they are built. The order does not matter.
+// Lists all images of holdfast and how each is built. The order of the list does not matter.
 import { HOST_PROGRAMS, OBSERVER_PROGRAMS } from '../providers/inventory/programs.ts';
 import type { Profile } from './profiles/index.ts';
 import type { OfficialImages, PackagedSource } from './profiles/profile.ts';
@@ -6,7 +6,7 @@ import type { ReleaseArtefacts } from './release/index.ts';
 import { type Component, COMPONENTS, PROGRAMS } from './release/layout.ts';
 
 export interface ImageSpec {
-  /** The last part of its tag, holdfast/<name>:<hash>. */
+  /** The image's name in its tag, which has the form holdfast/<name>:<hash>. */
   readonly name: string;
   readonly recipe: Recipe;
 }
@@ -23,9 +23,9 @@ export interface DebianRecipe {
 /** An image built from a Dockerfile. */
 export interface BuildRecipe {
   readonly kind: 'build';
-  /** Folder, relative to fixtures/images. */
+  /** The folder of the build context, relative to fixtures/images. */
   readonly context: string;
-  /** Build argument → image name. */
+  /** Maps each build argument to the name of a parent image in this catalogue. */
   readonly parents: Readonly<Record<string, string>>;
   readonly args: Readonly<Record<string, string>>;
   /** A TypeScript program of the context that is bundled into one JavaScript file for the Dockerfile. */
@@ -35,14 +35,14 @@ export interface BuildRecipe {
 /** An image that contains only packages of conda-forge. */
 interface PackagesRecipe {
   readonly kind: 'packages';
-  /** Package → SHA-256 digest. */
+  /** Maps the file name of each package to its SHA-256 digest. */
   readonly packages: Readonly<Record<string, string>>;
 }
 
 /** An image that contains only files from the release store. */
 export interface ImportRecipe {
   readonly kind: 'import';
-  /** Path in the image → name in the store. */
+  /** Maps each path in the image to the name of a file in the release store. */
   readonly files: Readonly<Record<string, string>>;
 }
 
@@ -54,44 +54,45 @@ interface BakeRecipe {
 }
 
 export type ContainerImage = {
-  /** Full name in containerd. */
+  /** The full name that the image gets in containerd. */
   readonly as: string;
 } & (BuiltImage | ReleasedImage);
 
 interface BuiltImage {
-  /** Name in this catalogue. */
+  /** The name of an image in this catalogue. */
   readonly from: string;
 }
 
 interface ReleasedImage {
-  /** Name in the release store. */
+  /** The name of the image archive in the release store. */
   readonly archive: string;
-  /** Name of the image in the archive. */
+  /** The name that the image has in the archive. */
   readonly reference: string;
 }
 
-/** The log service of the reference design, as named in pod specs. */
+/** The images of logapi, the lab's small web service, as pod specs name them. */
 export const LOGAPI_IMAGES = { v1: 'holdfast/logapi:v1', v2: 'holdfast/logapi:v2' } as const;
 
-/** The cluster DNS, as named in pod specs. */
+/** The image of the cluster DNS, as pod specs name it. */
 export const KUBE_DNS_IMAGE = 'holdfast/kube-dns:lab';
 
-/** The load balancer behind the VIP, as named in pod specs. */
+/** The image of the load balancer behind the VIP, as pod specs name it. */
 export const HAPROXY_IMAGE = 'holdfast/haproxy:lab';
 
-/** Must match containerd's configuration in fixtures/images/host-system. */
+/** This name must match the sandbox image in containerd's configuration (fixtures/images/host-system). */
 const SANDBOX_IMAGE = 'k8s.gcr.io/pause:3.2';
 
-/** rpm-host has rpm and yum but no Kubernetes. It is used for v1.4.5 and built on demand. */
+/** The image from which a host boots. rpm-host has rpm and yum but no Kubernetes; it is built on demand for v1.4.5. */
 export type HostImage = 'host' | 'rpm-host';
 
-/** For hosts that holdfast did not make. */
+/** The images that contain the programs for existing hosts, which do not boot from holdfast's host image. */
 export type PortableImage = 'portable' | 'portable-observer';
 
 /**
- * @param release the downloaded files, required for release profiles
- * @param official replace the stand-in for pause, and the package of CoreDNS
- * @param hasPackages whether conda-forge can be reached
+ * Returns the specifications of all images for a profile.
+ * @param release the downloaded files, which release profiles require
+ * @param official the official images of pause and CoreDNS, which replace holdfast's own builds
+ * @param hasPackages whether conda-forge is reachable
  */
 export function imageSpecs(
   profile: Profile,
@@ -119,7 +120,7 @@ export function imageSpecs(
     build('observer', 'observer', fromBase),
     build('haproxy', 'haproxy', fromBase),
     build('host-system', 'host-system', fromBase, suite),
-    // Without NEWER_SUITE, whatever the release.
+    // This image is built without NEWER_SUITE for every Kubernetes release.
     build('rpm-host-system', 'host-system', fromBase),
     build('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
     build('host-programs', 'host', fromHostSystem),
@@ -133,7 +134,7 @@ export function imageSpecs(
     },
     build('portable', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: HOST_PROGRAMS.join(' ') }),
     build('portable-observer', 'portable', { HOST_IMAGE: 'host' }, { PROGRAMS: OBSERVER_PROGRAMS.join(' ') }),
-    // Beside the Vagrantfile and what else virtual machines are made of.
+    // The build context is outside fixtures/images, next to the Vagrantfile and the other files for virtual machines.
     build('machine', '../../vagrant/box', { HOST_IMAGE: 'host' }),
   ];
 }
@@ -142,7 +143,7 @@ export const COREDNS_PACKAGES = {
   'coredns-1.8.4-ha8f183a_0.tar.bz2': 'c08a38880c25d4e5ac2be81f308530d3be55a25b7ee6cbeea67552a449273c7e',
 };
 
-/** Most labs run no DNS, so they can be had without any source of CoreDNS. */
+/** Returns the images of the cluster DNS. If CoreDNS has no source, a placeholder is built instead, because most labs run no DNS. */
 function dnsImages(official: OfficialImages | undefined, hasPackages: boolean): readonly ImageSpec[] {
   if (official) return [build('kube-dns', 'coredns', {}, { COREDNS_IMAGE: official.coreDns })];
   if (!hasPackages) return [{ ...STAND_IN_FOR_PAUSE, name: 'kube-dns' }];
@@ -155,7 +156,7 @@ function dnsImages(official: OfficialImages | undefined, hasPackages: boolean): 
 
 interface KubernetesImages {
   readonly specs: readonly ImageSpec[];
-  /** Named as kubeadm expects. */
+  /** The images to import into containerd, with the names that kubeadm expects. */
   readonly containerImages: readonly ContainerImage[];
 }
 
@@ -211,7 +212,7 @@ function namesIn({ images }: Profile): Readonly<Record<Component, string>> {
   };
 }
 
-/** Images of workloads, named as in the manifests. */
+/** The images of the lab's workloads, with the names that the manifests use. */
 const WORKLOAD_IMAGES: readonly ContainerImage[] = [
   { from: 'logapi-v1', as: `docker.io/${LOGAPI_IMAGES.v1}` },
   { from: 'logapi-v2', as: `docker.io/${LOGAPI_IMAGES.v2}` },
@@ -235,7 +236,7 @@ function build(
   return { name, recipe: { kind: 'build', context, parents, args } };
 }
 
-/** Names of the images that must be built before. */
+/** Returns the names of the images that must be built before the image of this recipe. */
 export function parentsOf(recipe: Recipe): readonly string[] {
   switch (recipe.kind) {
     case 'debian':

@@ -6,9 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { pack } from 'tar-stream';
 
 export interface ContextFile {
-  /** Path inside the context, with forward slashes. */
+  /** The file's path inside the build context, with forward slashes. */
   readonly path: string;
-  /** 0o755 or 0o644: Git stores only the executable bit. */
+  /** The mode is 0o755 or 0o644, because Git stores only the executable bit. */
   readonly mode: number;
   readonly content: Buffer;
 }
@@ -19,7 +19,7 @@ export function contextFolder(name: string): string {
   return join(imagesFolder, name);
 }
 
-/** All files of the folder except tests, sorted by path. */
+/** Returns all files of the folder except tests, sorted by path. */
 export async function readContext(folder: string): Promise<readonly ContextFile[]> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   const paths = entries

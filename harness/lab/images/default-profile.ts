@@ -1,4 +1,5 @@
-// Chooses the Kubernetes release when the user does not: the one that holdfast is tested with, if this machine can get it.
+// Chooses the Kubernetes release if the user has not chosen one. The default is the release that holdfast is tested with, if this machine
+// can download it.
 import { compareVersions } from '../../domain/versions.ts';
 import { DEFAULT_PROFILE, type Profile, releaseProfile } from './profiles/index.ts';
 import { arePackagesAvailable, availableReleases, type AvailableReleases } from './release/index.ts';
@@ -14,7 +15,10 @@ export async function defaultProfile(): Promise<Profile> {
   return isAvailable ? TESTED : withoutPackages(await availableReleases());
 }
 
-/** Without any source, the engine may still have the images of the tested release. */
+/**
+ * Chooses a profile when conda-forge is unreachable. If no release is available either, it returns the tested profile, because the Docker
+ * Engine may still have its images.
+ */
 export function withoutPackages({ site, isOfficial, newest, stored }: AvailableReleases): Profile {
   const tested = TESTED.kubernetesVersion;
   const instead = (version: string, source: string): Profile => ({

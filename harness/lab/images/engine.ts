@@ -9,12 +9,12 @@ import { imageLabels, LABEL } from '../providers/containers/labels.ts';
 import type { BuildLog } from './build-log.ts';
 import type { PlannedImage } from './plan.ts';
 
-/** Intermediate stages. The Dockerfiles set this label. */
+/** The label value that the Dockerfiles give to their intermediate build stages. */
 export const STAGE_LABEL_VALUE = 'image-stage';
-/** Temporary containers for baking images. */
+/** The label value of the temporary containers in which images are baked. */
 export const BAKE_LABEL_VALUE = 'image-bake';
 
-/** What every way to make an image needs. */
+/** The options that all methods of creating an image share. */
 export interface Making {
   readonly docker: Docker;
   readonly image: PlannedImage;
@@ -22,7 +22,7 @@ export interface Making {
   readonly signal: AbortSignal;
 }
 
-/** The same labels as changes of a Dockerfile, for images that are imported or committed. */
+/** Returns an image's labels as LABEL instructions, for images that are imported or committed instead of built. */
 export function labelChanges(name: string): string[] {
   return Object.entries(imageLabels(name)).map(([label, value]) => `LABEL ${label}=${value}`);
 }
@@ -55,17 +55,15 @@ export async function pullImage(
 interface EngineEvent {
   readonly stream?: string;
   readonly status?: string;
-  /** Empty without a progress bar. */
+  /** This object is empty if the event has no progress bar. */
   readonly progressDetail?: { readonly current?: number };
   readonly id?: string;
   readonly errorDetail?: { readonly message?: string };
-  /** Deprecated since Docker 28. */
+  /** This field is deprecated since Docker 28, in favour of `errorDetail`. */
   readonly error?: string;
 }
 
-/**
- * Reads the engine's response to a build, pull or import. Rejects with the error that it reports.
- */
+/** Reads the Docker Engine's response to a build, pull or import, and rejects if the response reports an error. */
 export async function followEngine(
   answer: AsyncIterable<string | Buffer>,
   onText: (text: string) => void,
@@ -87,7 +85,7 @@ function handleEvent(event: EngineEvent, onText: (text: string) => void): void {
 
 /**
  * Creates an image from a tar archive.
- * @param writing resolves when the archive is complete; the engine would also accept a truncated one
+ * @param writing resolves when the archive is complete. It is needed because the Docker Engine would also accept a truncated archive.
  */
 export async function importArchive(
   { docker, image, log, signal }: Making,

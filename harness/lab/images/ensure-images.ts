@@ -12,7 +12,7 @@ import type { Profile } from './profiles/index.ts';
 import { ensurePackages, type ReleaseArtefacts, releaseFolder } from './release/index.ts';
 import { Workshop } from './workshop.ts';
 
-/** Image tags. */
+/** The tags of the two images that a lab needs. */
 export interface ImageSet {
   readonly host: string;
   readonly observer: string;
@@ -21,21 +21,21 @@ export interface ImageSet {
 export interface EnsureImagesOptions {
   readonly docker: Docker;
   readonly profile: Profile;
-  /** The image for hosts; default `host`, which includes Kubernetes. */
+  /** The image from which hosts boot. The default is `host`, which includes Kubernetes. */
   readonly host?: HostImage;
-  /** Folder for the build logs, image-<name>.log. Created if missing. */
+  /** The folder for the build logs (image-<name>.log). It is created if it is missing. */
   readonly logDir: string;
   readonly progress: ProgressListener;
   /** The downloaded files of a release profile. */
   readonly release?: ReleaseArtefacts;
-  /** Where images are pulled from. Default: all are built. */
+  /** The registry from which images are pulled. Without a registry, all images are built. */
   readonly registry?: ImageRegistry | undefined;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Pulls or builds missing images.
- * @throws ImageBuildError, or the signal's reason
+ * Pulls or builds the host image and the observer image if they are missing.
+ * @throws ImageBuildError if a build fails, or the signal's reason if it is aborted
  */
 export async function ensureImages({ host = 'host', ...options }: EnsureImagesOptions): Promise<ImageSet> {
   const [hostTag = '', observer = ''] = await ensureNamed(options, [host, 'observer']);
@@ -43,8 +43,8 @@ export async function ensureImages({ host = 'host', ...options }: EnsureImagesOp
 }
 
 /**
- * Builds the images of the log service if they are missing, for clusters whose hosts do not include them.
- * @returns their tags, by the names in pod specs
+ * Builds the logapi images if they are missing. Clusters need them if their hosts do not include these images.
+ * @returns the tag of each image, keyed by its name in pod specs
  */
 export async function ensureWorkload(options: EnsureImagesOptions): Promise<ReadonlyMap<string, string>> {
   const versions = Object.entries(LOGAPI_IMAGES);
@@ -55,7 +55,11 @@ export async function ensureWorkload(options: EnsureImagesOptions): Promise<Read
   return new Map(versions.map(([, name], index) => [name, tags[index] ?? '']));
 }
 
-/** @param wanted names in the catalogue. @returns their tags, in the same order */
+/**
+ * Pulls or builds the named images if they are missing.
+ * @param wanted names of images in the catalogue
+ * @returns their tags, in the same order
+ */
 export async function ensureNamed(
   options: Omit<EnsureImagesOptions, 'host'>,
   wanted: readonly string[],
@@ -78,14 +82,14 @@ export async function ensureNamed(
     await Promise.allSettled(references);
     try {
       await workshop.close();
-      // Also rejects if the engine stopped answering between two builds.
+      // This line also rejects if the Docker Engine stopped responding between two builds.
       await Promise.all(references);
     } finally {
       await removeBuildStages(docker);
     }
   }
   if (profile.source.kind === 'release' && !official) {
-    // As a step, so that the report has it too.
+    // The notice is reported as a step, so that it also appears in the report.
     const step = `a stand-in for pause and ${hasDns ? 'CoreDNS 1.8.4' : 'no cluster DNS'}, because registry.k8s.io does not answer`;
     progress.started(step);
     progress.finished(step, 0);

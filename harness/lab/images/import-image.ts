@@ -9,7 +9,7 @@ import { asError } from '../../util/errors.ts';
 import { importArchive, type Making } from './engine.ts';
 
 export interface ImportImageOptions extends Making {
-  /** Path in the image → name in the store. */
+  /** Maps each path in the image to the name of a file in the release store. */
   readonly files: Readonly<Record<string, string>>;
   readonly storeFolder: string;
 }

@@ -1,4 +1,4 @@
-// The image of kube-vip for the hosts of a lab, which reach no registry.
+// Provides the kube-vip image as an archive, because the hosts of a lab cannot reach a registry.
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
@@ -11,8 +11,9 @@ import { imageExists, pullImage } from './engine.ts';
 const PULL_TIMEOUT_MS = 120_000;
 
 /**
- * An archive for containerd: made from the program, else from the image, which is pulled if the engine does not have it.
- * @param openEngine called only for an image
+ * Returns an image archive for containerd. If the topology names a kube-vip program, the image is built from that program. Otherwise the
+ * image comes from the Docker Engine, which pulls it if necessary.
+ * @param openEngine is not called if the topology names a program
  */
 export async function kubeVipArchive(
   { image, program }: KubeVipPlan,
@@ -32,7 +33,7 @@ export async function kubeVipArchive(
   return buffer(await docker.getImage(image).get());
 }
 
-/** As `docker save` writes it. */
+/** Wraps the program in a single-layer image, in the archive format of `docker save`. */
 async function archiveOf(name: string, program: Buffer): Promise<Buffer> {
   const layer = await packContext([{ path: 'kube-vip', mode: 0o755, content: program }]);
   const digest = createHash('sha256').update(layer).digest('hex');

@@ -7,18 +7,18 @@ import { BAKE_LABEL_VALUE, labelFilter, STAGE_LABEL_VALUE } from './engine.ts';
 
 export interface ImageListing {
   readonly name: string;
-  /** undefined for untagged images. */
+  /** The tag is undefined for an untagged image. */
   readonly tag: string | undefined;
   readonly id: string;
-  /** Includes shared layers. */
+  /** The size includes layers that are shared with other images. */
   readonly sizeBytes: number;
   readonly createdAt: Date;
 }
 
 export interface RemovedImages {
-  /** Tags, or ids of untagged images. */
+  /** The tags of the removed images. Untagged images are listed by id. */
   readonly removed: readonly string[];
-  /** Disk space freed, with shared layers counted once. */
+  /** The disk space that was freed. Shared layers are counted once. */
   readonly freedBytes: number;
   readonly kept: readonly { readonly image: string; readonly reason: string }[];
 }
@@ -40,7 +40,7 @@ export async function listImages(docker: Docker): Promise<readonly ImageListing[
 export async function removeImages(docker: Docker): Promise<RemovedImages> {
   const bytesBefore = await layersBytes(docker);
   const images = await docker.listImages({ filters: labelFilter(IMAGE_LABEL_VALUE) });
-  // Newest first: an image cannot be removed before its children.
+  // The newest images are removed first, because an image cannot be removed before its children.
   images.sort((one, other) => other.Created - one.Created);
   const outcomes = [...(await removeAll(docker, images)), ...(await removeBuildRemains(docker))];
   return {
@@ -52,7 +52,7 @@ export async function removeImages(docker: Docker): Promise<RemovedImages> {
 
 interface Removal {
   readonly image: string;
-  /** Why it could not be removed; undefined if it was. */
+  /** The reason why the image could not be removed, or undefined if it was removed. */
   readonly reason: string | undefined;
 }
 

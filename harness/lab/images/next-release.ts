@@ -1,4 +1,4 @@
-// The release to which a lab is upgraded: by default the newest of the next minor version.
+// Finds and downloads the release to which a lab is upgraded. The default is the newest release of the next minor version.
 import { compareVersions, minorOf } from '../../domain/versions.ts';
 import { asError, EnvironmentError } from '../../util/errors.ts';
 import { silentProgress } from '../../util/progress.ts';
@@ -8,13 +8,16 @@ import { ensurePackages, ensureRelease, newestVersion, releaseFolder } from './r
 
 export interface NextRelease {
   readonly version: string;
-  /** File → its name in the store: packages of conda-forge, or official programs and archives of images. */
+  /**
+   * Maps each file name to its name in the release store. The files are either conda-forge packages, or official programs and image
+   * archives.
+   */
   readonly files: Readonly<Record<string, string>>;
-  /** Of official images. On each line a component, and the name of the image in its archive. */
+  /** For official images only: one line for each component, with the component's name and the image's name in its archive. */
   readonly references?: string;
 }
 
-/** kubeadm neither downgrades nor skips a minor release. */
+/** Throws unless kubeadm can upgrade from `version` to `to`. kubeadm neither downgrades nor skips a minor release. */
 export function requireNext(version: string, to: string): void {
   const from = minorOf(version);
   if (compareVersions(version, to) < 0 && minorOf(to) - from <= 1) return;
@@ -23,7 +26,10 @@ export function requireNext(version: string, to: string): void {
   });
 }
 
-/** From the download site, or from conda-forge if that does not answer. @throws EnvironmentError if there is none */
+/**
+ * Looks for the next release on the download site, or on conda-forge if the site is unreachable.
+ * @throws EnvironmentError if no such release is found
+ */
 export async function findNextRelease(
   current: string,
   wanted?: string,
@@ -44,7 +50,7 @@ export async function findNextRelease(
   );
 }
 
-/** Downloads it, unless it is in the store. */
+/** Finds the next release, and downloads it unless it is already in the release store. */
 export async function nextRelease(current: string, wanted?: string): Promise<NextRelease> {
   const store = { folder: releaseFolder(), progress: silentProgress, signal: new AbortController().signal };
   const { version, packaged } = await findNextRelease(current, wanted);

@@ -5,13 +5,16 @@ import { PACKAGED_VERSIONS, packagedSource } from './profiles/packaged.ts';
 import { ensureRelease, type EnsureReleaseOptions, type ReleaseArtefacts } from './release/index.ts';
 
 export interface ObtainedRelease {
-  /** With the source that the programs come from. */
+  /** The profile, whose `source` says where the programs actually came from. */
   readonly profile: Profile;
-  /** The downloaded files; undefined if the programs are packages, which are downloaded when images are built. */
+  /** The downloaded files. This is undefined for conda-forge packages, which are downloaded later, when images are built. */
   readonly release?: ReleaseArtefacts;
 }
 
-/** A named mirror is never replaced. @throws UsageError if files are missing or wrong; EnvironmentError if no source answers */
+/**
+ * Downloads the profile's release. It falls back to conda-forge only if the user has not named a mirror.
+ * @throws UsageError if files are missing or wrong; EnvironmentError if no source is reachable
+ */
 export async function obtainRelease(
   profile: Profile,
   options: Omit<EnsureReleaseOptions, 'version'>,
@@ -27,7 +30,7 @@ export async function obtainRelease(
       const hint = `check the network connection, or choose a release that conda-forge has: ${PACKAGED_VERSIONS.join(', ')}`;
       throw new EnvironmentError(thrown.message, { cause: thrown, hint });
     }
-    // As a step, so that the report has it too.
+    // The notice is reported as a step, so that it also appears in the report.
     const step = `${version} from conda-forge, because the download site does not answer`;
     options.progress.started(step);
     options.progress.finished(step, 0);

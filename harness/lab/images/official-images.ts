@@ -1,9 +1,9 @@
-// The official images that the server binaries of a release do not include.
+// Gets the official images of pause and CoreDNS, which the server binaries of a release do not include.
 import type Docker from 'dockerode';
 import { imageExists, pullImage } from './engine.ts';
 import type { OfficialImages, Profile } from './profiles/profile.ts';
 
-/** The images are small, and their stand-ins do the same. */
+/** The timeout is short, because the images are small and holdfast can build equivalent replacements. */
 const PULL_TIMEOUT_MS = 20_000;
 
 export interface OfficialImagesOptions {
@@ -14,7 +14,7 @@ export interface OfficialImagesOptions {
 
 /**
  * @param mayPull whether to pull missing images
- * @returns undefined if stand-ins are needed
+ * @returns the names of the official images, or undefined if one is unavailable and holdfast must build replacements
  */
 export async function officialImages(
   { docker, profile: { source }, signal }: OfficialImagesOptions,

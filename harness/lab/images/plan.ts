@@ -5,14 +5,14 @@ import { type ContextFile, contextFolder, readContext } from './context.ts';
 
 export interface PlannedImage {
   readonly spec: ImageSpec;
-  /** holdfast/<name>:<first 12 hex digits of the content hash> */
+  /** The tag has the form holdfast/<name>:<first 12 hex digits of the content hash>. */
   readonly tag: string;
   readonly files: readonly ContextFile[];
 }
 
 export type ImagePlan = ReadonlyMap<string, PlannedImage>;
 
-/** @throws Error for unknown parents and circular dependencies */
+/** @throws Error if a parent image is unknown, or if images depend on each other in a cycle */
 export async function planImages(specs: readonly ImageSpec[]): Promise<ImagePlan> {
   const contexts = new Map<string, readonly ContextFile[]>();
   for (const { recipe } of specs) {

@@ -1,4 +1,4 @@
-// Programs and container images for hosts that holdfast did not make (fixtures/images/portable).
+// Provides the programs and container images for existing hosts, which do not boot from holdfast's host image (fixtures/images/portable).
 import { Readable } from 'node:stream';
 import type { HostFiles } from '../../hosts/provider.ts';
 import { LABEL } from '../providers/containers/labels.ts';
@@ -12,12 +12,12 @@ export async function openHostFiles(options: EnsureImagesOptions, name: Portable
   const { docker } = options;
   const [tag = ''] = await ensureNamed(options, [name]);
   const steps = (await docker.getImage(tag).history()) as readonly { readonly Size: number }[];
-  // Never started: the engine also reads the files of a container that does not run.
+  // The container is never started, because the Docker Engine can also read files from a stopped container.
   const container = await docker.createContainer({ Image: tag, Labels: { [LABEL]: BAKE_LABEL_VALUE } });
   return {
-    // The newest first. Labels take no space.
+    // The size is that of the newest non-empty layer. The history lists the newest layer first, and layers with only labels are empty.
     bytes: steps.find(({ Size: bytes }) => bytes > 0)?.Size ?? 0,
-    // The engine's answer is a tar archive.
+    // The Docker Engine returns the folder as a tar archive.
     open: async () => Readable.from(await container.getArchive({ path: FOLDER }), { objectMode: false }),
     close: async () => {
       await container.remove({ force: true, v: true });

@@ -1,4 +1,4 @@
-// Pushes images to a registry, for releases of holdfast and for everyone who has a registry.
+// Pushes holdfast's images to a registry. Releases of holdfast use this, and so can users who have their own registry.
 import type Docker from 'dockerode';
 import { runLocal } from '../../hosts/local.ts';
 import { trackTask } from '../../util/progress.ts';
@@ -8,10 +8,10 @@ import { PUBLISHED_IMAGES, publishedTag } from './registry.ts';
 
 const PUSH_TIMEOUT_MS = 1_800_000;
 
-/** Gets the images that are missing, and pushes all of them. */
+/** Pulls or builds any missing images, and then pushes all of `PUBLISHED_IMAGES`. */
 export async function pushImages(options: EnsureImagesOptions, repository: string): Promise<ImageRegistry> {
   const digests: Record<string, string> = {};
-  // One after the other, because they share layers.
+  // The images are pushed one after the other, because they share layers.
   for (const tag of await ensureNamed(options, PUBLISHED_IMAGES)) {
     const published = publishedTag({ tag });
     await options.docker.getImage(tag).tag({ repo: repository, tag: published });
@@ -20,7 +20,7 @@ export async function pushImages(options: EnsureImagesOptions, repository: strin
   return { repository, digests };
 }
 
-/** @returns the digest */
+/** @returns the digest of the pushed image */
 async function push(
   { docker, progress, signal }: EnsureImagesOptions,
   repository: string,
@@ -29,7 +29,7 @@ async function push(
   const reference = `${repository}:${tag}`;
   const task = `push ${reference}`;
   try {
-    // Unlike the engine, the command finds the user's logins.
+    // The docker command is used instead of the Engine API, because only the command reads the user's registry logins.
     await trackTask(progress, task, () =>
       runLocal(['docker', 'push', reference], {
         timeoutMs: PUSH_TIMEOUT_MS,
@@ -39,14 +39,14 @@ async function push(
     );
     return await digestOf(docker, repository, reference);
   } finally {
-    // Removes the name only.
+    // This removes only the temporary tag, not the image.
     await docker.getImage(reference).remove();
   }
 }
 
 async function digestOf(docker: Docker, repository: string, reference: string): Promise<string> {
   const { RepoDigests: digests } = await docker.getImage(reference).inspect();
-  // The engine leaves out docker.io.
+  // The Docker Engine omits the prefix docker.io from repository names, so only the end is compared.
   const pushed = digests.map((one) => one.split('@')).find(([name = '']) => repository.endsWith(name));
   if (pushed?.[1] === undefined)
     throw new Error(`${reference}: the engine has no digest of the pushed image`);

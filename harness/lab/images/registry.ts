@@ -1,4 +1,4 @@
-// Pulls finished images from a registry, so that they need not be built. Every release of holdfast publishes its own.
+// Pulls prebuilt images from a registry, so that they need not be built locally. Every release of holdfast publishes its own images.
 import type Docker from 'dockerode';
 import { asError, UsageError } from '../../util/errors.ts';
 import { httpStatusOf } from '../../util/http-status.ts';
@@ -8,26 +8,30 @@ import { NAME_LABEL } from '../providers/containers/labels.ts';
 import { followEngine, imageExists } from './engine.ts';
 import type { PlannedImage } from './plan.ts';
 
-/** Replaces the registry of the release. */
+/** This environment variable overrides the registry that the holdfast release names. */
 const VARIABLE = 'HOLDFAST_IMAGE_REGISTRY';
-/** Its value for building all images. */
+/** With this value of HOLDFAST_IMAGE_REGISTRY, all images are built locally. */
 const NO_REGISTRY = 'none';
-/** Without a network, the first build starts this much later. */
+/** The timeout for the first response to a pull. Without a network, the first build is delayed by this long. */
 const ANSWER_LIMIT_MS = 5_000;
-/** The engine reports progress several times a second, except while a busy disk catches up. */
+/**
+ * The timeout between progress reports of a pull. The Docker Engine reports several times a second, except while a busy disk catches up.
+ */
 const SILENCE_LIMIT_MS = 60_000;
 
-/** What a cluster is made of, and the image with all Debian packages: with it, images of other Kubernetes releases are built sooner. */
+/**
+ * `host` and `observer` make up a lab. `base` has all Debian packages, which speeds up building the images of other Kubernetes releases.
+ */
 export const PUBLISHED_IMAGES: readonly string[] = ['host', 'observer', 'base'];
 
-/** @throws UsageError if the variable has an invalid value */
+/** @throws UsageError if HOLDFAST_IMAGE_REGISTRY has an invalid value */
 export function imageRegistry(): ImageRegistry | undefined {
   const chosen = process.env[VARIABLE];
   if (!chosen) return ABOUT.hostImages;
   return chosen === NO_REGISTRY ? undefined : { repository: repositoryFrom(chosen, VARIABLE) };
 }
 
-/** @throws UsageError */
+/** @throws UsageError if the text is not the name of an image repository */
 export function repositoryFrom(text: string, origin: string): string {
   if (/^[a-z0-9][a-z0-9.-]*(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)+$/.test(text)) return text;
   throw new UsageError(
@@ -36,7 +40,7 @@ export function repositoryFrom(text: string, origin: string): string {
   );
 }
 
-/** The tag of an image in the repository, such as host-0123456789ab. */
+/** Returns the tag that an image has in the registry, such as "host-0123456789ab". */
 export function publishedTag({ tag }: Pick<PlannedImage, 'tag'>): string {
   return tag.replace('holdfast/', '').replace(':', '-');
 }
@@ -52,8 +56,8 @@ export class ImageSource {
   }
 
   /**
-   * Gives up on the registry after any problem but a missing image.
-   * @returns whether the engine now has the image
+   * Pulls the image if the registry has it. After any error other than a missing image, later calls skip the registry.
+   * @returns whether the Docker Engine now has the image
    */
   async pull(image: PlannedImage, progress: ProgressListener, signal: AbortSignal): Promise<boolean> {
     const reference = this.#referenceOf(image);
@@ -63,7 +67,7 @@ export class ImageSource {
     progress.started(task);
     try {
       await pullUnlessSilent(this.#docker, reference, signal, (text) => progress.output(task, text));
-      // The engine has verified the digest, if there is one.
+      // An image that was pulled by digest needs no check, because the Docker Engine has verified the digest.
       if (!this.#registry?.digests) await requireNamed(this.#docker, reference, image);
       await rename(this.#docker, reference, image.tag);
     } catch (thrown) {
@@ -71,10 +75,10 @@ export class ImageSource {
         progress.failed(task, performance.now() - startedAtMs, asError(signal.reason));
         signal.throwIfAborted();
       }
-      // Another process may have pulled and renamed it at the same time.
+      // Another process may have pulled and retagged the image at the same time.
       if (!(await imageExists(this.#docker, image.tag))) {
         const { message } = asError(thrown);
-        // The engine has the same status for both.
+        // The Docker Engine returns 404 both for a missing image and for denied access.
         const isMissing = httpStatusOf(thrown) === 404 && !message.includes('denied');
         this.#answers &&= isMissing;
         const reason = isMissing ? 'not in the registry' : message.trim();
@@ -86,7 +90,10 @@ export class ImageSource {
     return true;
   }
 
-  /** The engine verifies the digest. Without digests, the user has chosen the registry and trusts its tags. */
+  /**
+   * Returns the reference to pull: by digest if the release lists digests, otherwise by tag, because the user has chosen the registry and
+   * trusts it. Returns undefined for an unpublished image.
+   */
   #referenceOf(image: PlannedImage): string | undefined {
     if (!this.#registry || !PUBLISHED_IMAGES.includes(image.spec.name)) return undefined;
     const { repository, digests } = this.#registry;
@@ -97,10 +104,10 @@ export class ImageSource {
   }
 }
 
-/** Under a tag, a registry can have any image. */
+/** Checks that the pulled image has holdfast's label with the expected name, because a tag in a registry can point to any image. */
 async function requireNamed(docker: Docker, reference: string, { spec }: PlannedImage): Promise<void> {
   const { Config: config } = await docker.getImage(reference).inspect();
-  // Not set in images without labels, despite its type.
+  // Labels is null for an image without labels, contrary to its declared type.
   const labels = config.Labels as Readonly<Record<string, string>> | null;
   if (labels?.[NAME_LABEL] === spec.name) return;
   await docker.getImage(reference).remove();
@@ -110,7 +117,7 @@ async function requireNamed(docker: Docker, reference: string, { spec }: Planned
 async function rename(docker: Docker, from: string, to: string): Promise<void> {
   const [repo = '', tag = ''] = to.split(':');
   await docker.getImage(from).tag({ repo, tag });
-  // Removes the name only. With it, `holdfast images remove` would leave the image behind.
+  // This removes only the old reference. If it stayed, `holdfast images remove` would leave the image behind.
   await docker.getImage(from).remove();
 }
 

@@ -4,7 +4,7 @@ import type Docker from 'dockerode';
 import { HAPROXY_IMAGE } from './catalogue.ts';
 import { type EnsureImagesOptions, ensureNamed, ensureWorkload } from './ensure-images.ts';
 
-/** @returns one archive per version, by the name of the image in pod specs */
+/** @returns one archive for each version of logapi, keyed by the image's name in pod specs */
 export async function workloadArchives(options: EnsureImagesOptions): Promise<ReadonlyMap<string, Buffer>> {
   const archives = new Map<string, Buffer>();
   for (const [name, tag] of await ensureWorkload(options)) {
@@ -18,7 +18,7 @@ export async function haproxyArchive(options: EnsureImagesOptions): Promise<Buff
   return archiveOf(options.docker, tag, HAPROXY_IMAGE);
 }
 
-/** An archive contains the name under which the image was saved. */
+/** Saves the image under `name`. The image is tagged with that name first, because an archive records the name that it was saved under. */
 async function archiveOf(docker: Docker, tag: string, name: string): Promise<Buffer> {
   const [repo = '', version = ''] = name.split(':');
   await docker.getImage(tag).tag({ repo, tag: version });
@@ -26,7 +26,7 @@ async function archiveOf(docker: Docker, tag: string, name: string): Promise<Buf
   try {
     return await buffer(await image.get());
   } finally {
-    // Removes the name only.
+    // This removes only the temporary tag, not the image.
     await image.remove();
   }
 }

@@ -20,9 +20,9 @@ export interface WorkshopOptions {
   readonly plan: ImagePlan;
   readonly logDir: string;
   readonly progress: ProgressListener;
-  /** Folder of the store of downloaded files. */
+  /** The folder of the release store, which holds the downloaded files. */
   readonly storeFolder: string;
-  /** Where images are pulled from. Default: all are built. */
+  /** The registry from which images are pulled. Without a registry, all images are built. */
   readonly registry?: ImageRegistry | undefined;
   readonly signal?: AbortSignal;
 }
@@ -60,7 +60,7 @@ export class Workshop {
   async #ensure(image: PlannedImage): Promise<string> {
     this.#signal.throwIfAborted();
     const { recipe } = image.spec;
-    // The Debian image may have the name from the registry, so its recipe checks for itself.
+    // The Debian image may exist under its name from the registry, so `ensureDebianImage` checks for it instead.
     if (recipe.kind !== 'debian' && (await imageExists(this.#options.docker, image.tag))) return image.tag;
     if (await this.#source.pull(image, this.#options.progress, this.#signal)) return image.tag;
     await Promise.all(parentsOf(recipe).map((parent) => this.reference(parent)));
@@ -90,7 +90,7 @@ export class Workshop {
     }
   }
 
-  /** Requires that all parents are built. */
+  /** All parent images must have been built already. */
   async #build(image: PlannedImage, log: BuildLog): Promise<string> {
     const { docker, storeFolder } = this.#options;
     const { recipe } = image.spec;

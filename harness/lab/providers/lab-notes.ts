@@ -10,7 +10,7 @@ const EXTENSION = '.json';
 export class LabNotes {
   readonly #folder: string;
 
-  /** @param folder one per provider */
+  /** @param folder the folder for the records; each provider has its own */
   constructor(folder: string) {
     this.#folder = folder;
   }
@@ -22,13 +22,13 @@ export class LabNotes {
     await rename(`${path}.new`, path);
   }
 
-  /** Oldest first, without the unreadable ones. */
+  /** Returns all readable records, oldest first. */
   async list(): Promise<readonly TestbedDescriptor[]> {
     const records = await Promise.all((await this.runIds()).map((runId) => this.#read(runId)));
     return records.flatMap((record) => (record instanceof Error ? [] : [record]));
   }
 
-  /** Of all labs, oldest first. */
+  /** Returns the run ids of all labs, oldest first. */
   async runIds(): Promise<readonly string[]> {
     const names = await readdir(this.#folder).catch(() => []);
     return names
@@ -37,7 +37,10 @@ export class LabNotes {
       .toSorted();
   }
 
-  /** @param advice what to do about a record. @returns a note for the user about each unreadable record */
+  /**
+   * @param advice returns the hint on what to do about a record
+   * @returns a message for the user about each unreadable record
+   */
   async unreadable(advice: (runId: string) => string): Promise<readonly string[]> {
     const notes = (await this.runIds()).map(async (runId) => {
       const record = await this.#read(runId);
@@ -63,13 +66,13 @@ export class LabNotes {
     }
   }
 
-  /** Also removes the records of runs on the lab. */
+  /** Removes the record of a lab, and also the records of runs on that lab. */
   async remove(runId: string): Promise<void> {
     await rm(this.folderOf(runId), { recursive: true, force: true });
     await rm(this.pathOf(runId), { force: true });
   }
 
-  /** A folder for further files of a lab. */
+  /** Returns the folder for the other files of a lab. */
   folderOf(runId: string): string {
     return join(this.#folder, runId);
   }

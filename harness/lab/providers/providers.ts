@@ -1,4 +1,4 @@
-// All providers. To add one, add an entry here.
+// Lists all providers of hosts. To add a provider, add an entry to `PROVIDERS`.
 import type { ImageTags, Provider } from '../../hosts/provider.ts';
 import type { Purpose } from '../../domain/topology/rules.ts';
 import { unknownName } from '../../util/suggest.ts';
@@ -9,7 +9,7 @@ import { VagrantProvider } from './vagrant/vagrant.ts';
 
 export interface ProviderKind {
   readonly name: string;
-  /** One sentence; printed by `holdfast list`. */
+  /** A one-sentence description, which `holdfast list` prints. */
   readonly summary: string;
   /** Whether hosts are containers of the local Docker Engine. */
   readonly needsImages: boolean;
@@ -61,7 +61,7 @@ export function providerKind(name: string): ProviderKind {
   );
 }
 
-/** Which rules and defaults apply to the topology of a lab. */
+/** Returns the purpose of a topology on this provider, which selects the validation rules and defaults for the topology. */
 export function purposeOf({ isLocal }: ProviderKind): Purpose {
   return isLocal ? 'lab' : 'existing hosts';
 }

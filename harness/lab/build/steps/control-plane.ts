@@ -1,4 +1,4 @@
-// Runs kubeadm init on the first master; the other hosts then join through the VIP.
+// Runs kubeadm init on the first control-plane node. The other hosts then join through the VIP.
 import { createHash, X509Certificate } from 'node:crypto';
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import type { Host } from '../../../hosts/host.ts';
@@ -14,17 +14,26 @@ import { initConfiguration, joinConfiguration, podPatches } from '../kubeadm.ts'
 const KUBEADM_CONF = '/run/kubeadm.yaml';
 const PREPARED_PHASES = ['certs all', 'kubeconfig all', 'control-plane all', 'kubelet-start'];
 
-/** The VIP is needed before keepalived runs (design document, chapter 3.3.2); keepalived takes it over later. */
+/**
+ * Adds the VIP to the first control-plane node by hand, because it is needed before keepalived runs (design document, chapter 3.3.2).
+ * keepalived takes the VIP over later.
+ */
 export async function bindVip(context: ClusterContext): Promise<void> {
   await changeBoundVip(context, 'replace');
 }
 
-/** For a keepalived that starts late. It would not remove an address with another prefix than its own. */
+/**
+ * Removes the hand-bound VIP before a late start of keepalived. keepalived itself would not remove an address whose prefix length differs
+ * from the configured one.
+ */
 export async function unbindVip(context: ClusterContext): Promise<void> {
   await changeBoundVip(context, 'delete');
 }
 
-/** With a check that has no weight, keepalived takes the VIP only once an apiserver answers. */
+/**
+ * Returns whether keepalived must start after kubeadm init. If its health check has no weight, keepalived takes the VIP only after an
+ * apiserver answers.
+ */
 export function startsKeepalivedLate({ kubeVip, keepalived }: Plan): boolean {
   return !kubeVip && keepalived.check.weight === 0;
 }
@@ -32,7 +41,7 @@ export function startsKeepalivedLate({ kubeVip, keepalived }: Plan): boolean {
 async function changeBoundVip(context: ClusterContext, change: 'replace' | 'delete'): Promise<void> {
   const { topology, signal } = context;
   const host = initMaster(context);
-  // Without a network, it is not the source of etcd's connections, which would break when keepalived starts.
+  // With a /32 prefix, the VIP never becomes the source address of etcd's connections, which would break when keepalived starts.
   const prefixLength = startsKeepalivedLate(topology) ? 32 : topology.vip.prefixLength;
   const device = await addressedInterface(host, signal);
   await host.run(['ip', 'address', change, `${topology.vip.address}/${prefixLength}`, 'dev', device], {
@@ -66,12 +75,15 @@ export async function initializeControlPlane(context: ClusterContext): Promise<v
   }
 }
 
-/** Chapter 3.3.6 of the design document, without its typo: it labels "10-10-102-91.node", but the host is named .master. */
+/**
+ * Labels the nodes with their role, as in chapter 3.3.6 of the design document. The document's typo is corrected: it labels
+ * "10-10-102-91.node", but that host's name ends in ".master".
+ */
 export async function label(context: Place, role: 'master' | 'node'): Promise<void> {
   const names = hostsWithRole(context.topology, role).map(({ name }) => name);
   const words = ['label', '--overwrite', 'node', ...names, `kubeadm.alpha.kubernetes.io/role=${role}`];
   const limit = { timeoutMs: 80_000, signal: context.signal };
-  // Newer versions of kubeadm join end before kubelet has registered the node.
+  // The command is retried, because newer versions of kubeadm join exit before kubelet has registered the node.
   await waitFor(`nodes ${names.join(', ')}`, limit, async (signal) => {
     await kubectl(context, words, { signal });
     return { done: undefined };
@@ -88,7 +100,7 @@ export async function awaitKubeProxy(context: ClusterContext): Promise<void> {
   await kubectl(context, ['--namespace', 'kube-system', ...rollout], { timeoutMs: 190_000 });
 }
 
-/** Checks that every master takes part in each leader election, and that one of them is the leader. */
+/** Checks that every control-plane node takes part in each leader election, and that one of these nodes is the leader. */
 export async function verifyLeaderElection(context: ClusterContext): Promise<void> {
   const { topology, profile, signal } = context;
   const { resource, namespace } = profile.leaderElection;
@@ -115,8 +127,8 @@ export async function joinMasters(context: ClusterContext): Promise<void> {
 }
 
 /**
- * Otherwise kubelet would request its certificate from the apiserver on its own host, which has to start first, and would retry
- * with growing pauses.
+ * Creates kubelet.conf for joining control-plane nodes in advance. Otherwise kubelet would request its certificate from the apiserver on
+ * its own host, which has not started yet, and would retry with a growing back-off.
  */
 async function issueKubeletCredentials(context: ClusterContext, masters: readonly HostPlan[]): Promise<void> {
   const { topology, profile, secrets, signal } = context;
@@ -162,7 +174,7 @@ function skipPhases({ profile }: ClusterContext, more: readonly string[] = []): 
   return `--skip-phases=${[...profile.kubeadm.skipPhases, ...more].join(',')}`;
 }
 
-/** SHA-256 of the CA's public key in kubeadm's format; joining hosts use it to verify the cluster. */
+/** Returns the SHA-256 hash of the CA's public key in kubeadm's format. Joining hosts use the hash to verify the cluster. */
 function hashOfCa(certificate: Buffer): string {
   const publicKey = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
   return `sha256:${createHash('sha256').update(publicKey).digest('hex')}`;

@@ -1,4 +1,5 @@
-// Deploys the cluster DNS on the masters, in the topology's variant (design document, chapter 3.3.7).
+// Deploys the cluster DNS on the control-plane nodes, as a Deployment or a DaemonSet, depending on the topology (design document, chapter
+// 3.3.7).
 import { readFile } from 'node:fs/promises';
 import ipaddr from 'ipaddr.js';
 import type { Cluster } from '../../../cluster/cluster.ts';
@@ -9,7 +10,7 @@ import { waitFor } from '../../../util/wait.ts';
 import { kubectl, onEach, type Place } from '../context.ts';
 
 const MANIFESTS = new URL('../../../../fixtures/manifests/', import.meta.url);
-/** The address in fixtures/manifests/kube-dns.yaml. */
+/** The cluster IP that is written in fixtures/manifests/kube-dns.yaml. */
 const ADDRESS_IN_MANIFEST = '10.96.0.10';
 const NAME = 'kubernetes.default.svc.cluster.local';
 const IN_SYSTEM = ['--namespace', 'kube-system'];
@@ -21,8 +22,8 @@ export function dnsAddress({ serviceNetwork }: Plan): string {
 }
 
 /**
- * Switches an existing cluster to the variant: deploys it, waits until it answers on every node, then removes the other one.
- * Idempotent.
+ * Switches an existing cluster to another DNS variant: deploys the variant, waits until it answers on every worker, and then removes the
+ * previous variant. The operation is idempotent.
  */
 export async function useDns({ testbed: lab, topology }: Cluster, variant: DnsVariant): Promise<void> {
   const place = {
@@ -46,7 +47,7 @@ export async function deployDns(context: Place): Promise<void> {
   await kubectl(context, ['apply', '--filename', '-'], { stdin });
   const kubeDns = `${variant}/kube-dns`;
   if (variant === 'deployment') {
-    // As in the design document: one replica per master.
+    // As in the design document, there is one replica for each control-plane node.
     const replicas = `--replicas=${hostsWithRole(topology, 'master').length}`;
     await kubectl(context, [...IN_SYSTEM, 'scale', kubeDns, replicas]);
   }
@@ -67,8 +68,8 @@ resolver.resolve4('${NAME}').then((found) => console.log(found.join()), (error) 
 }
 
 /**
- * Waits until every kube-proxy has rules for the new pods. After a master loses power, kube-proxies connected to it miss all
- * changes for about 58 s. If the old pods were removed in that time, these nodes would have no working DNS.
+ * Waits until every kube-proxy has rules for the new DNS pods. After a control-plane node loses power, the kube-proxies that were connected
+ * to it miss all changes for about 58 s. If the old pods were removed in that time, their nodes would have no working DNS.
  */
 async function awaitRules(context: Place): Promise<void> {
   const { topology, signal } = context;
@@ -85,13 +86,17 @@ async function awaitRules(context: Place): Promise<void> {
   );
 }
 
-/** Removes all variants except one, and resolves when their pods are gone. 'none' removes the DNS completely. Idempotent. */
+/**
+ * Removes every DNS variant except `variantToKeep`, and waits until their pods are gone. With 'none', the DNS is removed completely. The
+ * operation is idempotent.
+ */
 async function removeDns(context: Place, but: DnsVariant): Promise<void> {
   const remove = (words: readonly string[]): Promise<unknown> =>
     kubectl(context, [...IN_SYSTEM, 'delete', '--ignore-not-found', '--timeout=100s', ...words]);
   if (but !== 'none') {
     const other = but === 'deployment' ? 'daemonset' : 'deployment';
-    // Waits for the pods: kube-proxies may still send requests to terminating pods when the next fault begins.
+    // Foreground deletion waits for the pods. Otherwise kube-proxies might still send requests to terminating pods when the next fault
+    // begins.
     await remove(['--cascade=foreground', `${other}/kube-dns`]);
     return;
   }

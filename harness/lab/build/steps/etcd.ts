@@ -5,18 +5,19 @@ import { waitFor } from '../../../util/wait.ts';
 import { type ClusterContext, onEach } from '../context.ts';
 import { etcdMemberName } from '../etcd.ts';
 
-/** Ten times the default CPUWeight (systemd.resource-control(5)), so that kubelet and containerd do not slow etcd down. */
+/** etcd gets ten times the default CPUWeight (systemd.resource-control(5)), so that kubelet and containerd do not slow it down. */
 const ETCD_CPU_WEIGHT = 1_000;
 /**
- * All units together, against 100 per core for all pods together. With less, pods would slow etcd down. With much more, running pods
- * would answer too late while kubelet and containerd start others.
+ * The CPU weight of all systemd services together (system.slice); all pods together have 100 per core. With a lower weight, pods would slow
+ * etcd down. With a much higher weight, running pods would answer too late while kubelet and containerd start other pods.
  */
 const UNITS_CPU_WEIGHT = 300;
-/** The same share with cgroup v2, where kubelet gives pods only 39 per core (kubelet, getCPUWeight). */
+/** The weight that gives system.slice the same share under cgroup v2, where kubelet gives pods only 39 per core (kubelet, getCPUWeight). */
 const UNITS_CPU_WEIGHT_V2 = 117;
 /**
- * Outside of /var/lib/etcd, the unit's user cannot create the data directory. --no-block, because a member only becomes active once a
- * majority runs. Before version 232, systemd has only CPUShares.
+ * The script creates the data directory, because etcd's user cannot create it outside /var/lib/etcd. It starts etcd with --no-block,
+ * because a member becomes active only when a majority is running. It falls back to CPUShares, because systemd before version 232 has no
+ * CPUWeight.
  */
 const START = `. /etc/default/etcd
 user=$(systemctl show --property User etcd | cut -d = -f 2)

@@ -1,4 +1,5 @@
-// Installs the guard on the masters, which applies the design document's operating rules automatically (fixtures/guard).
+// Installs the guard (fixtures/guard) on the control-plane nodes. The guard is a service that stops keepalived on an unhealthy node, as the
+// design document's operating rules require.
 import { readFile } from 'node:fs/promises';
 import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
 import { GUARD_ROUNDS } from '../../../domain/guard-rounds.ts';
@@ -9,7 +10,7 @@ import { type ClusterContext, onEach } from '../context.ts';
 const FILES = new URL('../../../../fixtures/guard/', import.meta.url);
 const UNIT = 'holdfast-guard.service';
 
-/** Needs a running kubelet and keepalived, because the guard stops keepalived where kubelet does not run. */
+/** kubelet and keepalived must already be running, because the guard stops keepalived on a host where kubelet is not running. */
 export async function startGuards(context: ClusterContext): Promise<void> {
   const { topology, signal } = context;
   const program = await readFile(new URL('holdfast-guard.sh', FILES));
@@ -23,7 +24,7 @@ export async function startGuards(context: ClusterContext): Promise<void> {
   });
 }
 
-/** Content of /etc/default/holdfast-guard. */
+/** Returns the content of /etc/default/holdfast-guard. */
 export function guardDefaults(topology: Plan, host: HostPlan): string {
   const others = topology.hosts.filter((one) => one !== host);
   const addresses = (hosts: readonly HostPlan[]): string => hosts.map(({ address }) => address).join(' ');

@@ -11,9 +11,12 @@ import { haproxyFiles } from '../haproxy.ts';
 import { KEEPALIVED_DEFAULTS, KEEPALIVED_SYSLOG, keepalivedConf } from '../keepalived.ts';
 import { cniConfiguration, podRoutesUnit, ROUTES_UNIT } from '../pod-network.ts';
 
-// Otherwise kubelet waits several seconds for a cloud metadata service that does not exist.
+// Without this variable, kubelet waits several seconds for a cloud metadata service that does not exist.
 const KUBELET_DEFAULTS = 'AWS_EC2_METADATA_DISABLED=true\n';
-/** Only masters have an rsyslog configuration. The link lets users run kubectl there, as kubeadm recommends after init. */
+/**
+ * These commands run only on control-plane nodes. They load the rsyslog configuration for keepalived, and link admin.conf so that users can
+ * run kubectl there, as kubeadm recommends.
+ */
 const ON_MASTERS = [
   'systemctl restart rsyslog',
   'mkdir -p /root/.kube && ln -sfn /etc/kubernetes/admin.conf /root/.kube/config',
@@ -50,7 +53,9 @@ export async function verifyContainerd(context: ClusterContext): Promise<void> {
   });
 }
 
-/** The image of kube-vip or HAProxy, if the topology has one of them. Neither the hosts nor saved disks include it. */
+/**
+ * Imports the image of kube-vip or HAProxy, if the topology has either program. Neither the host image nor saved disks include that image.
+ */
 export async function importOnMasters(place: Place, image: Buffer | undefined): Promise<void> {
   if (!image) return;
   await onEach(place, hostsWithRole(place.topology, 'master'), (host) =>
@@ -58,7 +63,7 @@ export async function importOnMasters(place: Place, image: Buffer | undefined): 
   );
 }
 
-/** Container images that every host needs. */
+/** Returns the container images that every host needs. */
 export function neededImages({
   profile,
   topology,
@@ -68,7 +73,7 @@ export function neededImages({
   return [apiServer, controllerManager, scheduler, kubeProxy, pause, `docker.io/${LOGAPI_IMAGES.v1}`, ...dns];
 }
 
-/** Path → content. */
+/** Returns the content of the host's configuration files, keyed by path. */
 function filesOf(
   { topology, profile }: ClusterContext,
   plan: HostPlan,

@@ -1,4 +1,4 @@
-// Starts kube-vip on the masters, if it has the VIP instead of keepalived.
+// Starts kube-vip on the control-plane nodes, if the topology uses kube-vip instead of keepalived.
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import type { HostPlan } from '../../../domain/description.ts';
 import { preferredHolder } from '../../../domain/facts.ts';
@@ -7,11 +7,11 @@ import { waitFor } from '../../../util/wait.ts';
 import { type ClusterContext, kubectl, onEach, otherMasters } from '../context.ts';
 import { KUBE_VIP_MANIFEST, kubeVipManifest } from '../kube-vip.ts';
 
-/** It removes the VIP that was bound for kubeadm, and adds it again when it has its lease. */
+/** When kube-vip starts, it removes the VIP that holdfast has bound for kubeadm. It adds the VIP again when it has acquired its lease. */
 export async function startFirstKubeVip(context: ClusterContext): Promise<void> {
   const { topology, signal } = context;
   await startKubeVip(context, [preferredHolder(topology)]);
-  // kubectl uses the VIP, so its answer also shows that kube-vip has added it.
+  // kubectl connects through the VIP, so a successful request also shows that kube-vip has added the VIP.
   const lease = ['--namespace', 'kube-system', 'get', 'lease', KUBE_VIP_LEASE];
   await waitFor('the first lease of kube-vip', { timeoutMs: 80_000, signal }, async () => {
     await kubectl(context, lease, { timeoutMs: 5_000 });

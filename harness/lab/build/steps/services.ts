@@ -1,4 +1,4 @@
-// Starts keepalived on the masters and the workload logapi on the nodes.
+// Starts keepalived on the control-plane nodes, and the logapi workload on the workers.
 import { readFile } from 'node:fs/promises';
 import { inProbePodNetwork } from '../../../cluster/probe-pods.ts';
 import { vipHolders } from '../../../cluster/state/vip.ts';
@@ -13,15 +13,15 @@ import { controlPlaneEndpoint } from '../kubeadm.ts';
 const MANIFESTS = new URL('../../../../fixtures/manifests/', import.meta.url);
 
 /**
- * keepalived on the preferred master takes over the VIP. This must happen before the cluster depends on the VIP, because
- * no host has the address during keepalived's first Master_Down_Interval.
+ * Starts keepalived on the preferred VIP holder, where it takes over the VIP. This must happen before the cluster depends on the VIP,
+ * because no host has the address during keepalived's first Master_Down_Interval.
  */
 export async function startFirstKeepalived(context: ClusterContext): Promise<void> {
   await startKeepalived(initMaster(context), context.signal);
   await awaitHolder(context);
 }
 
-/** Starts keepalived on the backups and checks that only the preferred master holds the VIP. */
+/** Starts keepalived on the other control-plane nodes, and checks that only the preferred holder has the VIP. */
 export async function startOtherKeepalived(context: ClusterContext): Promise<void> {
   await onEach(context, otherMasters(context), (host) => startKeepalived(host, context.signal));
   await awaitHolder(context);
@@ -52,7 +52,7 @@ async function awaitHolder(context: ClusterContext): Promise<void> {
   });
 }
 
-/** Deploys logapi and the probe pods, from which the prober accesses it by its service address. */
+/** Deploys logapi, and the probe pods from which the prober sends requests to logapi's Service. */
 export async function deployWorkload(context: ClusterContext): Promise<void> {
   const manifests = await Promise.all(
     ['logapi.yaml', 'probe-pods.yaml'].map((name) => readFile(new URL(name, MANIFESTS), 'utf8')),
@@ -75,7 +75,10 @@ export async function verifyWorkload(context: ClusterContext): Promise<void> {
   await verifyServiceFromPod(context);
 }
 
-/** Enough requests that some go to a pod on the same node, whose answers pass only its bridge. */
+/**
+ * Checks that a pod can reach logapi's Service. It sends 12 requests, so that some go to a pod on the same node, whose replies pass only
+ * through the node's bridge.
+ */
 async function verifyServiceFromPod(context: ClusterContext): Promise<void> {
   const { lab, topology, signal } = context;
   const [node] = hostsWithRole(topology, 'node');
@@ -116,7 +119,7 @@ export async function verifyVip(context: ClusterContext): Promise<void> {
   await awaitAnswer(context, `API through the VIP (${url})`, { url, flags: '-fsSk', answer: /^ok$/ });
 }
 
-/** Sends requests from the observer until one gets the answer. */
+/** Sends requests from the observer until a response matches `answer`. */
 async function awaitAnswer(
   { lab, signal }: ClusterContext,
   what: string,

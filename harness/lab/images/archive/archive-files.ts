@@ -1,4 +1,4 @@
-// The files of an image archive: digests of all files, and the content of small JSON files.
+// Collects the files of an image archive: the digests of all files, and the content of small JSON files.
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { DOCUMENT_BYTES_MAX, DOCUMENTS_BYTES_MAX } from './limits.ts';
@@ -6,9 +6,9 @@ import { BundleRefusal, COPY_AGAIN, inside } from './refusal.ts';
 import type { TarEntry } from './tar-walk.ts';
 
 export interface SavedImage {
-  /** "gcr.io/google_containers/pause-amd64:3.0"; empty for untagged images. */
+  /** The image's names, such as "gcr.io/google_containers/pause-amd64:3.0". The list is empty for an untagged image. */
   readonly names: readonly string[];
-  /** undefined in archives from before Docker 1.10. */
+  /** The CPU architecture. It is undefined in archives from before Docker 1.10. */
   readonly architecture?: string;
   readonly layers: number;
 }
@@ -16,7 +16,7 @@ export interface SavedImage {
 interface ArchivedFile {
   readonly sha256: string;
   readonly isGzip: boolean;
-  /** Content of small JSON files; otherwise empty. */
+  /** The file's content if it is a small JSON file, and an empty buffer otherwise. */
   readonly document: Buffer;
 }
 
@@ -79,14 +79,21 @@ export class ArchiveFiles {
     return this.#find(name) !== undefined;
   }
 
-  /** @param neededBy the file that refers to it. @throws BundleRefusal when the file is missing */
+  /**
+   * Returns the file with the given name.
+   * @param neededBy the file that refers to it, for the error message
+   * @throws InvalidArchiveError if the file is missing
+   */
   digestOf(name: string, neededBy: string): ArchivedFile {
     const file = this.#find(name);
     if (file) return file;
     throw this.refusal(name, `it is missing, but ${neededBy} refers to it`, 'a complete archive');
   }
 
-  /** Parses a file. @throws BundleRefusal when it is missing, too large or not JSON */
+  /**
+   * Parses a file of the archive as JSON.
+   * @throws InvalidArchiveError if the file is missing, too large or not JSON
+   */
   json(name: string, neededBy: string): unknown {
     const { document } = this.digestOf(name, neededBy);
     try {

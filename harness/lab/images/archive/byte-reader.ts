@@ -10,7 +10,7 @@ export class ByteReader {
     this.#source = source[Symbol.asyncIterator]();
   }
 
-  /** The next bytes, which stay in the stream. Returns fewer only at its end. */
+  /** Returns the next bytes without consuming them. It returns fewer than `length` bytes only at the end of the stream. */
   async peek(length: number): Promise<Buffer> {
     const pieces = [this.#pending];
     let have = this.#pending.length;
@@ -24,14 +24,14 @@ export class ByteReader {
     return this.#pending.subarray(0, length);
   }
 
-  /** Returns fewer bytes only at the end of the stream. */
+  /** Consumes and returns the next bytes. It returns fewer than `length` bytes only at the end of the stream. */
   async take(length: number): Promise<Buffer> {
     const taken = await this.peek(length);
     this.#pending = this.#pending.subarray(length);
     return taken;
   }
 
-  /** The remaining bytes. */
+  /** Yields all bytes that have not been consumed yet. */
   async *rest(): AsyncGenerator<Buffer> {
     if (this.#pending.length > 0) yield this.#pending;
     for await (const chunk of { [Symbol.asyncIterator]: () => this.#source }) yield bufferOf(chunk);
@@ -42,7 +42,7 @@ function bufferOf({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength);
 }
 
-/** Calls `look` with each chunk before passing it on. */
+/** Calls `onChunk` with each chunk before passing the chunk on. */
 export async function* tapped(source: Bytes, look: (chunk: Uint8Array) => void): AsyncGenerator<Uint8Array> {
   for await (const chunk of source) {
     look(chunk);

@@ -1,4 +1,4 @@
-// Decompresses gzip archives. Detected by content, because .tar files of images are sometimes compressed.
+// Decompresses the stream if it is gzip data. gzip is detected by content, because image archives named .tar are sometimes compressed.
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { asError } from '../../../util/errors.ts';
@@ -18,7 +18,7 @@ export async function* unpacked(source: Bytes, where: string): AsyncGenerator<Ui
 async function* gunzipped(source: Bytes, where: string): AsyncGenerator<Uint8Array> {
   const gunzip = createGunzip();
   let bytesOut = 0;
-  // Errors are also thrown by the loop below.
+  // The rejection can be ignored, because the loop below throws the same error.
   pipeline(source, gunzip).catch(() => undefined);
   try {
     for await (const chunk of gunzip as AsyncIterable<Buffer>) {

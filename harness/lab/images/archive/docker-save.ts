@@ -1,4 +1,5 @@
-// Reads archives of `docker save`: manifest.json since Docker 1.10, repositories before.
+// Reads archives that `docker save` has written. Their index is manifest.json since Docker 1.10, and the file `repositories` in older
+// versions.
 import { z } from 'zod';
 import type { ArchiveFiles, SavedImage } from './archive-files.ts';
 
@@ -23,7 +24,7 @@ export function imagesOfDockerSave(files: ArchiveFiles): SavedImage[] {
   const manifest = parsed(files, 'manifest.json', 'docker load', manifestSchema);
   return manifest.map(({ Config: config, RepoTags: names, Layers: layers }) => {
     const { architecture, rootfs } = parsed(files, config, 'manifest.json', configSchema);
-    // The digests of the uncompressed layers.
+    // diff_ids lists the digests of the uncompressed layers.
     const digests = rootfs?.diff_ids ?? [];
     if (layers.length !== digests.length) {
       const expected = `${layers.length}, as manifest.json does`;
@@ -51,7 +52,10 @@ export function imagesOfRepositories(files: ArchiveFiles): SavedImage[] {
   return images;
 }
 
-/** @throws BundleRefusal that names the invalid key */
+/**
+ * Parses a JSON file of the archive and validates it against the schema.
+ * @throws InvalidArchiveError that names the invalid key
+ */
 export function parsed<T>(files: ArchiveFiles, name: string, neededBy: string, schema: z.ZodType<T>): T {
   const { data, error } = schema.safeParse(files.json(name, neededBy));
   if (data !== undefined) return data;

@@ -11,7 +11,10 @@ export interface ImageArchive {
   readonly images: readonly SavedImage[];
 }
 
-/** Accepts compressed and uncompressed archives. @throws BundleRefusal */
+/**
+ * Reads a compressed or uncompressed image archive.
+ * @throws InvalidArchiveError if the archive is damaged or unsafe
+ */
 export async function readImageArchive(source: Bytes, where: string): Promise<ImageArchive> {
   const files = new ArchiveFiles(where);
   for await (const entry of tarEntries(unpacked(source, where), where)) await files.add(entry);

@@ -23,7 +23,7 @@ const manifestSchema = z.object({
 
 type Descriptor = z.infer<typeof indexSchema>['manifests'][number];
 
-/** containerd's annotation is the full name; the standard one is often only the tag. */
+/** containerd's annotation comes first because it has the full image name. The standard OCI annotation often has only the tag. */
 const NAMES = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'] as const;
 
 export function imagesOfOciLayout(files: ArchiveFiles): SavedImage[] {

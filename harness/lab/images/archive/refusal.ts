@@ -1,8 +1,8 @@
-// The error for invalid files in a bundle.
+// The error for an invalid archive or package, such as an image archive or a file of the v1.4.5 bundle.
 import { UsageError } from '../../../util/errors.ts';
 
 export interface RefusalParts {
-  /** Path on disk, and after " › " the place inside an archive. */
+  /** The path on disk. For a file inside an archive, " › " and the name of the entry follow. */
   readonly where: string;
   readonly found: string;
   readonly expected: string;

@@ -9,10 +9,10 @@ import { ARCHIVE_LIMITS } from './limits.ts';
 import { BundleRefusal, COPY_AGAIN, inside, printable } from './refusal.ts';
 
 export interface TarEntry {
-  /** Normalised relative path. */
+  /** The entry's relative path, normalised. */
   readonly name: string;
   readonly kind: 'file' | 'link';
-  /** Target of a link, also normalised. */
+  /** The normalised path to which a link points. It is undefined for a file. */
   readonly target?: string;
   readonly sizeBytes: number;
   readonly content: Bytes;
@@ -21,7 +21,10 @@ export interface TarEntry {
 /** An archive ends with two blocks of zeros. */
 const TRAILER_BYTES = 1024;
 
-/** Yields all files and links. Unread content is skipped. @throws BundleRefusal */
+/**
+ * Yields all files and links of a tar archive. Content that the caller does not read is skipped.
+ * @throws InvalidArchiveError if the archive is damaged or unsafe
+ */
 export async function* tarEntries(
   source: Bytes,
   where: string,
@@ -34,7 +37,7 @@ export async function* tarEntries(
     tail = Buffer.concat([tail, chunk.subarray(-TRAILER_BYTES)]).subarray(-TRAILER_BYTES);
   });
   const feeding = pipeline(chunks, unpacker as unknown as Writable);
-  // Errors are also thrown by the loop below.
+  // The rejection can be ignored, because the loop below throws the same error.
   feeding.catch(() => undefined);
   try {
     for await (const entry of unpacker) {
@@ -58,7 +61,7 @@ export async function* tarEntries(
   }
 }
 
-/** Explains errors that occur while the caller reads an entry. */
+/** Yields the content of an entry, and converts errors of the tar parser into errors for the user. */
 async function* contentOf(entry: Bytes, where: string): AsyncGenerator<Uint8Array> {
   try {
     yield* entry;
@@ -67,7 +70,7 @@ async function* contentOf(entry: Bytes, where: string): AsyncGenerator<Uint8Arra
   }
 }
 
-/** Validates headers and enforces the limits. */
+/** Validates the headers of tar entries, and enforces the limits on their number and size. */
 class Guard {
   readonly #where: string;
   readonly #limits: typeof ARCHIVE_LIMITS;
@@ -82,7 +85,7 @@ class Guard {
 
   accept(header: Header, content: Bytes): TarEntry | undefined {
     const { name: rawName, size } = header;
-    // Unlike their types, `type` is null for unknown types and `linkname` is null for files.
+    // Contrary to tar-stream's type declarations, `type` is null for unknown entry types, and `linkname` is null for files.
     const type = header.type as Header['type'] | null;
     const linkname = (header.linkname as string | null) ?? '';
     this.#count(size);

@@ -1,4 +1,4 @@
-// All profiles, by name.
+// Looks up Kubernetes profiles by name.
 import { unknownName } from '../../../util/suggest.ts';
 import { packagedSource } from './packaged.ts';
 import type { Profile } from './profile.ts';
@@ -9,7 +9,10 @@ export { RELEASE, releaseProfile } from './release.ts';
 
 const PACKAGED = releaseProfile('v1.34.3');
 
-/** For tests, for hosts with Kubernetes, and if no newer release is available. */
+/**
+ * The profile of the release that holdfast is tested with. It is also used for hosts that already have Kubernetes, and when no other
+ * release is available.
+ */
 export const DEFAULT_PROFILE: Profile = {
   ...PACKAGED,
   name: PACKAGED.kubernetesVersion,
@@ -19,7 +22,7 @@ export const DEFAULT_PROFILE: Profile = {
 export const PROFILES: readonly Profile[] = [DEFAULT_PROFILE];
 
 /**
- * Also accepts every release, as release-v1.31.4 or v1.31.4.
+ * Returns the profile with this name. Any release is accepted too, as "release-v1.31.4" or "v1.31.4".
  * @throws UsageError that lists the available profiles
  */
 export function profileNamed(name: string): Profile {

@@ -1,12 +1,12 @@
-// The releases that conda-forge packages, for machines that do not reach the official download site. One of every minor version since
-// v1.29; older packages have another format.
+// Lists the releases that conda-forge packages, for machines that cannot reach the official download site. The list has at least one
+// release of every minor version since v1.29; older packages have a different format.
 import { minorOf } from '../../../domain/versions.ts';
 import type { PackagedSource } from './profile.ts';
 
 interface PackagedRelease {
-  /** Part of the file names. */
+  /** The conda build string, which is part of each package's file name. */
   readonly build: string;
-  /** SHA-256 digests. */
+  /** `server`, `node` and `client` are the SHA-256 digests of the three packages. */
   readonly server: string;
   readonly node: string;
   readonly client: string;
@@ -65,17 +65,17 @@ const RELEASES: Readonly<Record<string, PackagedRelease>> = {
 
 export const PACKAGED_VERSIONS: readonly string[] = Object.keys(RELEASES);
 
-/** kubeadm can leave out phases of an upgrade since this minor version. */
+/** The oldest minor version to which a lab can be upgraded. Older versions of kubeadm cannot skip phases of an upgrade. */
 export const UPGRADES_FROM_MINOR = 32;
 
-/** The newest packaged release to which kubeadm can upgrade a cluster of this version. */
+/** Returns the newest conda-forge release to which kubeadm can upgrade a cluster of this version. */
 export function nextPackaged(version: string): string | undefined {
   const minor = minorOf(version) + 1;
   if (minor < UPGRADES_FROM_MINOR) return undefined;
   return PACKAGED_VERSIONS.findLast((one) => one.startsWith(`v1.${minor}.`));
 }
 
-/** undefined if conda-forge does not have the release. */
+/** Returns the conda-forge packages of a release, or undefined if conda-forge does not have the release. */
 export function packagedSource(version: string): PackagedSource | undefined {
   const release = RELEASES[version];
   if (!release) return undefined;

@@ -1,21 +1,21 @@
 // The settings of a Kubernetes version. Steps read differences between versions from here instead of checking the version.
 
 export interface Profile {
-  /** The value of --profile: "v1.34.3". */
+  /** The value of --profile that selects this profile, such as "v1.34.3". */
   readonly name: string;
-  /** One sentence; printed by `holdfast list`. */
+  /** A one-sentence description, which `holdfast list` prints. */
   readonly summary: string;
-  /** Why holdfast chose it; undefined if the user did. */
+  /** The reason why holdfast chose this profile. It is undefined if the user chose the profile. */
   readonly reason?: string;
-  /** For kubeadm's kubernetesVersion. */
+  /** The value of kubernetesVersion in kubeadm's configuration. */
   readonly kubernetesVersion: string;
-  /** Where the binaries come from. */
+  /** The source of the Kubernetes binaries. */
   readonly source: PackagedSource | ReleaseSource;
-  /** The Debian release that containerd and etcd come from, if those of Debian 12 are too old. */
+  /** The Debian release from which containerd and etcd are installed, if their versions in Debian 12 are too old. */
   readonly newerSuite?: string;
-  /** Names of the images in containerd on the hosts. */
+  /** The names that the images have in containerd on the hosts. */
   readonly images: {
-    /** kubeadm's imageRepository. */
+    /** The value of imageRepository in kubeadm's configuration. */
     readonly repository: string;
     readonly apiServer: string;
     readonly controllerManager: string;
@@ -29,9 +29,9 @@ export interface Profile {
     readonly extraArgs: 'mapping' | 'list';
     /** The configuration key of the discovery timeout. */
     readonly discoveryTimeout: 'discovery.timeout' | 'timeouts.discovery';
-    /** Part of ClusterConfiguration: kubeadm creates ECDSA keys, which takes seconds less than its RSA keys. */
+    /** The keys of ClusterConfiguration that make kubeadm create ECDSA keys, which is seconds faster than its default of RSA keys. */
     readonly ecdsaKeys: object;
-    /** Whether its configuration can name a folder with patches for the static pods. */
+    /** Whether kubeadm's configuration can name a folder with patches for the static pods. */
     readonly patchesPods: boolean;
     /** Phases of `kubeadm init` and `kubeadm join` that do not work on holdfast's hosts. */
     readonly skipPhases: readonly string[];
@@ -42,24 +42,24 @@ export interface Profile {
     readonly criSocket: string;
     /** Whether the kubelet of a control-plane node uses the apiserver on its own host instead of the VIP. */
     readonly asksOwnApiServer: boolean;
-    /** Whether kubelet does not start on cgroup v2. */
+    /** Whether kubelet requires cgroup v1, and fails to start on cgroup v2. */
     readonly needsCgroupV1: boolean;
     /** Whether kubelet refuses to start on cgroup v1 unless its configuration allows it. */
     readonly refusesCgroupV1: boolean;
-    /** Whether its configuration can limit the pauses between restarts of a container. */
+    /** Whether kubelet's configuration can limit the back-off between restarts of a container. */
     readonly limitsRestartPauses: boolean;
   };
   readonly kubeProxy: { readonly apiVersion: string };
   readonly apiServer: {
     readonly healthPath: string;
   };
-  /** The lock for the leader election of controller-manager and scheduler. */
+  /** The resource that the controller manager and the scheduler use as their leader election lock. */
   readonly leaderElection: { readonly resource: string; readonly namespace: string };
 }
 
 export interface PackagedSource {
   readonly kind: 'conda-forge';
-  /** Package → SHA-256 digest. */
+  /** Maps the file name of each package to its SHA-256 digest. */
   readonly packages: Readonly<Record<string, string>>;
 }
 
@@ -71,7 +71,7 @@ export interface ReleaseSource {
   readonly images: OfficialImages;
 }
 
-/** Images that the release's server binaries do not include, in the official registry. */
+/** The names, in the official registry, of the images that a release's server binaries do not include. */
 export interface OfficialImages {
   readonly pause: string;
   readonly coreDns: string;

@@ -1,28 +1,30 @@
-// Differences between Kubernetes versions that matter to kubeadm. A row applies until the next one. Sources: kubeadm's
-// constants.go, its configuration reference and the change logs.
+// Lists the differences between Kubernetes versions that matter to kubeadm. Each entry applies until the next entry's version. The sources
+// are kubeadm's constants.go, its configuration reference and the change logs.
 
 export interface ReleaseRow {
-  /** First minor version of 1.x to which the row applies. */
+  /** The first minor version (the x in 1.x) to which these settings apply. */
   readonly fromMinor: number;
-  /** Version of kubeadm.k8s.io. */
+  /** The version of the API group kubeadm.k8s.io. */
   readonly kubeadmApi: 'v1beta2' | 'v1beta3' | 'v1beta4';
-  /** A path until 1.23, a URL since 1.24. */
+  /** The CRI socket, which is a path up to v1.23 and a URL since v1.24. */
   readonly criSocket: string;
   /** Tag of kubeadm's default pause image. */
   readonly pause: string;
   /** kubeadm's default DNS image, without its registry. */
   readonly coreDns: string;
-  /** Oldest external etcd that kubeadm's preflight checks accept. Patch releases may raise it. */
+  /** The oldest version of an external etcd that kubeadm's preflight checks accept. Patch releases may raise this minimum. */
   readonly etcdFrom: string;
-  /** The Debian release with the oldest containerd and etcd that work. The hosts run Debian 12 (bookworm). */
+  /**
+   * The oldest Debian release whose containerd and etcd work with this Kubernetes version. The hosts themselves run Debian 12 (bookworm).
+   */
   readonly suite: 'bookworm' | 'forky';
   /** Whether the kubelet of a control-plane node uses the apiserver on its own host instead of the VIP. */
   readonly asksOwnApiServer: boolean;
-  /** Whether kubelet does not start on cgroup v2. */
+  /** Whether kubelet requires cgroup v1, and fails to start on cgroup v2. */
   readonly needsCgroupV1: boolean;
-  /** Whether kubelet's default is not to start on cgroup v1. */
+  /** Whether kubelet by default refuses to start on cgroup v1. */
   readonly refusesCgroupV1: boolean;
-  /** Whether kubelet's configuration can limit the pauses between restarts of a container. */
+  /** Whether kubelet's configuration can limit the back-off between restarts of a container. */
   readonly limitsRestartPauses: boolean;
 }
 
@@ -45,7 +47,7 @@ const FIRST: ReleaseRow = {
   limitsRestartPauses: false,
 };
 
-/** Minor version → changes. */
+/** The settings that changed in each minor version of Kubernetes. */
 const CHANGES: Readonly<Record<number, Change>> = {
   18: { pause: '3.2', coreDns: 'coredns:1.6.7' },
   19: { coreDns: 'coredns:1.7.0', needsCgroupV1: false },

@@ -3,10 +3,10 @@ import { UsageError } from '../../../util/errors.ts';
 import type { Profile } from './profile.ts';
 import { RELEASE_ROWS, type ReleaseRow } from './release-table.ts';
 
-/** The value of --profile. The resulting profile has a name such as release-v1.31.4. */
+/** The value of --profile that selects an official release. The resulting profile has a name such as "release-v1.31.4". */
 export const RELEASE = 'release';
 
-/** Prefix of the image names in containerd. Nothing is pulled from there. */
+/** The prefix of the image names in containerd. No image is pulled from this registry. */
 const REPOSITORY = 'k8s.gcr.io';
 const REGISTRY = 'registry.k8s.io';
 
@@ -38,7 +38,7 @@ export function releaseProfile(version: string): Profile {
         : { extraArgs: 'mapping', discoveryTimeout: 'discovery.timeout' }),
       ecdsaKeys: ecdsaKeys(minor, row),
       patchesPods: row.kubeadmApi !== 'v1beta2',
-      // Preflight requires crictl, which Debian 12 does not have.
+      // kubeadm's preflight checks are skipped because they require crictl, which Debian 12 does not have.
       skipPhases: ['preflight'],
     },
     kubelet: {
@@ -61,7 +61,7 @@ function ecdsaKeys(minor: number, { kubeadmApi }: ReleaseRow): object {
   return minor >= 19 ? { featureGates: { PublicKeysECDSA: true } } : {};
 }
 
-/** "v1.31.4" for "release-v1.31.4" and "v1.31.4"; undefined for other names. */
+/** Returns the version in a profile name, such as "v1.31.4" for both "release-v1.31.4" and "v1.31.4". Returns undefined for other names. */
 export function versionOfRelease(name: string): string | undefined {
   if (/^v1\.\d/.test(name)) return name;
   return name.startsWith(`${RELEASE}-`) ? name.slice(RELEASE.length + 1) : undefined;

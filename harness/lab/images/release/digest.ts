@@ -1,7 +1,7 @@
 // Checksums of release files.
 import { UsageError } from '../../../util/errors.ts';
 
-/** In order of preference. */
+/** The checksum algorithms, in order of preference. */
 export const ALGORITHMS = ['sha256', 'sha512'] as const;
 
 export interface Digest {
@@ -11,7 +11,10 @@ export interface Digest {
 
 const HEX_LENGTH = { sha256: 64, sha512: 128 } as const;
 
-/** Parses a checksum file, which may also contain the file name. @throws UsageError */
+/**
+ * Parses a checksum file, which may also contain the file name.
+ * @throws UsageError if the text does not start with a checksum
+ */
 export function parseChecksum(text: string, algorithm: Digest['algorithm'], where: string): Digest {
   const [hex = ''] = text.trim().toLowerCase().split(/\s+/);
   if (/^[0-9a-f]+$/.test(hex) && hex.length === HEX_LENGTH[algorithm]) return { algorithm, hex };

@@ -18,7 +18,7 @@ export interface FetchReleaseOptions {
   readonly store: ArtefactStore;
   readonly progress: ProgressListener;
   readonly signal: AbortSignal;
-  /** Retries of an interrupted download. */
+  /** The number of retries after an interrupted download. */
   readonly retries?: number;
 }
 
@@ -48,7 +48,10 @@ export async function fetchRelease(options: FetchReleaseOptions): Promise<Releas
   return artefacts;
 }
 
-/** Downloads the files one by one; undefined when the mirror only has the archive. */
+/**
+ * Downloads the files of a release one by one. Returns undefined if the mirror has no single files, in which case it may have the server
+ * archive.
+ */
 async function obtainFiles(options: FetchReleaseOptions): Promise<ReadonlyMap<string, string> | undefined> {
   const { version, mirror } = options;
   const names = new Map<string, string>();
@@ -95,7 +98,7 @@ async function publishedDigest(
 const ELF = Buffer.from('7f454c46', 'hex');
 const X86_64 = 0x3e;
 
-/** Checks the platform, because a correct checksum does not exclude a file for another one. */
+/** Checks that the file is a program for linux/amd64. A correct checksum does not rule out a file for another platform. */
 async function requireProgram(path: string, program: string): Promise<void> {
   const handle = await open(path);
   try {

@@ -24,7 +24,7 @@ export class HttpMirror implements Mirror {
 
   async open(path: string, fromByte: number, signal: AbortSignal): Promise<MirrorFile | undefined> {
     const idleTimeout = new IdleTimeout(this.where(path), signal);
-    // Compressed downloads could not be resumed, and their length would differ from that of the file.
+    // Compression is turned off, because a compressed download could not be resumed, and its length would differ from the file's.
     const headers = { 'accept-encoding': 'identity', ...(fromByte > 0 && { range: `bytes=${fromByte}-` }) };
     const response = await idleTimeout.limit(ANSWER_LIMIT_MS, () =>
       fetchThroughProxy(this.where(path), { headers, signal: idleTimeout.signal }),
@@ -33,7 +33,7 @@ export class HttpMirror implements Mirror {
     if (!response.ok || !body) {
       await body?.cancel();
       if (status === 404 || status === 410) return undefined;
-      // The local part is already as long as the file, or belongs to another file: start again.
+      // HTTP 416 means that the partial download is already as long as the file, or belongs to another file, so the download starts again.
       if (status === 416) return this.open(path, 0, signal);
       throw new EnvironmentError(
         `${this.where(path)}: the mirror returned ${status} ${response.statusText}`,
@@ -46,7 +46,7 @@ export class HttpMirror implements Mirror {
     return {
       startsAtByte: status === 206 ? Number(start ?? 0) : 0,
       ...(length !== undefined && { totalBytes: Number(length) }),
-      // Starts to read now: Node.js cuts off an unread body when it garbage-collects the response.
+      // The iterator is created immediately, because Node.js cuts off an unread body when it garbage-collects the response.
       bytes: limitEach((body as AsyncIterable<Uint8Array>)[Symbol.asyncIterator](), (next) =>
         idleTimeout.limit(this.#idleLimitMs, next),
       ),
@@ -54,7 +54,7 @@ export class HttpMirror implements Mirror {
   }
 }
 
-/** Reads the chunks with a limit for each. The time that the reader takes does not count. */
+/** Yields the chunks, with a timeout for the arrival of each. The time that the consumer takes does not count. */
 async function* limitEach<T>(
   chunks: AsyncIterator<T>,
   limit: <R>(work: () => Promise<R>) => Promise<R>,
@@ -66,7 +66,7 @@ async function* limitEach<T>(
       yield next.value;
     }
   } finally {
-    // After an error, there is nothing to close.
+    // Closing can fail after a read error, which is harmless because the stream is already closed.
     await chunks.return?.().catch(() => undefined);
   }
 }
@@ -75,7 +75,7 @@ async function* limitEach<T>(
 class IdleTimeout {
   readonly #where: string;
   readonly #controller = new AbortController();
-  /** Aborts the connection: its limit, or the caller. */
+  /** This signal is aborted by the idle timeout, or by the caller's signal. */
   readonly signal: AbortSignal;
 
   constructor(where: string, parent: AbortSignal) {

@@ -18,24 +18,24 @@ export type { ReleaseArtefacts } from './release-artefacts.ts';
 
 const OFFICIAL_SITE = 'https://dl.k8s.io/release';
 const PACKAGE_SITE = 'https://conda.anaconda.org/conda-forge/linux-64/';
-/** Replaces the official site, like --mirror. */
+/** This environment variable names a mirror to use instead of the official site, as --mirror does. */
 const MIRROR_VARIABLE = 'HOLDFAST_RELEASE_MIRROR';
-/** Without a network, every run waits at most this long. */
+/** The timeout for checking whether a download site is reachable. Without a network, every run is delayed by at most this long. */
 const SITE_LIMIT_MS = 3_000;
-/** For a download by another process. */
+/** The longest wait for a download that another holdfast process has started. */
 const DOWNLOAD_TIMEOUT_MS = 3_600_000;
 
 export interface EnsureReleaseOptions {
   readonly version: string;
-  /** A folder or a base URL. Default: the release that was downloaded before, or the official site. */
+  /** The mirror, as a folder or a base URL. If it is undefined, an earlier download or the official site is used. */
   readonly mirror: string | undefined;
-  /** Folder of the store. */
+  /** The folder of the release store. */
   readonly folder: string;
   readonly progress: ProgressListener;
   readonly signal: AbortSignal;
 }
 
-/** Downloads a release unless it is in the store. A given mirror is always checked for changed files. */
+/** Downloads a release unless it is in the release store. If a mirror is given, it is always checked for changed files. */
 export async function ensureRelease(options: EnsureReleaseOptions): Promise<ReleaseArtefacts> {
   const { folder, mirror, signal, version } = options;
   const store = new ArtefactStore(folder);
@@ -47,15 +47,18 @@ export async function ensureRelease(options: EnsureReleaseOptions): Promise<Rele
 }
 
 export interface EnsurePackagesOptions {
-  /** Package → SHA-256 digest. */
+  /** Maps the file name of each package to its SHA-256 digest. */
   readonly packages: Readonly<Record<string, string>>;
-  /** Folder of the store. */
+  /** The folder of the release store. */
   readonly folder: string;
   readonly progress: ProgressListener;
   readonly signal: AbortSignal;
 }
 
-/** Downloads packages of conda-forge unless they are in the store. @returns package → name in the store */
+/**
+ * Downloads conda-forge packages unless they are in the release store.
+ * @returns the name of each package in the store, keyed by its file name
+ */
 export async function ensurePackages({
   packages,
   folder,
@@ -73,7 +76,7 @@ export async function ensurePackages({
   return withLock(folder, DOWNLOAD_TIMEOUT_MS, obtainAll, lock);
 }
 
-/** Whether these packages of conda-forge are in the store, or their site answers. */
+/** Returns whether these conda-forge packages are in the release store, or conda-forge is reachable. */
 export async function arePackagesAvailable(packages: EnsurePackagesOptions['packages']): Promise<boolean> {
   const store = new ArtefactStore(releaseFolder());
   for (const [path, hex] of Object.entries(packages)) {
@@ -86,13 +89,13 @@ export async function arePackagesAvailable(packages: EnsurePackagesOptions['pack
 }
 
 export interface AvailableReleases {
-  /** Where releases come from, such as dl.k8s.io. */
+  /** The site from which releases are downloaded, such as dl.k8s.io. */
   readonly site: string;
-  /** Otherwise it is the user's mirror, which may have only one release. */
+  /** False if the site is the user's mirror, which may have only one release. */
   readonly isOfficial: boolean;
-  /** The newest release there; undefined if the site does not answer. */
+  /** The newest release on the site, or undefined if the site is unreachable. */
   readonly newest: string | undefined;
-  /** Complete releases on this machine. */
+  /** The versions that are completely downloaded on this machine. */
   readonly stored: readonly string[];
 }
 
@@ -110,15 +113,15 @@ export async function availableReleases(): Promise<AvailableReleases> {
   };
 }
 
-/** Folder of the store of downloaded releases. */
+/** Returns the folder of the release store, which holds all downloaded releases. */
 export function releaseFolder(): string {
   return join(stateDirectory(), 'artefacts');
 }
 
 /**
- * The newest stable version, such as v1.36.2.
- * @param minor of this minor version; default: of all
- * @throws UsageError if the mirror does not publish it
+ * Returns the newest stable version on the mirror, such as "v1.36.2".
+ * @param minor restricts the result to this minor version
+ * @throws UsageError if the mirror does not publish that information
  */
 export async function newestVersion(
   place: string | undefined,
@@ -136,7 +139,10 @@ export async function newestVersion(
   });
 }
 
-/** @throws UsageError for unsupported URLs */
+/**
+ * Returns the mirror for a folder or an HTTP(S) URL.
+ * @throws UsageError for other kinds of URL
+ */
 export function mirrorFrom(place = process.env[MIRROR_VARIABLE] || OFFICIAL_SITE): Mirror {
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(place)) return new FolderMirror(resolve(place));
   const url = URL.canParse(place) ? new URL(place) : undefined;

@@ -1,4 +1,4 @@
-// The official layout of a release.
+// The paths of a Kubernetes release's files on the official download site, which mirrors must use too.
 
 /** Programs that run directly on hosts. */
 export const PROGRAMS = ['kubelet', 'kubeadm', 'kubectl'] as const;
@@ -12,23 +12,23 @@ export const COMPONENTS = [
 
 export type Component = (typeof COMPONENTS)[number];
 
-/** The files that a cluster needs. */
+/** The files of a release that a cluster needs. */
 export const FILES: readonly string[] = [...PROGRAMS, ...COMPONENTS.map((component) => `${component}.tar`)];
 
-/** Names the newest stable version. */
+/** This file on a mirror contains the newest stable version. */
 export const NEWEST_VERSION = 'stable.txt';
 
 const PLATFORM = 'linux/amd64';
 
-/** Path of a single file. */
+/** Returns the path of one program or image archive on a mirror. */
 export function filePath(version: string, file: string): string {
   return `${version}/bin/${PLATFORM}/${file}`;
 }
 
-/** Path of the archive with all files, for mirrors without single files. */
+/** Returns the path of the archive that contains all files. It is used for mirrors that have no single files. */
 export function serverArchivePath(version: string): string {
   return `${version}/kubernetes-server-${PLATFORM.replace('/', '-')}.tar.gz`;
 }
 
-/** Folder in the server archive. */
+/** The folder inside the server archive that contains the programs and images. */
 export const ARCHIVE_FOLDER = 'kubernetes/server/bin/';

@@ -1,7 +1,7 @@
 // The interface of release mirrors.
 
 export interface MirrorFile {
-  /** 0 if the mirror does not support resuming. */
+  /** The offset in the file at which `bytes` starts. It is 0 if the mirror cannot resume downloads. */
   readonly startsAtByte: number;
   /** Size of the whole file, if known. */
   readonly totalBytes?: number;
@@ -9,18 +9,18 @@ export interface MirrorFile {
 }
 
 export interface Mirror {
-  /** The full path or URL of a file. */
+  /** Returns the full path or URL of a file on the mirror. */
   where(path: string): string;
   /**
-   * undefined when the mirror has no such file.
-   * @throws EnvironmentError when the mirror does not respond or the download is interrupted
+   * Opens a file for reading. Returns undefined if the mirror has no such file.
+   * @throws EnvironmentError if the mirror does not respond or the download is interrupted
    */
   open(path: string, fromByte: number, signal: AbortSignal): Promise<MirrorFile | undefined>;
 }
 
 const SHORT_TEXT_BYTES = 4096;
 
-/** Reads a small file, or the beginning of a larger one; undefined when it does not exist. */
+/** Reads a small file, or the beginning of a larger file. Returns undefined if the file does not exist. */
 export async function readText(
   mirror: Mirror,
   path: string,

@@ -20,7 +20,7 @@ function indexOf(version: string): string {
   return `releases/${version}.json`;
 }
 
-/** undefined unless all files of the release are in the store. */
+/** Returns the index of a downloaded release, or undefined if any of its files is missing from the store. */
 export async function rememberedRelease(
   store: ArtefactStore,
   version: string,

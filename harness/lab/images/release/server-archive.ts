@@ -8,7 +8,10 @@ import { tarEntries, type TarEntry } from '../archive/tar-walk.ts';
 import { ARCHIVE_FOLDER, FILES } from './layout.ts';
 import type { ArtefactStore } from './store.ts';
 
-/** @returns file → name in the store. @throws UsageError for an incomplete or damaged archive */
+/**
+ * @returns the name of each file in the store, keyed by its file name
+ * @throws UsageError if the archive is incomplete or damaged
+ */
 export async function unpackServerArchive(
   archive: string,
   where: string,

@@ -9,9 +9,9 @@ import { type Digest, digestName } from './digest.ts';
 import type { Mirror, MirrorFile } from './mirror.ts';
 import { withRetries } from './with-retries.ts';
 
-/** Retries of an interrupted download. */
+/** The default number of retries after an interrupted download. */
 export const RETRIES = 5;
-/** The largest file of a release is below 500 MB. */
+/** This limit is generous: the largest file of a release is smaller than 500 MB. */
 const FILE_BYTES_MAX = 4 * 1024 ** 3;
 
 export interface ObtainOptions {
@@ -20,7 +20,7 @@ export interface ObtainOptions {
   readonly digest: Digest;
   readonly progress: ProgressListener;
   readonly signal: AbortSignal;
-  /** Retries of an interrupted download. */
+  /** The number of retries after an interrupted download. */
   readonly retries?: number;
 }
 
@@ -31,7 +31,7 @@ export class ArtefactStore {
     this.#folder = folder;
   }
 
-  /** Path of a file in the store, which need not exist. */
+  /** Returns the path that a file has in the store, whether or not the file exists. */
   pathOf(name: string): string {
     return join(this.#folder, name);
   }
@@ -94,7 +94,7 @@ export class ArtefactStore {
     const found = hash.digest('hex');
     if (found !== digest.hex) {
       await rm(part);
-      // The old part may belong to another file, so the download is retried from the start.
+      // The resumed part may have belonged to another file, so this error makes the download start again from the beginning.
       if (file.startsAtByte > 0)
         throw new EnvironmentError(
           `${mirror.where(path)}: does not match the part that was downloaded before`,
@@ -105,7 +105,7 @@ export class ArtefactStore {
   }
 }
 
-/** Returns the size of the file afterwards. */
+/** Writes the download to the partial file, and returns the file's size afterwards. */
 async function append(
   part: string,
   { startsAtByte, totalBytes, bytes: source }: MirrorFile,

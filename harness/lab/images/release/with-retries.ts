@@ -8,7 +8,7 @@ export interface RetryOptions {
   readonly onFailure: (text: string) => void;
 }
 
-/** @param where address for errors that do not include it */
+/** @param where the URL or path, which is added to errors that do not include it */
 export async function withRetries<T>(
   where: string,
   { retries, signal, onFailure }: RetryOptions,
@@ -19,7 +19,7 @@ export async function withRetries<T>(
       return await work();
     } catch (thrown) {
       signal.throwIfAborted();
-      // A wrong file stays wrong.
+      // A UsageError means that the file is wrong or missing, which a retry would not change.
       if (thrown instanceof UsageError) throw new AbortError(thrown);
       if (thrown instanceof EnvironmentError) throw thrown;
       // p-retry does not retry after a TypeError, which fetch throws for network errors.

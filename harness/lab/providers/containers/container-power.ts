@@ -1,5 +1,5 @@
-// Power control of a container. Off kills all processes at once, like a power cut, and keeps addresses and disks. Freezing
-// suspends the processes, while the kernel still serves the network namespace.
+// Controls the power of a container. Powering off kills all processes at the same time, like a power cut, and keeps addresses and disks.
+// Freezing suspends the processes, while the kernel still serves the network namespace.
 import type Docker from 'dockerode';
 import { GuestPower, type PowerCommand } from '../../../hosts/guest-power.ts';
 import type { Host, PowerState } from '../../../hosts/host.ts';
@@ -12,8 +12,8 @@ export const BOOT_TIMEOUT_MS = 120_000;
 const SHUTDOWN_TIMEOUT_S = 60;
 
 /**
- * A real machine boots with its own CPUs. In a lab, a control plane that starts would take them from the one that serves clients, whose
- * requests then time out. So it has an eighth of its share until its apiserver is ready, or for a minute.
+ * This script cuts a booting control-plane node's CPU share to an eighth, until its apiserver is ready or a minute has passed. Unlike real
+ * machines, lab hosts share their CPUs, so the boot would otherwise make requests to the other control-plane nodes time out.
  */
 const YIELD_WHILE_STARTING = `ls /etc/kubernetes/manifests/kube-apiserver* > /dev/null 2>&1 || exit 0
 mkdir /run/holdfast-starting || exit 0
@@ -42,12 +42,12 @@ export class ContainerPower extends GuestPower {
     const wasOff = (await this.state()) === 'off';
     await super.on(signal);
     if (!wasOff) return;
-    // Detached, so that the share returns even if holdfast is killed.
+    // The script runs detached, so that it restores the CPU share even if holdfast is killed.
     const exec = await this.#container.exec({ Cmd: ['sh', '-c', YIELD_WHILE_STARTING] });
     (await exec.start({ Detach: true })).resume();
   }
 
-  /** systemd stops its units. After the timeout the engine kills the rest. */
+  /** Lets systemd stop its units. After the timeout, the Docker Engine kills the remaining processes. */
   shutDown(): Promise<void> {
     return this.change('off', () => this.#container.stop({ t: SHUTDOWN_TIMEOUT_S }));
   }

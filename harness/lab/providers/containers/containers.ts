@@ -24,9 +24,9 @@ import { containerName, descriptorOf, labelFilter } from './labels.ts';
 import { findSavedDisks, saveDisks } from './saved-disks.ts';
 
 interface ContainersProviderOptions {
-  /** From `findEngine` or `ensureEngine`, so that testcontainers uses the same engine. */
+  /** The client must come from `findEngine` or `ensureEngine`, so that testcontainers uses the same Docker Engine. */
   readonly docker: Docker;
-  /** Tags of existing images. Only needed to provision. */
+  /** The tags of images that already exist. Only `provision` needs them. */
   readonly images?: ImageTags;
 }
 
@@ -83,7 +83,7 @@ export class ContainersProvider implements Provider {
       return { ...this.#lab(descriptor), ...(saved && { isRestored: true }) };
     } catch (thrown) {
       const failure = asError(thrown);
-      // Without a network of its own, the run's label may belong to a lab of another process.
+      // Nothing is removed if this call created no network, because containers with this run's label may belong to another process.
       if (descriptor === undefined && failure.cause instanceof UsageError) throw failure.cause;
       throw await removeAfterFailure(failure, () => this.destroy(options.runId));
     }
@@ -93,7 +93,7 @@ export class ContainersProvider implements Provider {
     return saveDisks(this.#docker, lab, this.#savedKey(name, planIn(lab.descriptor.topology)));
   }
 
-  /** Changes with everything that the disks depend on. */
+  /** Returns the key of the saved disks: a hash of everything that their content depends on. */
   #savedKey(name: string, topology: Plan): string {
     const parts = JSON.stringify([name, topology, this.#images?.host]);
     return createHash('sha256').update(parts).digest('hex').slice(0, 12);
@@ -121,7 +121,7 @@ export class ContainersProvider implements Provider {
   }
 
   async destroy(runId?: string): Promise<readonly string[]> {
-    // Disarmed first, so that no watchdog starts a container during the removal.
+    // The watchdogs are disarmed first, so that none starts a container during the removal.
     await disarmAll(runId);
     return removeLab(this.#docker, runId);
   }
@@ -160,7 +160,7 @@ export class ContainersProvider implements Provider {
   async #image(reference: string): Promise<LabImage> {
     try {
       const { Config: config } = await this.#docker.getImage(reference).inspect();
-      // Cmd is null if the image has none, unlike its type says.
+      // Cmd is null if the image has no command, contrary to its declared type.
       return {
         reference,
         command: [config.Entrypoint, config.Cmd as string[] | null].flatMap((words) => words ?? []),
@@ -198,10 +198,10 @@ export class ContainersProvider implements Provider {
     return { descriptor, hosts, observer, host, power, watchdog, cpuSeconds };
   }
 
-  /** Empty if the container is stopped or deleted. */
+  /** Returns the host's name and its CPU time as a map entry, or no entry if the container is stopped or deleted. */
   async #cpuSeconds(runId: string, name: string): Promise<readonly (readonly [string, number])[]> {
     try {
-      // Without one-shot the engine waits a second for a second reading.
+      // Without one-shot, the Docker Engine waits a second to take another sample.
       const options = { stream: false, 'one-shot': true } as const;
       const stats = await this.#docker.getContainer(containerName(runId, name)).stats(options);
       const seconds = stats.cpu_stats.cpu_usage.total_usage / 1e9;

@@ -1,4 +1,4 @@
-// Containers that act as whole machines.
+// Builds the Docker options for containers that act as whole machines.
 import type { ContainerCreateOptions } from 'dockerode';
 import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts';
 import { moduleBinds, privileges } from '../engine/capabilities.ts';
@@ -16,11 +16,14 @@ export interface Address {
   readonly address: string;
 }
 
-// Names are resolved from /etc/hosts only. On an internal network the engine's resolver gets no answer, so every lookup of a
-// name without an IPv6 address would hang for ten seconds.
+// This command makes the container resolve names only from /etc/hosts. On an internal network, Docker's resolver gets no answer, so every
+// lookup of a name without an IPv6 address would hang for ten seconds.
 const NAMES_FROM_FILES = `printf 'passwd: files\\ngroup: files\\nshadow: files\\nhosts: files\\n' > /etc/nsswitch.conf`;
 
-/** kubelet sets these when it starts (pkg/kubelet/cm, setupKernelTunables), and they apply to the whole machine. So it gets copies. */
+/**
+ * kubelet writes these sysctls when it starts (pkg/kubelet/cm, setupKernelTunables). They apply to the whole machine, so each container
+ * gets private copies instead.
+ */
 export const KUBELET_SETTINGS = [
   'kernel/panic',
   'kernel/panic_on_oops',
@@ -37,13 +40,13 @@ for setting in ${KUBELET_SETTINGS.join(' ')}; do
 done`;
 
 /**
- * Four times the default. The same for all hosts: a request needs an apiserver and etcd, and is late if either waits for a CPU. With much more,
- * holdfast's own commands would time out.
+ * Hosts get four times the default CPU share; with much more, holdfast's own commands would time out. All hosts get the same share, because
+ * a request needs both an apiserver and etcd, and is late if either waits for a CPU.
  */
 const HOST_CPU_SHARES = 4_096;
 const OBSERVER_CPU_SHARES = 10 * HOST_CPU_SHARES;
 
-/** A host of the cluster, which runs systemd with all privileges that the machine allows. */
+/** Returns the container options for a host of the cluster, which runs systemd with all privileges that the machine allows. */
 export function hostContainer(
   lab: TestbedDescriptor,
   plan: HostPlan,
@@ -66,7 +69,7 @@ export function hostContainer(
   return { ...options, Volumes: { [VOLUME]: {} } };
 }
 
-/** The observer on the lab network: an unprivileged container that can capture and shape its own traffic. */
+/** Returns the container options for the observer, an unprivileged container that can capture and shape its own traffic. */
 export function observerContainer(
   lab: TestbedDescriptor,
   address: Address,
@@ -87,7 +90,7 @@ function labContainer(
   hostConfig: object,
 ): ContainerCreateOptions {
   const network = networkName(runId);
-  // The engine adds the host itself.
+  // The Docker Engine already adds the container's own name to /etc/hosts.
   const others = [...topology.hosts, topology.observer].filter((other) => other.name !== name);
   return {
     name: containerName(runId, name),
@@ -110,7 +113,10 @@ function labContainer(
   };
 }
 
-/** As older engines derive it. Since Docker 28, a container would get another one at each start, unlike a machine. */
+/**
+ * Derives a fixed MAC address from the IP address, as older Docker Engines do. Since Docker 28, a container would otherwise get a new MAC
+ * address at each start, unlike a real machine.
+ */
 function linkAddressOf(address: string): string {
   const bytes = address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'));
   return ['02', '42', ...bytes].join(':');

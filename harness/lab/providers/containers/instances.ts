@@ -1,4 +1,4 @@
-// Addresses of labs on the same machine: instance n adds n to the second octet of every address.
+// Gives each lab on a machine its own address range: instance n adds n to the second octet of every address.
 import ipaddr from 'ipaddr.js';
 import type { Plan } from '../../../domain/topology/topology.ts';
 import { UsageError } from '../../../util/errors.ts';
@@ -6,7 +6,7 @@ import { UsageError } from '../../../util/errors.ts';
 /** A network that is already used on this machine. */
 export interface TakenNetwork {
   readonly cidr: string;
-  /** For messages: "the Docker network holdfast-x of run x", "a route of this machine (eth0)". */
+  /** The user of the network, for messages. For example: "the Docker network holdfast-x of run x", or "a route of this machine (eth0)". */
   readonly holder: string;
 }
 
@@ -45,8 +45,8 @@ export function networksOverlap(one: string, other: string): boolean {
 }
 
 /**
- * Instances to try, in order: only the fixed one, or all whose network is free.
- * @throws UsageError when none is free
+ * Returns the instance numbers to try, in order: `fixed` if it is set, and otherwise every instance whose network is free.
+ * @throws UsageError if no candidate's network is free
  */
 export function instancesToTry(
   topology: Plan,

@@ -1,9 +1,11 @@
-// Starts a container of a lab. Loaded on demand: testcontainers takes half a second.
+// Starts a container of a lab. This module is loaded on demand, because importing testcontainers takes half a second.
 import type { ContainerCreateOptions } from 'dockerode';
 import { GenericContainer, type WaitStrategy } from 'testcontainers';
 import { BOOT_TIMEOUT_MS } from './container-power.ts';
 
-/** testcontainers has no methods for a fixed address, the cgroup namespace, devices and capabilities. */
+/**
+ * This subclass sets the options for which testcontainers has no methods: a fixed address, the cgroup namespace, devices and capabilities.
+ */
 class LabContainer extends GenericContainer {
   constructor(
     { Image = '', HostConfig = {}, ...options }: ContainerCreateOptions,

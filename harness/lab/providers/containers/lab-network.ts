@@ -28,8 +28,8 @@ import {
 } from './labels.ts';
 
 /**
- * Creates the network in the first free instance.
- * @throws UsageError when the run already has a lab or no address range is free
+ * Creates the lab's Docker network in the first free address range.
+ * @throws UsageError if the run already has a lab, or if no address range is free
  */
 export async function createLabNetwork(
   docker: Docker,
@@ -49,7 +49,10 @@ export async function createLabNetwork(
   return createInFreeInstance(docker, request, extraLabels);
 }
 
-/** Adds the firewall rule of a lab whose network exists, and gives the kernel what its hosts need. */
+/**
+ * Prepares the machine for a lab whose network exists: loads br_netfilter, adds the lab's firewall rule, and raises the inotify limits if
+ * necessary.
+ */
 export async function prepareMachine(docker: Docker, image: string, runId: string): Promise<void> {
   const inotify = await readInotifyLimits();
   const steps = [
@@ -88,14 +91,14 @@ async function createInFreeInstance(
       return descriptor;
     } catch (thrown) {
       refusal = asError(thrown);
-      // Only worth another try if another process has taken the addresses in the meantime.
+      // The next range is tried only if another process has taken this range in the meantime.
       if (!/overlap/i.test(refusal.message)) break;
     }
   }
   throw new HoldfastError(`cannot create the Docker network of run ${runId}`, { cause: refusal });
 }
 
-/** All IPv4 networks in use on this machine: of Docker, interfaces and routes. */
+/** Returns all IPv4 networks that Docker, interfaces or routes use on this machine. */
 async function takenNetworks(docker: Docker): Promise<readonly TakenNetwork[]> {
   const [networks, routes] = await Promise.all([docker.listNetworks(), routedNetworks()]);
   const ofDocker = networks.flatMap(({ Name: name, Labels, IPAM }) =>
@@ -110,7 +113,7 @@ async function takenNetworks(docker: Docker): Promise<readonly TakenNetwork[]> {
       family === 'IPv4' && cidr !== null ? [{ cidr, holder: `the interface ${name} of this machine` }] : [],
     ),
   );
-  // Docker's networks first: they have routes too, but the name of the run is more helpful in messages.
+  // Docker's networks come first. They also appear as routes, but a message that names the run is more helpful.
   return [...ofDocker, ...ofInterfaces, ...routes];
 }
 

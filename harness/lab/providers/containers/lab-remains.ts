@@ -28,7 +28,7 @@ export async function removeLab(docker: Docker, runId?: string): Promise<readonl
   };
 
   const filters = labelFilter(runId);
-  // The engine completes the requests of a killed run, so containers can appear during the removal.
+  // The Docker Engine still completes the requests of a killed run, so new containers can appear during the removal.
   for (const tried = new Set<string>(); ;) {
     const containers = (await docker.listContainers({ all: true, filters })).filter(
       ({ Id }) => !tried.has(Id),
@@ -71,7 +71,7 @@ async function removeContainer(docker: Docker, id: string): Promise<void> {
   }
 }
 
-/** Removes the rules whose network no longer exists, and restores the limits of inotify after the last lab. */
+/** Removes holdfast's firewall rules for networks that no longer exist. After the last lab, it also restores the inotify limits. */
 async function restoreMachine(
   docker: Docker,
   removedNetworks: readonly Docker.NetworkInspectInfo[],

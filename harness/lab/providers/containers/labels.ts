@@ -7,7 +7,7 @@ export const LAB_LABEL = 'holdfast=lab';
 export const RUN_LABEL = 'holdfast.run';
 const DESCRIPTOR_LABEL = 'holdfast.lab';
 
-/** The label of all images, and of temporary images and containers. */
+/** The key of the label that all of holdfast's images have, including temporary images and their containers. */
 export const LABEL = 'holdfast';
 export const IMAGE_LABEL_VALUE = 'image';
 export const NAME_LABEL = 'holdfast.image';
@@ -39,7 +39,7 @@ export function containerName(runId: string, hostName: string): string {
   return `holdfast-${runId}-${hostName}`;
 }
 
-/** Interface names are limited to 15 characters. */
+/** The name uses a hash of the run id, because interface names are limited to 15 characters. */
 export function bridgeName(runId: string): string {
   return `hf-${createHash('sha256').update(runId).digest('hex').slice(0, 12)}`;
 }

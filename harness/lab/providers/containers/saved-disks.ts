@@ -9,29 +9,32 @@ import { SAVED_VAR } from './var-disk.ts';
 const REPOSITORY = 'holdfast/saved-host';
 const NAME = 'saved-host';
 const KEY_LABEL = 'holdfast.saved';
-/** Clusters whose disks are kept. They take a third of a gigabyte each, those of v1.4.5 three. */
+/** Disks are kept for this many clusters. The disks of one cluster take a third of a gigabyte, or three gigabytes for v1.4.5. */
 const MOST = 6;
-/** Certificates of a cluster are valid for a year. */
+/** Saved disks expire after 30 days, long before the cluster's certificates, which are valid for a year. */
 const LONGEST_MS = 30 * 24 * 3_600_000;
 const TIMEOUT_MS = 30_000;
 
 /**
- * Shell: packs /var into the image that the container will become. An archive keeps what an image cannot contain: Docker's storage has files
- * that mean "deleted". Pods and their containers are left out: kubelet creates them again, as after the loss of a disk. tar exits with 1 if a
- * file changes meanwhile.
+ * This script packs /var into an archive, which becomes part of the saved image. An archive is needed because Docker's storage has whiteout
+ * files, which an image layer cannot contain. Pods and their containers are left out, because kubelet creates them again. Exit code 1 of
+ * tar only means that a file changed while it was read.
  */
 const PACK_VAR = `tar -C /var --one-file-system --xattrs --xattrs-include='*' --exclude=./log --exclude=./lost+found \\
   --exclude=./lib/containerd --exclude=./lib/docker/containers --exclude=./lib/dockershim --exclude=./lib/kubelet/pods \\
   --exclude='./lib/kubelet/*_state' --exclude='./lib/kubelet/plugins*' -cf ${SAVED_VAR} . || [ $? = 1 ]`;
 
 const PAUSED = '/run/holdfast-etcd-paused';
-/** If holdfast dies meanwhile, a timer resumes etcd. Otherwise the timer must do nothing: by then, a fault may have paused etcd. */
+/**
+ * The script also starts a timer that resumes etcd if holdfast dies. The timer does nothing once the marker file is gone, because a fault
+ * may have paused etcd by then.
+ */
 const PAUSE_ETCD = `touch ${PAUSED}
 pkill -STOP -x etcd
 setsid sh -c 'sleep ${TIMEOUT_MS / 1000}; rm ${PAUSED} && pkill -CONT -x etcd' > /dev/null 2>&1 < /dev/null &`;
 const RESUME_ETCD = `rm -f ${PAUSED}; pkill -CONT -x etcd`;
 
-/** Tags of the saved disks by host; undefined unless there are all. */
+/** Returns the image tag of each host's saved disk, or undefined if the disk of any host is missing or has expired. */
 export async function findSavedDisks(
   docker: Docker,
   key: string,
@@ -45,8 +48,8 @@ export async function findSavedDisks(
 }
 
 /**
- * etcd must not acknowledge anything that the disk of another member lacks, so no member goes on before all are copied. Each is then like
- * after a power cut.
+ * Saves the disks of all hosts as images. All etcd members are paused until every /var has been copied, so that etcd acknowledges no write
+ * that is missing from another member's copy. Each saved disk is then in the same state as after a power cut.
  */
 export async function saveDisks(docker: Docker, lab: Testbed, key: string): Promise<void> {
   const { runId, topology } = lab.descriptor;
@@ -76,7 +79,7 @@ async function removeOldest(docker: Docker): Promise<void> {
   const keys = [...new Set(newestFirst.map(({ Labels }) => Labels[KEY_LABEL]))];
   const old = keys.slice(MOST);
   for (const { Id } of newestFirst.filter((image) => old.includes(image.Labels[KEY_LABEL]))) {
-    // A cluster may still use it.
+    // The removal may fail because a cluster still uses the image.
     await docker
       .getImage(Id)
       .remove()
@@ -88,7 +91,7 @@ async function shell(lab: Testbed, host: string, script: string): Promise<void> 
   await lab.host(host).run(['sh', '-c', script], { timeoutMs: TIMEOUT_MS });
 }
 
-/** Tags may not contain every character of a host's name. */
+/** Returns the image tag of a host's saved disk. Characters that tags do not allow are replaced. */
 function tagOf(key: string, host: string): string {
   return `${REPOSITORY}:${key}-${host.replaceAll(/[^\w.-]/g, '-')}`;
 }

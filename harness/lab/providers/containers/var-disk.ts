@@ -5,23 +5,28 @@
 // The kernel removes the device with its last mount (LO_FLAGS_AUTOCLEAR), when all processes of the container have ended. The
 // file is removed with the container's volume.
 
-/** Mount point of the volume in the container. */
+/** The mount point of the host's Docker volume inside the container. */
 export const VOLUME = '/holdfast';
-/** The file is sparse. */
+/** The disk file is sparse, so it takes only the space that is used. */
 const SIZE = '8G';
-/** More than all labs of a machine need. The device nodes are created here because containers have no udev. */
+/**
+ * This many loop devices are more than all labs on a machine need. The script creates the device nodes, because containers have no udev.
+ */
 const LOOP_DEVICES = 64;
 const GONE_WITHIN_S = 30;
-/** In an image of saved disks: an archive of /var, which is unpacked over the content of the host's image. */
+/** The path of the /var archive in an image of saved disks. The archive is unpacked over the /var of the host image. */
 export const SAVED_VAR = '/saved-var.tar';
 
 /**
- * Shell code for `set -e` that mounts /var with the content of the image. The content is copied here because an engine that
- * fills a volume flushes the whole disk, which takes seconds. Without loop devices or mkfs, /var is a folder of the volume.
+ * This script, which expects `set -e`, mounts /var and fills it with the image's content. The script copies the content itself, because the
+ * Docker Engine flushes the whole disk when it fills a volume, which takes seconds. Without loop devices or mkfs, /var is a folder on the
+ * volume.
  *
- * No journal, because the kernel always unmounts the file system properly. A restarted host waits for that: mounting the file
- * twice would destroy it. No barriers, because written data survives the host in the memory of the machine, like in a disk
- * with a battery. With barriers, each fsync of etcd would also wait for everything that pods have written.
+ * The file system has no journal, because the kernel always unmounts it cleanly. A restarted host waits for that unmount, because mounting
+ * the file twice would destroy it.
+ *
+ * Write barriers are off, because written data survives the host in the machine's memory, as in a battery-backed disk cache. With barriers,
+ * each fsync of etcd would also wait for everything that pods have written.
  */
 export const VAR_ON_VOLUME = `fill() {
   cp -a /var/. "$1/"

@@ -1,8 +1,9 @@
-// Linux capabilities that this machine cannot give to containers, not even to privileged ones.
+// Finds the Linux capabilities that this machine cannot give even to privileged containers, and chooses container options that work without
+// them.
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 
-/** In the order of linux/capability.h. */
+/** The capabilities are in the order of linux/capability.h, so each index is the capability's number. */
 const CAPABILITIES = `
   CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE
   NET_BIND_SERVICE NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT
@@ -12,17 +13,20 @@ const CAPABILITIES = `
 `
   .trim()
   .split(/\s+/);
-/** Of these, the ones that SYS_ADMIN includes. Docker 20.10 does not know them. */
+/** These capabilities are not requested, because SYS_ADMIN includes them and Docker 20.10 does not support their names. */
 const INCLUDED: readonly string[] = ['PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
 
-/** Those that every container has. Docker 28 refuses to drop others if the machine lacks them. */
+/**
+ * Docker gives these capabilities to every container. Only these may be dropped: Docker 28 refuses to drop other capabilities that the
+ * machine lacks.
+ */
 const DEFAULT = `
   CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD AUDIT_WRITE SETFCAP
 `.split(/\s+/);
 
 /**
- * Capabilities that are missing in the bounding set; usually none. Reads that of init, because holdfast may run in a container with
- * fewer (docs/container.md).
+ * Returns the capabilities that are missing from the machine's bounding set, which is usually complete. It reads the set of PID 1, because
+ * holdfast may run in a container that has fewer capabilities (docs/container.md).
  */
 export async function missingCapabilities(): Promise<readonly string[]> {
   const [status, last] = await Promise.all([
@@ -47,13 +51,16 @@ export function capabilitiesWithout(missing: readonly string[]): { CapAdd: strin
   };
 }
 
-/** For a container. Engines reject `privileged` if the machine lacks a capability; then the other privileges are requested one by one. */
+/**
+ * Returns the HostConfig options that give a container all available privileges. Docker rejects `Privileged` if the machine lacks a
+ * capability, so in that case the other privileges are requested one by one.
+ */
 export function privileges(missing: readonly string[]): object {
   if (missing.length === 0) return { Privileged: true };
   return {
     ...capabilitiesWithout(missing),
     SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined'],
-    // Same as systempaths=unconfined on Docker's command line.
+    // These two empty lists have the same effect as systempaths=unconfined on Docker's command line.
     MaskedPaths: [],
     ReadonlyPaths: [],
     DeviceCgroupRules: ['a *:* rwm'],
@@ -64,7 +71,7 @@ export function privileges(missing: readonly string[]): object {
   };
 }
 
-/** For a container that loads modules of the kernel. */
+/** Returns the bind mounts that a container needs to load kernel modules. */
 export function moduleBinds(): string[] {
   return existsSync('/lib/modules') ? ['/lib/modules:/lib/modules:ro'] : [];
 }

@@ -13,11 +13,11 @@ import { signalProcess } from '../../../util/processes/own-process.ts';
 import { waitFor } from '../../../util/wait.ts';
 import { type KernelState, readKernelState, restoreKernel } from './engine-kernel.ts';
 
-/** Replaced in tests, to start a second engine. */
+/** The environment in which dockerd runs. Tests replace it to start a second Docker Engine. */
 export interface EngineMachine {
   readonly stateDirectory: string;
   find(signal?: AbortSignal): Promise<Docker | undefined>;
-  /** Prefix of every command that changes the network: `nsenter --net=<path>`. */
+  /** The prefix of every command that changes the network, such as `nsenter --net=<path>`. */
   readonly commandPrefix: readonly string[];
   readonly daemonArguments: readonly string[];
 }
@@ -33,13 +33,14 @@ const EMPTY_ROOT_CGROUP = fileURLToPath(
 const START_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 60_000;
 const LOG_LINES_SHOWN = 15;
-/** Four times the default weight, like a host of a lab. */
+/** This nice value gives dockerd four times the default CPU weight, the same as a host of a lab. */
 const ENGINE_NICE = -6;
 
 /**
- * By default all containers are in one cgroup, which has no more claim to a CPU than each program outside it. On a busy machine a whole
- * cluster would wait for the commands that holdfast starts. At the top level, each host has a claim of its own.
- * @param configuration dockerd does not start if a flag repeats a setting of this file
+ * Returns the dockerd flag that puts each container into a top-level cgroup. By default all containers share one cgroup, which gets no more
+ * CPU time than a single program outside it, so on a busy machine a whole cluster would wait for holdfast's own commands.
+ * @param configuration the path of daemon.json. No flag is returned if the file mentions cgroups, because dockerd does not start if a flag
+ * repeats a setting.
  */
 export function cgroupArguments(configuration = '/etc/docker/daemon.json'): readonly string[] {
   const isConfigured = existsSync(configuration) && readFileSync(configuration, 'utf8').includes('cgroup');
@@ -49,9 +50,10 @@ export function cgroupArguments(configuration = '/etc/docker/daemon.json'): read
 export async function startDaemon(machine: EngineMachine, signal?: AbortSignal): Promise<void> {
   const folder = engineFolder(machine);
   mkdirSync(folder, { recursive: true });
-  // In a container, as in a job of GitLab. If it fails, so does the engine or its first container, with a better message.
+  // The script is needed when holdfast runs in a container, such as a GitLab job. Its failure is ignored, because dockerd or the first
+  // container then fails with a better message.
   await runLocal(['sh', EMPTY_ROOT_CGROUP], { acceptExitCodes: ANY_EXIT_CODE });
-  // The rules of a daemon that was killed are still in the kernel, and must go with this one.
+  // A stored state takes precedence: the rules of a killed dockerd are still in the kernel, and must be removed when the new dockerd stops.
   const before = readState(machine)?.before ?? (await readKernelState(machine.commandPrefix));
   const logPath = join(folder, 'dockerd.log');
   const log = openSync(logPath, 'a');
@@ -91,15 +93,16 @@ export async function startDaemon(machine: EngineMachine, signal?: AbortSignal):
 }
 
 /**
- * Linux schedules a session like one program (autogroup, sched(7)), and every command on a host starts in that of containerd. Beside
- * busy hosts, commands would time out before they start. Kernels without autogroup do not need this, and containers may forbid it.
+ * Raises the CPU share of dockerd and containerd. Linux schedules a whole session like one program (autogroup, sched(7)), and every command
+ * on a host starts in containerd's session, so commands would time out next to busy hosts. Errors are ignored: kernels without autogroup do
+ * not need the change, and containers may forbid it.
  */
 async function raiseCpuShare(daemonPid: number): Promise<void> {
   const pids = await familyOf(daemonPid).catch(() => [daemonPid]);
   await Promise.allSettled(pids.map((pid) => writeFile(`/proc/${pid}/autogroup`, String(ENGINE_NICE))));
 }
 
-/** Stops a daemon that holdfast started, and restores the kernel state. Idempotent. */
+/** Stops a dockerd that holdfast started, and restores the kernel's network state. The operation is idempotent. */
 export async function stopDaemon(machine: EngineMachine): Promise<boolean> {
   const state = readState(machine);
   if (!state) return false;
@@ -109,13 +112,13 @@ export async function stopDaemon(machine: EngineMachine): Promise<boolean> {
       (await isAlive(state.process)) ? { missing: 'still running' } : { done: true },
     );
   }
-  // If another engine is running by now, the kernel state belongs to it.
+  // If another Docker Engine is running by now, it needs the kernel state, so nothing is restored.
   if (!(await machine.find())) await restoreKernel(state.before, machine.commandPrefix);
   rmSync(statePath(machine), { force: true });
   return true;
 }
 
-/** Whether holdfast has started a daemon and not stopped it yet. */
+/** Returns whether holdfast has started a dockerd and not stopped it yet. */
 export function hasDaemon(machine: EngineMachine): boolean {
   return readState(machine) !== undefined;
 }

@@ -9,11 +9,11 @@ const BRIDGE = 'docker0';
 export interface KernelState {
   readonly hadBridge: boolean;
   readonly ipForward: string;
-  /** Output of iptables-save and ip6tables-save; empty where the tool is absent. */
+  /** The output of iptables-save and ip6tables-save. It is empty for a program that is not installed. */
   readonly rules: Readonly<Record<(typeof FAMILIES)[number], string>>;
 }
 
-/** @param prefix of every command, such as `nsenter --net=<path>` */
+/** @param prefix the prefix of every command, such as `nsenter --net=<path>` */
 export async function readKernelState(prefix: readonly string[]): Promise<KernelState> {
   const [iptables, ip6tables] = await Promise.all(FAMILIES.map((family) => saveRules(prefix, family)));
   return {
@@ -23,7 +23,7 @@ export async function readKernelState(prefix: readonly string[]): Promise<Kernel
   };
 }
 
-/** Reverts the changes of the engine. Idempotent. */
+/** Reverts the Docker Engine's changes to the kernel's network state. The operation is idempotent. */
 export async function restoreKernel(before: KernelState, prefix: readonly string[]): Promise<void> {
   for (const family of FAMILIES) {
     const script = undoDockerRules(before.rules[family], await saveRules(prefix, family));
@@ -49,7 +49,7 @@ async function hasBridge(prefix: readonly string[]): Promise<boolean> {
 }
 
 interface Table {
-  /** Chain to policy; "-" for chains that are not built in. */
+  /** Maps each chain to its policy. User-defined chains have the policy "-". */
   readonly policies: Map<string, string>;
   readonly rules: string[];
 }
@@ -93,7 +93,7 @@ function holdsForeignRules(chain: string, table: Table): boolean {
   );
 }
 
-/** A rule outside of Docker's chains that jumps to a removed chain or refers to the bridge. */
+/** Returns whether a rule outside Docker's chains jumps to a chain that is being removed, or refers to docker0. */
 function isDockerRule(rule: string, leavingChains: readonly string[]): boolean {
   const chain = rule.split(' ')[1] ?? '';
   if (isDockerChain(chain)) return false;

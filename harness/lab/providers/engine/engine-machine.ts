@@ -1,4 +1,5 @@
-// Changes the machine of the engine from a container with its network and privileges, so that holdfast itself needs no root.
+// Changes settings of the machine on which the Docker Engine runs. The changes are made from a privileged container on the machine's
+// network, so that holdfast itself does not need root.
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type Docker from 'dockerode';
@@ -10,7 +11,10 @@ import { missingCapabilities, moduleBinds, privileges } from './capabilities.ts'
 
 const LOCK_TIMEOUT_MS = 60_000;
 
-/** The engine removes the container when it ends, also if holdfast was killed. One that never started has the label of a lab. */
+/**
+ * Runs a shell script with root privileges on the Docker Engine's machine, and returns its output. The engine removes the container when
+ * the script ends, even if holdfast was killed. A container that never started is found by its lab label and removed with the lab.
+ */
 export async function onEngineMachine(
   docker: Docker,
   { image, labels }: { readonly image: string; readonly labels: Readonly<Record<string, string>> },
@@ -39,7 +43,10 @@ export async function onEngineMachine(
   );
 }
 
-/** A lab that comes while the last one goes must neither lose its settings nor take them for the machine's own. */
+/**
+ * Serialises changes to the machine's settings. Otherwise a lab that is created while the last lab is being removed could lose its
+ * settings, or record raised limits as the machine's original values.
+ */
 export function withMachineLock<T>(work: () => Promise<T>): Promise<T> {
   const lock = {
     name: 'the lock on the settings of this machine',
@@ -48,7 +55,10 @@ export function withMachineLock<T>(work: () => Promise<T>): Promise<T> {
   return withLock(join(stateDirectory(), 'machine'), LOCK_TIMEOUT_MS, work, lock);
 }
 
-/** An image with the programs for that; undefined if no lab was ever made from this engine's images. */
+/**
+ * Returns the id of an observer image, which has the programs that scripts on the engine's machine need. Returns undefined if the Docker
+ * Engine has no such image.
+ */
 export async function imageWithTools(docker: Docker): Promise<string | undefined> {
   const label = [`${LABEL}=${IMAGE_LABEL_VALUE}`, `${NAME_LABEL}=observer`];
   return (await docker.listImages({ filters: { label } }))[0]?.Id;

@@ -1,4 +1,4 @@
-// Finds the running Docker Engine, or installs and starts one, which is stopped again after its last use.
+// Finds the running Docker Engine, or installs and starts it. An engine that holdfast started is stopped after its last use.
 import { accessSync, constants, existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -31,18 +31,20 @@ function thisMachine(): EngineMachine {
   return { stateDirectory: stateDirectory(), find: findEngine, commandPrefix: [], daemonArguments: [] };
 }
 
-/** The running engine, from DOCKER_HOST or at one of the usual sockets. */
+/**
+ * Returns a client for the running Docker Engine, at DOCKER_HOST or at one of the usual sockets. Returns undefined if no engine responds.
+ */
 export async function findEngine(signal?: AbortSignal): Promise<Docker | undefined> {
   try {
-    // If the engine of DOCKER_HOST does not respond, testcontainers would silently use a local one.
+    // DOCKER_HOST is pinged first, because testcontainers would silently fall back to a local engine if it does not respond.
     if (process.env.DOCKER_HOST) await pinged({}, signal);
     const usual =
       isUsualSetup() && (await pinged({ socketPath: DEFAULT_SOCKET }, signal).catch(() => false as const));
     if (usual) return usual;
-    // It knows the other places, but takes a second to load and to ask the engine about itself.
+    // testcontainers searches the other socket locations. It is the last resort, because it takes a second to load and to query the engine.
     const { getContainerRuntimeClient } = await import('testcontainers');
     const docker = (await getContainerRuntimeClient()).container.dockerode;
-    // The client is cached, but the engine may have stopped in the meantime.
+    // testcontainers caches the client, so the ping checks that the engine has not stopped in the meantime.
     await docker.ping();
     return docker;
   } catch {
@@ -59,7 +61,7 @@ async function pinged(place: Docker.DockerOptions, signal?: AbortSignal): Promis
   const { default: Client } = await import('dockerode');
   const abortSignal = AbortSignal.any([AbortSignal.timeout(PING_TIMEOUT_MS), ...(signal ? [signal] : [])]);
   const client = new Client(place);
-  // The option is missing in the types.
+  // dockerode's type declarations lack the option `abortSignal`.
   const ping: (options: { readonly abortSignal: AbortSignal }) => Promise<unknown> = client.ping.bind(client);
   await ping({ abortSignal });
   return client;
@@ -85,19 +87,22 @@ export async function ensureEngine(options: EnsureEngineOptions, machine = thisM
   }
 }
 
-/** Whether an engine that holdfast started has died, for example with the machine. Its labs are still on the disk. */
+/**
+ * Returns whether a Docker Engine that holdfast started has died, for example in a reboot. The labs of that engine are still on the disk.
+ */
 export async function hasEngineDied(machine = thisMachine()): Promise<boolean> {
   return usesOwnDaemon(machine) && !(await machine.find());
 }
 
-/** With DOCKER_HOST, the containers that holdfast sees are those of another engine. */
+/** With DOCKER_HOST, holdfast talks to another engine, even if it has started a local dockerd earlier. */
 function usesOwnDaemon(machine: EngineMachine): boolean {
   return !process.env.DOCKER_HOST && hasDaemon(machine);
 }
 
 /**
- * Releases the lease. With the last lease, an engine that holdfast started is stopped, unless it has containers or a lab's network.
- * @returns whether it was stopped
+ * Releases this process's lease on the Docker Engine. After the last lease, an engine that holdfast started is stopped, unless it has
+ * containers or a lab's network.
+ * @returns whether the engine was stopped
  */
 export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
   if (!existsSync(engineFolder(machine))) return false;
@@ -108,7 +113,10 @@ export async function releaseEngine(machine = thisMachine()): Promise<boolean> {
   });
 }
 
-/** An interrupted removal can leave only the network of a lab, and `down` finds that only while the engine runs. */
+/**
+ * A lab's network counts as use: an interrupted removal can leave only the network, and `holdfast down` finds it only while the engine
+ * runs.
+ */
 async function isInUse(machine: EngineMachine): Promise<boolean> {
   try {
     const docker = await machine.find();
@@ -138,7 +146,7 @@ async function bringUp(options: EnsureEngineOptions, machine: EngineMachine): Pr
   });
 }
 
-/** Why holdfast cannot get an engine, if none answers; undefined if it can start one. */
+/** Call this when no Docker Engine responds. Returns the reason why holdfast cannot start an engine, or undefined if it can. */
 export async function absentEngineError(): Promise<EnvironmentError | undefined> {
   if (process.env.DOCKER_HOST) return noEngineError();
   if (process.getuid?.() !== 0) return withoutRootError();
@@ -179,7 +187,7 @@ export function noEngineError(): EnvironmentError {
 }
 
 async function install({ progress, signal }: EnsureEngineOptions): Promise<void> {
-  // Not aborted by the signal: killing the package manager would leave the machine half-configured.
+  // apt-get ignores the abort signal, because killing it would leave the machine half-configured.
   const apt = (...words: readonly string[]): Promise<unknown> =>
     runLocal(['apt-get', '-q', '-y', ...words], {
       timeoutMs: APT_TIMEOUT_MS,
@@ -191,7 +199,7 @@ async function install({ progress, signal }: EnsureEngineOptions): Promise<void>
     });
   const packages = ['install', '--no-install-recommends', 'docker.io', 'iptables', 'iproute2'];
   try {
-    // Fails if the package lists are missing or outdated.
+    // The first attempt fails if the package lists are missing or outdated.
     await apt(...packages);
   } catch {
     signal?.throwIfAborted();

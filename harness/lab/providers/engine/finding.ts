@@ -1,16 +1,16 @@
-// What is known of one requirement on this machine.
+// The result of checking one requirement on this machine.
 
-/** `limited`: holdfast can run, but with restrictions, or after a change that it makes automatically. */
+/** `limited` means that holdfast can run, but with restrictions, or after a change that it makes automatically. */
 export type FindingState = 'ok' | 'missing' | 'limited';
 
 export interface Finding {
   readonly requirement: string;
   readonly state: FindingState;
-  /** The state found, and its consequence. */
+  /** What the check found, and what that means for holdfast. */
   readonly detail: string;
-  /** How to fix it: a command line or a sentence. */
+  /** A command line or a sentence that explains how to meet the requirement. */
   readonly fix?: string;
-  /** Whether holdfast cannot run without it. */
+  /** True if holdfast cannot run while the requirement is missing. */
   readonly required: boolean;
 }
 

@@ -1,6 +1,6 @@
-// The firewall rule of a lab, which accepts traffic within its bridge. Docker drops packets on internal networks that are not
-// addressed to the subnet, such as VRRP multicast (224.0.0.18) and pod traffic. The rule is in the chain DOCKER-USER, with the
-// run id in its comment. All shell here is for the machine of the engine.
+// The firewall rule of a lab, which accepts traffic within the lab's bridge. Without it, Docker drops packets on internal networks that are
+// not addressed to the subnet, such as VRRP multicast (224.0.0.18) and pod traffic. The rule is in the chain DOCKER-USER, with the run id
+// in its comment. All scripts in this file run on the Docker Engine's machine.
 import { RUN_LABEL } from '../containers/labels.ts';
 
 export interface BridgeRule {
@@ -8,7 +8,10 @@ export interface BridgeRule {
   readonly runId: string;
 }
 
-/** The engine uses one of two kinds of iptables. It has no such chain with its own nftables, or without a firewall; then no rule is needed. */
+/**
+ * Wraps a script so that it runs for each iptables backend (nft or legacy) that has the chain DOCKER-USER. If Docker uses nftables directly
+ * or has no firewall, the chain does not exist and no rule is needed.
+ */
 function withChain(script: string): string {
   return `for kind in nft legacy; do
   [ $kind = nft ] || grep -qs filter /proc/net/ip_tables_names || continue
@@ -23,7 +26,7 @@ export function acceptOnBridge({ bridge, runId }: BridgeRule): string {
   return withChain(`$iptables -I DOCKER-USER -i ${bridge} -o ${bridge} ${comment} -j ACCEPT`);
 }
 
-/** Shell: removes the rules of all labs whose bridge is gone, and prints them for `parseBridgeRules`. */
+/** This script removes the rules of all labs whose bridge no longer exists, and prints the removed rules for `parseBridgeRules`. */
 export const REMOVE_UNUSED_RULES =
   withChain(`echo "$rules" | grep -F ${RUN_LABEL}= | tr -d '"' | while read -r _ chain _ bridge rest; do
     [ -e "/sys/class/net/$bridge" ] || ! $iptables -D "$chain" -i "$bridge" $rest || echo "-i $bridge $rest"
@@ -38,8 +41,8 @@ export function parseBridgeRules(listing: string): readonly BridgeRule[] {
 }
 
 /**
- * Shell. Without this module, a pod gets no answer from a Service whose backend is on its own node, and Docker no longer loads it since 27.3.
- * Each host switches it on for itself; the bridges of the machine stay as they were.
+ * This script loads br_netfilter, which Docker no longer does since 27.3. Without the module, a pod gets no answer from a Service whose
+ * backend is on the same node. Filtering stays off for the machine's own bridges; each host enables it for itself.
  */
 export const LOAD_BRIDGE_FILTER = `if [ ! -d /proc/sys/net/bridge ]; then
   modprobe br_netfilter

@@ -25,7 +25,7 @@ export function inotifySuffices(limits: InotifyLimits): boolean {
   );
 }
 
-/** Never lower than they are. */
+/** Returns the limits that labs need. A current limit that is already higher is kept. */
 export function raisedLimits(current: InotifyLimits): InotifyLimits {
   const needed = NEEDED_INOTIFY_LIMITS;
   return {
@@ -34,13 +34,16 @@ export function raisedLimits(current: InotifyLimits): InotifyLimits {
   };
 }
 
-/** Shell, for the machine of the engine. */
+/** Returns a shell script that sets the limits. It must run on the Docker Engine's machine. */
 export function writeInotifyLimits(limits: InotifyLimits, folder = FOLDER): string {
   return `echo ${limits.max_user_instances} > ${folder}/max_user_instances
 echo ${limits.max_user_watches} > ${folder}/max_user_watches`;
 }
 
-/** The label with the original limits, taken from an existing lab or from the current values. Empty if they suffice. */
+/**
+ * Returns the label that records the machine's original limits, copied from an existing lab or taken from the current values. No label is
+ * needed if the original limits are high enough.
+ */
 export function formerLimitsLabel(current: InotifyLimits, others: readonly Labels[]): Labels {
   const former = others.map((labels) => labels[FORMER_LIMITS_LABEL]).find((json) => json !== undefined);
   if (former !== undefined) return { [FORMER_LIMITS_LABEL]: former };

@@ -6,20 +6,20 @@ import { gunzip } from 'node:zlib';
 
 export interface KernelFeature {
   readonly name: string;
-  /** Name in the kernel configuration, without CONFIG_. */
+  /** The option's name in the kernel configuration, without the prefix CONFIG_. */
   readonly option: string;
-  /** Module name in /proc/modules. */
+  /** The module's name in /proc/modules. */
   readonly module: string;
 }
 
-/** `unknown`: the kernel configuration is not available, and the module was not found. */
+/** The state is `unknown` if the module was not found and the kernel configuration is not available. */
 export type FeatureState = 'present' | 'absent' | 'unknown';
 
 /** File contents that describe the kernel. */
 export interface KernelDescription {
   readonly config: string | undefined;
   readonly loadedModules: string;
-  /** modules.builtin and modules.dep. */
+  /** The contents of modules.builtin and modules.dep. */
   readonly installedModules: string;
 }
 
@@ -43,6 +43,6 @@ export function featureState(kernel: KernelDescription, { option, module }: Kern
   if (new RegExp(`^${name} `, 'm').test(kernel.loadedModules)) return 'present';
   if (new RegExp(`/${name}\\.ko`).test(kernel.installedModules)) return 'present';
   if (kernel.config === undefined) return 'unknown';
-  // With =m the module would have been found above.
+  // Only built-in features (=y) count here, because an installed module (=m) would have been found above.
   return new RegExp(`^CONFIG_${option}=y$`, 'm').test(kernel.config) ? 'present' : 'absent';
 }

@@ -1,10 +1,10 @@
-// Whether the kernel has the features that hosts and faults need.
+// Checks whether the kernel has the features that hosts and faults need.
 import { describeKernel, featureState, type FeatureState, type KernelFeature } from './kernel-features.ts';
 import type { Finding, FindingState } from './finding.ts';
 
 interface NeededFeature extends KernelFeature {
   readonly required: boolean;
-  /** The consequence if it is missing. */
+  /** What fails if the feature is missing. */
   readonly without: string;
 }
 

@@ -1,4 +1,5 @@
-// What a lab of containers needs of this machine. `holdfast doctor` prints it, and whatever creates a lab asks first.
+// Checks whether this machine can run a lab of containers. `holdfast doctor` prints the results, and commands that create a lab run the
+// checks first.
 import { totalmem } from 'node:os';
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../../util/errors.ts';
@@ -8,14 +9,17 @@ import { type Finding, isUnmet } from './finding.ts';
 import { inotifySuffices, readInotifyLimits } from './inotify.ts';
 import { kernelFindings } from './kernel-findings.ts';
 
-/** The first version with private cgroup namespaces. */
+/** This is the first version of Docker's API that supports private cgroup namespaces. */
 const API_VERSION_MIN = 1.41;
-/** A machine of 4 GiB reports a little less. */
+/** Labs need 4 GiB, but a machine with 4 GiB reports a little less. */
 const MEMORY_MIN_GIB = 3.5;
-/** Hosts need these for systemd, the container runtime and their own network. */
+/** Hosts need these capabilities for systemd, the container runtime and their own network. */
 const VITAL: readonly string[] = ['SYS_ADMIN', 'NET_ADMIN', 'SYS_CHROOT', 'MKNOD'];
 
-/** Takes no time. @throws EnvironmentError if no engine would help */
+/**
+ * Quickly checks the operating system, the CPU architecture and the memory, without contacting Docker.
+ * @throws EnvironmentError if this machine cannot run a lab
+ */
 export function requireLabSystem(): void {
   requireAll([systemFinding(process, totalmem())]);
 }
@@ -35,7 +39,7 @@ function requireAll(findings: readonly Finding[]): void {
   throw new EnvironmentError(text, fix === undefined ? {} : { hint: fix });
 }
 
-/** Changes nothing. */
+/** Checks all requirements of a lab, without changing the machine. */
 export async function labFindings(signal?: AbortSignal): Promise<readonly Finding[]> {
   const system = systemFinding(process, totalmem());
   if (isUnmet(system)) return [system];

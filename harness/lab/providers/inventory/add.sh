@@ -6,7 +6,7 @@ set -e
 before=/var/lib/holdfast/before
 folder=/opt/holdfast
 
-# Whether nothing is at this path. Notes it, or the first folder above it that is new too.
+# Succeeds if nothing exists at the path. It then records the path, or its topmost new parent folder, for restore.sh.
 is_new() {
   [ ! -e "$1" ] && [ ! -L "$1" ] || return 1
   new=$1
@@ -23,7 +23,7 @@ $folder/lib/bsdtar -C $folder --exclude images.tar -xf $folder/packed.tar.zst
 
 for program in $programs; do ! is_new "/usr/bin/$program" || ln -s "$folder/bin/$program" /usr/bin/; done
 if [ -e $folder/cni ]; then
-  # Where containerd looks for network plugins, as Debian and others configure it.
+  # containerd looks for network plugins in one of these folders, depending on the distribution.
   for path in /usr/lib/cni /opt/cni/bin; do ! is_new $path || { mkdir -p "${path%/*}" && ln -s $folder/cni $path; }; done
 fi
 for unit in containerd kubelet etcd keepalived; do ! adds $unit || add $folder/units/$unit.service /etc/systemd/system/$unit.service; done
@@ -34,7 +34,7 @@ fi
 if adds kubelet; then
   add $folder/10-holdfast.conf /etc/sysctl.d/10-holdfast.conf
   ! is_new /etc/modules-load.d/holdfast.conf || printf 'overlay\nbr_netfilter\n' > /etc/modules-load.d/holdfast.conf
-  # Hosts in containers may not load modules, and have those of their machine.
+  # modprobe may fail on a host that is a container. That is harmless if the machine has already loaded both modules.
   refusal=$(modprobe -a overlay br_netfilter 2>&1) || { grep -qw overlay /proc/filesystems && [ -d /proc/sys/net/bridge ]; } ||
     { echo "cannot load the modules overlay and br_netfilter: $refusal" >&2 && exit 1; }
   sysctl --quiet --load $folder/10-holdfast.conf 2> /dev/null || true
@@ -52,7 +52,7 @@ if [ -n "$images" ]; then
   k8s() { ctr --namespace k8s.io images "$@"; }
   [ ! -e $before ] || [ -e $before/images ] || k8s ls -q > $before/images
   $folder/lib/bsdtar -xOf $folder/packed.tar.zst images.tar | k8s import - > /dev/null
-  # containerd starts each pod with an image that its configuration names.
+  # containerd starts each pod with the sandbox image that its configuration names, so the pause image gets that name too.
   sandbox=$(containerd config dump | sed -n "s/^ *sandbox\(_image\)* = ['\"]\(.*\)['\"]/\2/p" | head -n 1)
   [ -z "$sandbox" ] || k8s ls -q | grep -qxF "$sandbox" || k8s tag "$(k8s ls -q | grep -m 1 /pause:)" "$sandbox" > /dev/null
 fi

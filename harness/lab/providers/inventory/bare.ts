@@ -12,13 +12,13 @@ const TIMEOUT_MS = 60_000;
 const RESTORE_TIMEOUT_MS = 180_000;
 const RESTORE_SCRIPT = '/var/lib/holdfast/before/restore.sh';
 
-/** What holdfast neither copies nor installs. */
+/** Every host must already have these programs, because holdfast neither copies nor installs them. */
 const PROGRAMS_OF_ANY_SYSTEM = 'systemctl ip tar';
 /** Programs that the observer needs besides the prober. */
 const OBSERVER_PROGRAMS = 'curl ip tcpdump';
 const OLDEST_NODE = 18;
 
-/** Files that cluster creation or the cluster writes. They are restored or deleted afterwards. */
+/** The paths that cluster creation or the running cluster writes. Cleanup restores or deletes them. */
 const WRITTEN = [
   '/etc/cni/net.d',
   '/etc/default/kubelet',
@@ -45,10 +45,10 @@ const WRITTEN = [
   '/var/log/containers',
   '/var/log/keepalived.log',
 ];
-/** The same for files that are only written on hosts that have their folder. */
+/** These files are backed up too, but only on hosts that have their folder, because they are written only there. */
 const WRITTEN_IF_USED = [FIREWALLD_ZONE, DISPATCHER_SCRIPT, KEEPALIVED_SYSCONFIG];
 const UNITS = ['kubelet', 'etcd', 'keepalived', 'rsyslog', 'containerd'];
-/** Under /proc/sys. Loaded kernel modules are not unloaded. */
+/** The sysctls to back up and restore, as paths under /proc/sys. Kernel modules that were loaded stay loaded. */
 const SETTINGS = [
   'net/ipv4/ip_forward',
   'net/ipv4/conf/all/route_localnet',
@@ -64,8 +64,8 @@ const SETTINGS = [
 
 /**
  * Lists the unmet requirements of a host, one sentence each.
- * @param needs undefined if holdfast installs Kubernetes itself
- * @param lacks "programs and images" if holdfast has to add them
+ * @param needs is undefined if holdfast installs Kubernetes v1.4.5 itself
+ * @param lacks what holdfast has to copy to the host, such as "programs and images"
  */
 export async function unmetRequirements(
   host: Host,
@@ -84,14 +84,14 @@ export async function unmetRequirements(
   return [...(await unfitSystem(host, needs, lacks)), ...(await linesFrom(host, 'look.sh', variables))];
 }
 
-/** Those of the requirements that concern its operating system. */
+/** Lists the unmet requirements that concern the host's operating system. */
 export function unfitSystem(
   host: Host,
   needs: ClusterNeeds | undefined,
   lacks: string,
 ): Promise<readonly string[]> {
   return linesFrom(host, 'system.sh', {
-    // Without needs, holdfast installs v1.4.5, with curl.
+    // If `needs` is undefined, holdfast installs v1.4.5, which requires curl.
     programs: `${PROGRAMS_OF_ANY_SYSTEM}${needs ? '' : ' curl'}`,
     lacks,
     version: needs?.kubernetesVersion ?? '',
@@ -99,7 +99,7 @@ export function unfitSystem(
   });
 }
 
-/** Runs a script that only reads. */
+/** Runs a read-only script on the host, and returns the non-empty lines of its output. */
 export async function linesFrom(host: Host, ...call: Parameters<typeof script>): Promise<readonly string[]> {
   const { stdout } = await host.run(['sh', '-s'], { stdin: await script(...call), timeoutMs: TIMEOUT_MS });
   return linesOf(stdout);

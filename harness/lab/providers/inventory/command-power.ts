@@ -1,4 +1,4 @@
-// Power control of an existing host, through commands that the user configures in the topology. They run on this machine.
+// Controls the power of an existing host with the commands that the user configures in the topology. The commands run on this machine.
 import type { Host, Power, PowerState, PowerTrial } from '../../../hosts/host.ts';
 import { runLocal } from '../../../hosts/local.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
@@ -8,7 +8,7 @@ import { waitFor, type WaitOptions } from '../../../util/wait.ts';
 import { mistakeIn, tryWhileOn } from './power-trial.ts';
 
 const COMMAND_TIMEOUT_MS = 60_000;
-/** Physical machines test their memory before they boot. */
+/** The timeout is long because physical machines test their memory before they boot. */
 const BOOT_TIMEOUT_MS = 600_000;
 const SHUTDOWN_TIMEOUT_MS = 120_000;
 const RESPONSE_TIMEOUT_MS = 5_000;
@@ -48,7 +48,7 @@ export class CommandPower implements Power {
   async tryOn(): Promise<PowerTrial> {
     const mistakes = await this.mistakes();
     if (mistakes.length > 0) return { mistake: mistakes.join('; ') };
-    // It would end a fault that is in force.
+    // The command is not tried on a host that is down, because switching the host on would end an active fault.
     if (!this.#commands || (await this.state()) !== 'on') return {};
     const { mistake, doubt } = await tryWhileOn(this.#commands.on, COMMAND_TIMEOUT_MS);
     const what = `power.on of ${this.#host.name}`;
@@ -63,7 +63,7 @@ export class CommandPower implements Power {
     await this.#waitUntilUnreachable(COMMAND_TIMEOUT_MS);
   }
 
-  /** Only for hosts that a fault switched off: an unreachable host may still have power. */
+  /** Call this only for a host that a fault switched off, because an unreachable host may still have power. */
   async on(signal?: AbortSignal): Promise<void> {
     const limit = { timeoutMs: BOOT_TIMEOUT_MS, ...(signal && { signal }) };
     if ((await this.state()) !== 'on') await this.#runUntilReachable(this.#requireCommands().on, limit);
@@ -84,7 +84,7 @@ export class CommandPower implements Power {
     return Promise.resolve();
   }
 
-  /** Never `off`: the power commands report no state, and an unreachable host may still have power. */
+  /** The state is never `off`, because the power commands report no state, and an unreachable host may still have power. */
   async state(): Promise<PowerState> {
     return this.#host.run(['true'], { timeoutMs: RESPONSE_TIMEOUT_MS }).then(
       () => 'on' as const,

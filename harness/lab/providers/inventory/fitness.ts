@@ -26,7 +26,7 @@ export async function requireFit(
     name: `${host.name} checked`,
     needs: [],
     timeoutMs: CHECK_TIMEOUT_MS,
-    // Never throws, so that the other hosts are checked too.
+    // The step never throws, so that the other hosts are checked too.
     run: async () => {
       const refusal = await connectionError(host);
       if (refusal) return void unreachable.push(refusal);

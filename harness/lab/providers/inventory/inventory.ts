@@ -93,7 +93,7 @@ export class InventoryProvider implements Provider {
     }
   }
 
-  /** Records an attached cluster as a lab. Its hosts are not changed. */
+  /** Registers an attached cluster on this machine, without changing its hosts. */
   async adopt(descriptor: TestbedDescriptor): Promise<Testbed> {
     await this.#notes.write(descriptor);
     return this.#lab(descriptor);
@@ -113,7 +113,7 @@ export class InventoryProvider implements Provider {
     );
   }
 
-  /** Removes clusters that holdfast created and restores their hosts. Attached clusters are only forgotten. */
+  /** Removes clusters that holdfast created, and restores their hosts. Attached clusters are only unregistered. */
   async destroy(runId?: string): Promise<readonly string[]> {
     const removed: string[] = [];
     for (const note of await this.#notes.list()) {
@@ -131,13 +131,15 @@ export class InventoryProvider implements Provider {
   }
 
   /**
-   * Removes holdfast's empty folders from the hosts, and the access that it got through pods. Unreachable hosts are ignored.
-   * @throws HoldfastError if they have such an access. The record is forgotten all the same: its key no longer exists
+   * Unregisters an attached cluster. It removes holdfast's empty folders from the hosts, and the host access that holdfast got through
+   * pods. Unreachable hosts are ignored.
+   * @throws HoldfastError if that access could not be removed from a host. The cluster is unregistered even then, because its key no longer
+   * exists.
    */
   async #forget(descriptor: TestbedDescriptor): Promise<void> {
     const testbed = this.#lab(descriptor);
     const tidy =
-      // Earlier versions left that lock.
+      // Earlier versions of holdfast left /run/holdfast-undo.lock behind.
       'rmdir /var/lib/holdfast/undo /var/lib/holdfast 2> /dev/null; [ -e /var/lib/holdfast ] || rm -f /run/holdfast-undo.lock';
     const tidied = testbed.hosts.map((host) => host.run(['sh', '-c', tidy], { timeoutMs: TIDY_TIMEOUT_MS }));
     await Promise.allSettled([
@@ -164,7 +166,7 @@ export class InventoryProvider implements Provider {
     const failures = outcomes.flatMap((outcome) =>
       outcome.status === 'rejected' ? [asError(outcome.reason)] : [],
     );
-    // Only now: until the cleanup has succeeded, a watchdog may still have to switch a host on.
+    // The watchdogs are disarmed only after a successful cleanup, because until then one of them may have to switch a host on.
     if (failures.length === 0) return disarmAll(runId);
     const what = `cleanup failed on some hosts of ${topology.name}`;
     throw new EnvironmentError([what, ...failures.map(({ message }) => message)].join('\n'), {

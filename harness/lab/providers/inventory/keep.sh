@@ -18,7 +18,7 @@ for unit in $units; do
 done > $new/units
 for path in $written_if_used; do [ ! -d "${path%/*}" ] || written="$written $path"; done
 for path in $written $etcd_data; do
-  # With the folders above it that are new too.
+  # If parent folders are new too, record the topmost new folder instead.
   while parent=${path%/*} && [ ! -e "${parent:-/}" ]; do path=$parent; done
   echo "$path"
 done > $new/written

@@ -1,4 +1,5 @@
-# Prints the programs that this host lacks, one per line, and "images" if its containerd lacks images. Nothing if it has all that it needs.
+# Prints the programs that this host lacks, one per line, and the word "images" if its containerd lacks images.
+# Prints nothing if the host has everything that it needs.
 # Variables: needed useful images
 # shellcheck shell=sh disable=SC2154 # holdfast sets the variables
 missing() { for program in "$@"; do command -v "$program" > /dev/null || echo "$program"; done; }

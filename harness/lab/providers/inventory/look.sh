@@ -23,7 +23,7 @@ if [ -n "$version" ] && command -v ctr > /dev/null; then
 fi
 
 if [ -e /var/lib/holdfast/before ]; then
-  # restore.sh, or bare-again.sh from an earlier version.
+  # The script is restore.sh, or bare-again.sh if an earlier version of holdfast created the cluster.
   restore=$(ls /var/lib/holdfast/before/*.sh | head -n 1)
   echo "it still has a cluster that holdfast created: run holdfast down on the machine that created it, or here as root: sh $restore"
   exit 0
@@ -41,7 +41,7 @@ if [ -n "$vip" ] && [ -n "$device" ]; then
     # Duplicate address detection (RFC 5227): an answer means that the address is in use.
     arping -q -D -c 2 -w 1 -I "$device" "$vip"
   else
-    # Before the kernel can send anything, it asks for the link address, unless it knows one from before.
+    # Without arping, send a UDP packet so that the kernel makes an ARP request. A cached entry would prevent that request.
     ip neighbour del "$vip" dev "$device" 2> /dev/null
     bash -c ': > "/dev/udp/$1/9"; echo > "/dev/udp/$1/9"' bash "$vip" 2> /dev/null
     sleep 1

@@ -5,11 +5,11 @@ import type { Step } from '../../../util/steps.ts';
 import { linesFrom, script } from './bare.ts';
 import { OBSERVER_PROGRAMS, programsOf, USEFUL_PROGRAMS } from './programs.ts';
 
-/** Enough for a gigabyte at 5 Mbit/s. */
+/** This timeout is enough to copy a gigabyte at 5 Mbit/s. */
 const COPY_TIMEOUT_MS = 1_800_000;
 const MIB = 1024 * 1024;
 
-/** In the output of lacks.sh. */
+/** lacks.sh prints this word if the host lacks container images. */
 const IMAGES = 'images';
 
 export interface LackingHost {
@@ -19,17 +19,17 @@ export interface LackingHost {
 }
 
 export interface MissingFiles {
-  /** Copies them to the hosts. */
+  /** The steps that copy the missing files to the hosts. */
   readonly steps: readonly Step<Testbed>[];
   readonly close: () => Promise<void>;
 }
 
-/** @returns undefined if the host has what it needs */
+/** Finds the programs and images that a host lacks. Returns undefined if the host has everything that it needs. */
 export async function whatIsMissing(
   host: Host,
   { topology, needs }: Pick<ProvisionOptions, 'topology' | 'needs'>,
 ): Promise<LackingHost | undefined> {
-  // holdfast installs v1.4.5 itself.
+  // `needs` is undefined for v1.4.5, whose programs holdfast installs in another way.
   if (!needs) return undefined;
   const plan = topology.hosts.find(({ name }) => name === host.name);
   const lacks = await linesFrom(host, 'lacks.sh', {
@@ -41,7 +41,7 @@ export async function whatIsMissing(
   return { host, programs: lacks.filter((name) => name !== IMAGES), lacksImages: lacks.includes(IMAGES) };
 }
 
-/** Changes no host. */
+/** Opens the files that the hosts lack, and returns the steps that copy them. No host is changed yet. */
 export async function openMissing(
   hosts: readonly LackingHost[],
   receiver: 'host' | 'observer',
@@ -52,7 +52,7 @@ export async function openMissing(
   return { steps: hosts.map((one) => copyStep(one, files)), close: () => files.close() };
 }
 
-/** "programs and images" */
+/** Returns "programs", "images" or "programs and images". */
 export function missingParts({ programs, lacksImages }: LackingHost): string {
   return [...(programs.length > 0 ? ['programs'] : []), ...(lacksImages ? ['images'] : [])].join(' and ');
 }

@@ -6,16 +6,19 @@ import { lastLine } from '../../../util/text.ts';
 
 /** Exit codes of a shell for a program that cannot be run, or does not exist. */
 const NOT_RUN = [126, 127];
-/** What tools print if the machine runs already: virsh, VirtualBox, Proxmox, govc, and curl for Redfish. */
+/** Matches what virsh, VirtualBox, Proxmox, govc and curl (for Redfish) print if the machine is already running. */
 const IS_ON = /already|powered on|is (running|active)|\b409\b/i;
-/** A wrong name, login, address or option, whatever the state of the power. */
+/** Matches errors about a wrong name, login, address or option, which do not depend on the power state. */
 const IS_WRONG =
   /not found|no such|does not exist|failed to get|unable to (establish|connect|locate)|could not (find|resolve)|failed to connect|connection refused|denied|unauthori[sz]ed|\b40[134]\b|(unknown|invalid|unrecognized) (\w+ )*(command|option|flag|argument|choice)|is not a \w+ command|^usage:/i;
 
-/** From these on, the shell may find programs elsewhere, or the words are no programs. */
+/** The search for program names stops at this shell syntax: after it, PATH may be different, or a word may not be a program. */
 const TOO_CLEVER = /^(cd|\.|source|export|eval|alias|if|for|while|until|case|function|PATH=.*)$|[()`{}#]|<</;
 
-/** Without running it: a mistake of syntax, or a program that this machine lacks. */
+/**
+ * Checks a command line without running it. Returns its syntax error or the program that this machine lacks, or undefined if it finds
+ * neither.
+ */
 export async function mistakeIn(line: string): Promise<string | undefined> {
   const { exitCode, stderr } = await runLocal(['sh', '-n', '-c', line], { acceptExitCodes: ANY_EXIT_CODE });
   if (exitCode !== 0) return lastLine(stderr);
@@ -25,7 +28,7 @@ export async function mistakeIn(line: string): Promise<string | undefined> {
   return undefined;
 }
 
-/** The first word of each simple command, as far as the line is simple. */
+/** Returns the first word of each simple command in the line, up to the first complex shell syntax. */
 function programsIn(line: string): readonly string[] {
   const words = line.match(/(?:\d*[<>]&?|\\.|'[^']*'|"(?:\\.|[^"\\])*"|[^\s;&|])+|[;&|\n]+/gs) ?? [];
   const programs: string[] = [];
@@ -41,7 +44,10 @@ function programsIn(line: string): readonly string[] {
   return programs;
 }
 
-/** Runs the command for a host that is on. Some commands fail just for that reason, so only a clear error counts as a mistake. */
+/**
+ * Runs the power-on command while the host is already on. Some commands fail for that reason alone, so only a clear error counts as a
+ * mistake.
+ */
 export async function tryWhileOn(line: string, timeoutMs: number): Promise<PowerTrial> {
   try {
     const { exitCode, stdout, stderr } = await runLocal(['sh', '-c', line], {
@@ -51,7 +57,7 @@ export async function tryWhileOn(line: string, timeoutMs: number): Promise<Power
     const output = `${stdout}\n${stderr}`;
     const error = output.split('\n').find((one) => IS_WRONG.test(one));
     const said = `exit code ${exitCode}: ${error ?? (lastLine(output) || 'no output')}`;
-    // A pipe or "|| true" hides the exit code.
+    // stderr is checked too, because a pipe or "|| true" hides the exit code.
     if (NOT_RUN.includes(exitCode) || /: (command )?not found$/m.test(stderr)) return { mistake: said };
     if (exitCode === 0 || IS_ON.test(output)) return {};
     return error === undefined ? { doubt: said } : { mistake: said };

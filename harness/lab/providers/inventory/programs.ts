@@ -1,17 +1,17 @@
-// Programs that hosts need. holdfast copies those that are missing, except for clusters of v1.4.5, which it installs itself.
+// Lists the programs that hosts need. holdfast copies missing programs to the hosts, except for v1.4.5, which has its own installation.
 import type { HostPlan } from '../../../domain/description.ts';
 
-/** Cluster creation and faults need these on every host. */
+/** Cluster creation and faults need these programs on every host. */
 const ON_EVERY_HOST = words('containerd ctr kubelet kubeadm kubectl iptables iptables-save conntrack curl');
 const ON_MASTERS = words('keepalived rsyslogd arping');
 const ON_ETCD_HOSTS = words('etcd etcdctl');
-/** Others start these, or only some faults need them. */
+/** These programs are not checked as requirements: other programs start them, or only some faults need them. */
 export const USEFUL_PROGRAMS = words(
   'containerd-shim-runc-v2 runc ip6tables ip6tables-save iptables-restore ip6tables-restore ipset ebtables ethtool tc ' +
     'modprobe sysctl ps pgrep pkill killall ping socat tcpdump',
 );
 
-/** All that holdfast copies to a host. */
+/** All programs that holdfast can copy to a host. */
 export const HOST_PROGRAMS = [...ON_EVERY_HOST, ...ON_MASTERS, ...ON_ETCD_HOSTS, ...USEFUL_PROGRAMS];
 
 export const OBSERVER_PROGRAMS = words('node curl ip tcpdump');

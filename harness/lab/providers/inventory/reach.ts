@@ -35,7 +35,7 @@ export async function connectAll({ hosts, observer }: ReachedHosts): Promise<voi
     : new EnvironmentError(text);
 }
 
-/** The connection error of a host; undefined when commands can be run there. */
+/** Connects to a host. Returns the connection error, or undefined if commands can run on the host. */
 export async function connectionError(host: Host): Promise<Error | undefined> {
   if (!(host instanceof SshHost)) return undefined;
   return host.connect().then(() => undefined, asError);
@@ -49,12 +49,15 @@ interface Reachable {
 
 interface ReachableHost {
   readonly name: string;
-  /** Default: the address in the ssh_config. */
+  /** If the address is undefined, the address in ssh_config is used. */
   readonly address?: string;
   readonly ssh?: SshSettings;
 }
 
-/** Does not connect yet. @throws UsageError when a host has no SSH settings, or OpenSSH rejects them */
+/**
+ * Creates the SSH hosts of a topology, without connecting to them yet.
+ * @throws UsageError if a host has no SSH settings, or OpenSSH rejects them
+ */
 export function reach(topology: Reachable): ReachedHosts {
   const withoutSsh = topology.hosts.filter(({ ssh }) => ssh === undefined).map(({ name }) => name);
   if (withoutSsh.length > 0) {
@@ -99,8 +102,8 @@ interface RemotePower extends Power {
 }
 
 /**
- * A lab whose hosts are reached over SSH.
- * @param folder on this machine, for the records of the lab and its runs
+ * Creates a testbed whose hosts are reached over SSH.
+ * @param folder the folder on this machine for the records of the testbed and its runs
  */
 export function sshTestbed(
   descriptor: TestbedDescriptor,

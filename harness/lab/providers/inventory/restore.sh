@@ -9,7 +9,7 @@ problems=0
 problem() { echo "$*" >&2; problems=1; }
 quietly() { "$@" > /dev/null 2>&1; }
 
-# Kill commands of a killed holdfast, which could otherwise change the host after the cleanup.
+# Kill the commands that an interrupted holdfast left running, because they could change the host after the cleanup.
 for file in $(grep -lsz '^HOLDFAST_EXEC=' /proc/[0-9]*/environ); do
   grep -qsxz "HOLDFAST_EXEC=$HOLDFAST_EXEC" "$file" || { pid=${file#/proc/} && quietly kill -9 "${pid%/environ}"; }
 done
@@ -28,7 +28,7 @@ for task in $(ctr --namespace k8s.io tasks ls -q); do quietly ctr --namespace k8
 for container in $(ctr --namespace k8s.io containers ls -q); do
   quietly ctr --namespace k8s.io containers rm "$container" || problem "cannot remove container $container"
 done
-# Containers that Docker runs (v1.4.5), identified by kubelet's naming scheme.
+# Remove the containers that Docker runs for v1.4.5. kubelet starts their names with k8s_.
 if command -v docker > /dev/null; then
   for container in $(docker ps --all --quiet --filter name=k8s_ 2> /dev/null); do quietly docker rm --force "$container"; done
 fi
@@ -44,7 +44,7 @@ if [ -e $routes ]; then
   quietly systemctl disable --now --quiet holdfast-pod-routes
   sed -n 's/^ExecStart=.*route replace //p' $routes | while read -r route; do quietly ip route del $route; done
 fi
-# Docker keeps the network namespaces of removed pods for a while.
+# Delete the pods' interfaces explicitly, because Docker keeps the network namespaces of removed pods for a while.
 for link in $(ip -oneline link show master cni0 2> /dev/null | sed 's/^[0-9]*: \([^@:]*\).*/\1/'); do quietly ip link del "$link"; done
 quietly ip link del cni0
 for namespace in $(ls /run/netns 2> /dev/null | grep ^cni-); do quietly ip netns del "$namespace"; done
@@ -57,10 +57,10 @@ for network in "$pod_network" "$service_network"; do
   for side in src dst; do quietly conntrack --delete "--orig-$side" "$network"; done
 done
 
-# A shim that was killed while it created a container leaves runc, which waits for ever. Otherwise, process 1 is never its parent.
+# A shim that was killed while creating a container leaves behind a runc that waits forever. Only such a runc has PID 1 as its parent.
 quietly pkill -9 -x -P 1 'runc:\[2:INIT\]'
 
-# What holdfast added (add.sh). Units of added programs had no state.
+# Remove the units and images that add.sh added. A unit was added if the backup shows that it did not exist before.
 while read -r unit enabled _; do
   case $enabled in inactive | unknown | not-found) quietly systemctl disable --now --quiet "$unit" ;; esac
 done < $here/units
@@ -73,14 +73,15 @@ fi
 
 xargs -r rm -rf < $here/written || problem 'cannot remove all files of the cluster'
 rm -rf /run/kubeadm.yaml /run/cni-addresses /run/holdfast-guard.stopped
-# kubelet creates it for kube-proxy on hosts without kernel modules of their own.
+# On a host that has no /lib/modules, kubelet creates that folder for kube-proxy.
 rmdir /lib/modules 2> /dev/null
 rm -rf /var/lib/containerd/io.containerd.grpc.v1.cri/sandboxes/* /var/lib/containerd/io.containerd.grpc.v1.cri/containers/*
 tar -C / --xattrs -xf $here/files.tar || problem 'cannot restore the backup of the original files'
 while read -r setting value; do
   [ "$(cat "/proc/sys/$setting")" = "$value" ] || echo "$value" > "/proc/sys/$setting" || problem "cannot reset $setting to $value"
 done < $here/settings
-# Without a reload (lab/build/centos.ts). firewalld forgets the empty zone at its next start.
+# Remove the lab's addresses from firewalld without a reload (see lab/build/centos.ts). The empty zone disappears when firewalld next
+# starts.
 if quietly systemctl is-active firewalld; then
   distrust() { sed 's/[^ ][^ ]*/--remove-source=&/g' | xargs -r firewall-cmd --quiet "--zone=$1" || problem "cannot remove sources from the zone $1"; }
   [ ! -e /run/holdfast-trusted ] || distrust trusted < /run/holdfast-trusted

@@ -24,7 +24,7 @@ if [ -n "$lacks" ]; then
       /opt,*,noexec,*) echo "$lacks are missing and cannot be added: $folder is mounted with noexec" ;;
     esac
   done
-  # Half of it is for programs in /opt, and half for images in /var/lib/containerd, which may be one file system.
+  # The programs in /opt and the images in /var/lib/containerd need 1280 MiB each. Both may be on the same file system.
   df -Pm "$(existing /opt)" "$(existing /var/lib/containerd)" | awk -v lacks="$lacks" '
     NR > 1 { free[$6] = $4; needed[$6] += 1280 }
     END { for (path in free) if (free[path] < needed[path])

@@ -11,7 +11,7 @@ import { libvirt } from './libvirt.ts';
 import type { HypervisorName, LibvirtDriver } from './settings.ts';
 import { virtualbox } from './virtualbox.ts';
 
-/** Replaced in tests. */
+/** Access to Vagrant and the hypervisors on this machine. Tests replace it with a fake. */
 export interface Surroundings {
   vagrantPlugins(): Promise<readonly string[] | undefined>;
   readonly hypervisors: Readonly<Record<HypervisorName, Hypervisor>>;
@@ -26,7 +26,7 @@ export function thisMachine(): Surroundings {
 
 type Choice = { readonly hypervisor: Hypervisor } | { readonly reason: string };
 
-/** @param asked the hypervisor that the user has set; default: the first available one, starting with libvirt */
+/** @param requested the hypervisor that the user has set. The default is libvirt if it is available, and otherwise VirtualBox. */
 export async function chooseHypervisor(
   asked: HypervisorName | undefined,
   surroundings: Surroundings = thisMachine(),
@@ -47,8 +47,9 @@ export async function chooseHypervisor(
 }
 
 /**
- * Uses hardware virtualisation if it works, else emulation. The existence of /dev/kvm is not enough: in a virtual machine it may
- * lack required features. So a tiny guest is started on QEMU's most basic CPU, without AMD's virtualisation, which Ubuntu adds to it.
+ * Chooses KVM if it works, and otherwise emulation. /dev/kvm may exist but lack required features inside a virtual machine, so the function
+ * boots a tiny test guest. The guest uses QEMU's most basic CPU model, without the AMD virtualisation flag (svm) that Ubuntu adds to that
+ * model.
  */
 export async function libvirtDriver(): Promise<LibvirtDriver> {
   if (!existsSync('/dev/kvm')) return 'qemu';
@@ -77,7 +78,7 @@ const WRITTEN_BYTE = 0x10;
 /** The exit code that QEMU's isa-debug-exit derives from the written byte. */
 const EXIT_CODE = (WRITTEN_BYTE << 1) | 1;
 
-/** mov al, WRITTEN_BYTE; out EXIT_PORT, al; hlt */
+/** Returns a boot sector that makes QEMU exit immediately. Its code is: mov al, DEBUG_EXIT_BYTE; out DEBUG_EXIT_PORT, al; hlt */
 function bootSector(): Buffer {
   const sector = Buffer.alloc(512);
   sector.set([0xb0, WRITTEN_BYTE, 0xe6, EXIT_PORT, 0xf4]);

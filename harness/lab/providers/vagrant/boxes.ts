@@ -1,4 +1,4 @@
-// Which box the machines of a lab boot from, where it comes from, and whether the cluster can run on it.
+// Chooses the Vagrant box from which a lab's machines boot, finds its download, and checks that the cluster can run on it.
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -9,23 +9,23 @@ import { USER_AGENT } from '../../../util/user-agent.ts';
 import { BOX_VARIABLE, type HypervisorName } from './settings.ts';
 
 export interface Box {
-  /** Its name in Vagrant. */
+  /** The name of the box in Vagrant. */
   readonly box: string;
-  /** Where Vagrant downloads it from. Default: Vagrant's registry. */
+  /** The URL from which Vagrant downloads the box. If it is undefined, Vagrant uses its registry. */
   readonly boxUrl?: string;
-  /** Vagrant refuses a download with another one. */
+  /** The checksum of the box. Vagrant rejects a download with a different checksum. */
   readonly boxSha256?: string;
 }
 
 export interface Maker {
-  /** URL of a list of checksums. The boxes are in the same folder. */
+  /** The URL of the publisher's list of checksums. The boxes are in the same folder as that list. */
   readonly checksums: string;
-  /** Patterns, because the names of files change with each release. */
+  /** A pattern for the file name of each hypervisor's box, because the names change with each release. */
   readonly files: Readonly<Record<HypervisorName, RegExp>>;
 }
 
 const [CENTOS, SUCCESSOR] = ['centos/7', 'rockylinux/9'];
-/** By the names that these boxes had in Vagrant's registry. */
+/** The publishers' own download sites, keyed by the name that each box had in Vagrant's registry. */
 export const MAKERS: Readonly<Record<string, Maker>> = {
   [CENTOS]: {
     checksums: 'https://cloud.centos.org/centos/7/vagrant/x86_64/images/sha256sum.txt.asc',
@@ -41,15 +41,15 @@ const LIST_TIMEOUT_MS = 60_000;
 const WITH_CHECKSUM = `${BOX_VARIABLE}=https://…/name.box#sha256=<checksum>`;
 
 export interface WantedBox {
-  /** A name, a URL or a path. Default: CentOS 7 for v1.4.5, else its successor. */
+  /** The name, URL or path of the box. The default is CentOS 7 for v1.4.5, and Rocky Linux 9 otherwise. */
   readonly asked: string | undefined;
   readonly hypervisor: HypervisorName;
-  /** undefined for v1.4.5. */
+  /** The cluster's requirements. They are undefined for v1.4.5. */
   readonly needs: Pick<ClusterNeeds, 'kubernetesVersion' | 'needsCgroupV1'> | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** @throws UsageError if the cluster cannot run on it; EnvironmentError if its maker does not answer */
+/** @throws UsageError if the cluster cannot run on the box; EnvironmentError if the box's publisher is unreachable */
 export async function chooseBox(wanted: WantedBox, makers = MAKERS): Promise<Box> {
   const { needs, asked = needs ? SUCCESSOR : CENTOS } = wanted;
   const isUrl = /^https?:\/\//.test(asked);
@@ -62,7 +62,10 @@ export async function chooseBox(wanted: WantedBox, makers = MAKERS): Promise<Box
   return maker ? fromMaker(asked, maker, wanted) : { box: asked };
 }
 
-/** By its name. Other boxes are checked once they have booted. */
+/**
+ * Returns an error if the name of the box shows that the cluster cannot run on it. Boxes with other names are checked after they have
+ * booted.
+ */
 function whyUnfit(name: string, needs: WantedBox['needs'], isOwn: boolean): UsageError | undefined {
   const [, version = '0'] =
     /(?:centos|rocky|alma|rhel)(?:linux|stream|vagrant|[-_/.])*(\d+)/i.exec(name) ?? [];
@@ -91,7 +94,7 @@ function fromFile(path: string): Box {
 function fromUrl(text: string): Box {
   const [, url, sha256] = /^([^#]+)#sha256=([\da-f]{64})$/i.exec(text) ?? [];
   if (url !== undefined && sha256 !== undefined) return downloaded(url, sha256);
-  // Vagrant's list of the versions of a box, which has their checksums.
+  // A URL that does not end in .box is Vagrant's metadata for a box, which already contains the checksums.
   if (!/\.box([?#]|$)/.test(text)) return { box: text };
   throw new UsageError(`${BOX_VARIABLE}="${text}" is invalid: expected the box's checksum after its URL`, {
     hint: `write ${WITH_CHECKSUM}`,
@@ -121,7 +124,7 @@ async function fromMaker(name: string, maker: Maker, { hypervisor, signal }: Wan
   }
 }
 
-/** Lines of sha256sum, with or without --tag. */
+/** Parses the output of sha256sum, with or without --tag. */
 function checksumsIn(text: string): readonly { readonly file: string; readonly sha256: string }[] {
   return text.split('\n').flatMap((line) => {
     const [, sha256] = /\b([\da-f]{64})\b/i.exec(line) ?? [];
@@ -130,7 +133,7 @@ function checksumsIn(text: string): readonly { readonly file: string; readonly s
   });
 }
 
-/** Vagrant downloads a name only once, so other content needs another name. */
+/** The name of the box includes its checksum, because Vagrant downloads each name only once. */
 function downloaded(url: string, checksum: string): Box {
   const boxSha256 = checksum.toLowerCase();
   return { box: `${nameOf(url.replace(/\?.*/, ''))}-${boxSha256.slice(0, 12)}`, boxUrl: url, boxSha256 };

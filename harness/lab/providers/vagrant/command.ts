@@ -1,4 +1,4 @@
-// Runs Vagrant in the folder of a lab, which does not depend on this checkout.
+// Runs Vagrant in the folder of a lab. That folder has its own Vagrantfile, so it does not depend on this checkout.
 import { hasProgram, runLocal } from '../../../hosts/local.ts';
 
 interface VagrantRun {
@@ -7,7 +7,7 @@ interface VagrantRun {
   readonly onLine?: (line: string) => void;
 }
 
-/** @param folder contains the Vagrantfile and its plan */
+/** @param folder the folder that contains the Vagrantfile and its plan.json */
 export async function vagrant(folder: string, argv: readonly string[], run: VagrantRun): Promise<string> {
   const { onLine, ...limits } = run;
   const { stdout } = await runLocal(['vagrant', ...argv], {
@@ -18,7 +18,7 @@ export async function vagrant(folder: string, argv: readonly string[], run: Vagr
       VAGRANT_DOTFILE_PATH: `${folder}/.vagrant`,
       VAGRANT_VAGRANTFILE: 'Vagrantfile',
       VAGRANT_NO_COLOR: '1',
-      // No check for new versions.
+      // This stops Vagrant from checking for new versions of itself.
       VAGRANT_CHECKPOINT_DISABLE: '1',
     },
   });
@@ -33,14 +33,14 @@ export function readableLines(line: string): readonly string[] {
     .filter((part) => part !== '' && !part.startsWith('Progress: '));
 }
 
-/** undefined when Vagrant is not installed. */
+/** Returns the names of the installed plugins, or undefined if Vagrant is not installed. */
 export async function vagrantPlugins(): Promise<readonly string[] | undefined> {
   if (!(await hasProgram('vagrant'))) return undefined;
   const options = { timeoutMs: 60_000, env: { VAGRANT_CHECKPOINT_DISABLE: '1' } };
   return parsePlugins((await runLocal(['vagrant', 'plugin', 'list'], options)).stdout);
 }
 
-/** "vagrant-libvirt (0.11.2, system)" */
+/** Parses the output of `vagrant plugin list`, which has lines such as "vagrant-libvirt (0.11.2, system)". */
 export function parsePlugins(text: string): readonly string[] {
   return text.split('\n').flatMap((line) => /^(\S+) \(/.exec(line)?.[1] ?? []);
 }

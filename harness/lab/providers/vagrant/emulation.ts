@@ -1,16 +1,16 @@
-// Measures how slow emulated machines are, and stretches the timers of their cluster.
+// Measures how slow emulated machines are, and scales the timers of their cluster by that factor.
 import type { Host } from '../../../hosts/host.ts';
 import { runLocal } from '../../../hosts/local.ts';
 import { DEFAULT_ETCD_TIMES } from '../../../domain/facts.ts';
 import { type Plan, describePlan } from '../../../domain/topology/topology.ts';
 
-/** Prints the nanoseconds for the starts of some programs. */
+/** This benchmark prints how many nanoseconds it takes to start 50 processes. */
 const WORK = [
   'sh',
   '-c',
   'from=$(date +%s%N); for _ in $(seq 50); do /bin/true; done; echo $(($(date +%s%N) - from))',
 ];
-/** Beyond that, the leases alone would take longer than a host may need to start. */
+/** With a higher factor, waiting for leases alone would take longer than a host is allowed to start. */
 const MOST = 8;
 const TIMER_SLACK_NS = 4_000_000;
 
@@ -20,8 +20,8 @@ export async function slownessOf(machine: Host): Promise<number> {
 }
 
 /**
- * Lets timers fire together, now and after each boot. Programs in Go wake up thousands of times a second, and each switch between them
- * empties the emulator's caches.
+ * Raises the kernel's timer slack, now and after each boot, so that timers fire together. Go programs wake up thousands of times a second,
+ * and each switch between them flushes the emulator's caches.
  */
 export async function coarsenTimers(machine: Host): Promise<void> {
   const script = `mkdir -p /etc/systemd/system.conf.d
@@ -31,7 +31,10 @@ sync`;
   await machine.run(['sh', '-c', script, 'sh', String(TIMER_SLACK_NS)]);
 }
 
-/** Times that the topology sets for etcd stay. Those of Kubernetes follow from `slowness` (lab/build/kubeadm.ts). */
+/**
+ * Scales the timers of etcd and of keepalived's health check by `slowness`, but keeps etcd timers that the topology sets. Kubernetes' own
+ * timers are scaled in lab/build/kubeadm.ts.
+ */
 export function stretchedPlan(plan: Plan, slowness: number): Plan {
   const {
     keepalived,

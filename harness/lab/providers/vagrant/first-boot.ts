@@ -1,4 +1,4 @@
-// What a new machine needs before anything is installed on it.
+// Prepares a new virtual machine before anything is installed on it.
 import { type Host, shellQuote } from '../../../hosts/host.ts';
 import { waitForSystemd } from '../../../hosts/systemd.ts';
 import type { Plan } from '../../../domain/topology/topology.ts';
@@ -7,7 +7,10 @@ import { BOOT_TIMEOUT_MS } from './machine-power.ts';
 
 const TIMEOUT_MS = 120_000;
 
-/** As in kubeadm's guide. The repositories of CentOS 7 have moved to its archive, which only machines of VirtualBox reach. */
+/**
+ * This script makes SELinux permissive, as kubeadm's guide requires. It also points the repositories of CentOS 7 to vault.centos.org, where
+ * they have moved; only VirtualBox machines can reach that site.
+ */
 const ON_CENTOS = `if [ -e /sys/fs/selinux/enforce ]; then
   setenforce 0
   sed -i 's/^SELINUX=enforcing/SELINUX=permissive/' /etc/selinux/config
@@ -22,7 +25,7 @@ export function bootStep(topology: Plan): (host: Host) => Step<void> {
     needs: [],
     timeoutMs: BOOT_TIMEOUT_MS,
     run: async (_, signal) => {
-      // Synced, so that the files survive an immediate power cut.
+      // The script ends with sync, so that the files survive an immediate power cut.
       const stdin = [namesOn(host, topology), ON_CENTOS, 'sync'].join('\n');
       await host.run(['sh', '-eu', '-s'], { stdin, timeoutMs: TIMEOUT_MS, signal });
       await waitForSystemd(host, { timeoutMs: BOOT_TIMEOUT_MS, signal, accepts: 'degraded' });
@@ -30,7 +33,10 @@ export function bootStep(topology: Plan): (host: Host) => Step<void> {
   });
 }
 
-/** Not done by Vagrant, because it would map the host name to a loopback address, which breaks clusters. */
+/**
+ * Returns the script that sets the host name and /etc/hosts. Vagrant must not do this, because it would map the host name to a loopback
+ * address, which breaks clusters.
+ */
 function namesOn(host: Host, topology: Plan): string {
   const everyone = [...topology.hosts, topology.observer];
   const hosts = ['127.0.0.1 localhost', ...everyone.map(({ name, address }) => `${address} ${name}`), ''];

@@ -7,20 +7,21 @@ import type { HypervisorName } from './settings.ts';
 /** Machines are identified by their names in the hypervisor. */
 export interface Hypervisor {
   readonly name: HypervisorName;
-  /** The reason why it cannot be used on this machine; undefined if it can. */
+  /** Returns the reason why the hypervisor cannot be used on this machine, or undefined if it can. */
   unavailable(): Promise<string | undefined>;
   state(machine: string): Promise<PowerState>;
-  /** May fail if the machine is already in that state. */
+  /** Sends a power command to a machine. The command may fail if the machine is already in the target state. */
   control(machine: string, command: PowerCommand): Promise<void>;
   /** Plugs or unplugs the cable of the machine's interface on a network. */
   plug(machine: string, network: string, link: 'up' | 'down'): Promise<void>;
-  /** Saves memory and disk. Replaces a snapshot with the same label. */
+  /** Saves a machine's memory and disk, replacing any snapshot with the same label. */
   snapshot(machine: string, label: string): Promise<void>;
   restore(machine: string, label: string): Promise<void>;
-  /** An idempotent shell command that starts or resumes a machine. */
+  /** Returns an idempotent shell command that starts or resumes a machine. */
   startCommand(machine: string): string;
   /**
-   * Removes what Vagrant left of a lab. Names of machines and other networks begin with that of the lab network and a dash.
+   * Removes the machines, disks and networks of a lab that Vagrant left behind. They are found by name, which starts with the name of the
+   * lab network and a dash.
    * @returns descriptions of what was removed
    */
   sweep(network: string): Promise<readonly string[]>;

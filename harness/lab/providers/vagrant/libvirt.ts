@@ -1,4 +1,4 @@
-// libvirt through virsh. libvirt calls a machine a domain, and a power cut "destroy" (the disk is kept).
+// Controls libvirt through virsh. libvirt calls a machine a "domain", and a power cut "destroy", although the disk is kept.
 import type { PowerCommand } from '../../../hosts/guest-power.ts';
 import { type PowerState, shellQuote } from '../../../hosts/host.ts';
 import { hasProgram, type LocalRunOptions, runLocal } from '../../../hosts/local.ts';
@@ -6,7 +6,7 @@ import { CommandError, EnvironmentError } from '../../../util/errors.ts';
 import { goneError, type Hypervisor } from './hypervisor.ts';
 
 const URI = 'qemu:///system';
-/** Writing a machine's memory to a slow disk takes time. */
+/** The timeout is long because a snapshot writes the machine's memory to a disk that may be slow. */
 const SNAPSHOT_TIMEOUT_MS = 180_000;
 
 const STATES: Readonly<Record<string, PowerState>> = {
@@ -116,7 +116,7 @@ export function parseInterfaces(text: string): readonly DomainInterface[] {
   });
 }
 
-/** Parses `virsh … --name`. Names of pools are padded. */
+/** Parses the output of `virsh … --name`. Lines are trimmed because virsh pads the names of pools. */
 export function parseNames(text: string): readonly string[] {
   return text
     .split('\n')
@@ -137,7 +137,7 @@ async function named(argv: readonly string[], wanted: (name: string) => boolean)
 }
 
 async function virsh(argv: readonly string[], options: LocalRunOptions = {}): Promise<string> {
-  // The output is parsed.
+  // The C locale keeps virsh's output in English, so that it can be parsed.
   const env = { LC_ALL: 'C' };
   try {
     return (await runLocal(['virsh', '--quiet', '--connect', URI, ...argv], { ...options, env })).stdout;

@@ -12,9 +12,9 @@ import { reach, sshTestbed } from '../inventory/reach.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { MachinePower } from './machine-power.ts';
 
-/** Adds operations that containers do not support. */
+/** A testbed of virtual machines, with extra operations that containers do not support. */
 export interface MachineLab extends Testbed {
-  /** The hosts, and the observer unless that is this machine. */
+  /** All virtual machines: the hosts, and also the observer unless holdfast's own machine is the observer. */
   readonly machines: readonly Host[];
   /** Plugs or unplugs the cable of a host's interface on the lab network. */
   plug(host: string, link: 'up' | 'down'): Promise<void>;
@@ -24,10 +24,10 @@ export interface MachineLab extends Testbed {
   restore(label: string): Promise<void>;
 }
 
-/** The output of `vagrant ssh-config`, in the folder of the lab. */
+/** The file in the lab's folder that holds the output of `vagrant ssh-config`. */
 export const SSH_CONFIG = 'ssh_config';
 
-/** @param folder of the lab, on this machine */
+/** @param folder the lab's folder on this machine */
 export function machineLab(
   descriptor: TestbedDescriptor,
   hypervisor: Hypervisor,
@@ -37,7 +37,7 @@ export function machineLab(
   stretchTimeouts(topology.slowness ?? 1);
   const isLocal = topology.observer.local === true;
   const machineOf = ({ name }: Host): string => `${networkName(runId)}-${name}`;
-  // The records are not on the machines, because restoring a snapshot would revert them.
+  // The lab's records are kept on this machine, because restoring a snapshot would revert them on a virtual machine.
   const lab = sshTestbed(
     descriptor,
     reach(overSsh(planIn(topology), join(folder, SSH_CONFIG))),
@@ -65,7 +65,7 @@ export function machineLab(
     },
     restore: async (label) => {
       await onAll((host) => hypervisor.restore(machineOf(host), label));
-      // Connections made after the snapshot are lost, and the clocks are wrong.
+      // After a restore, SSH connections that were opened since the snapshot are dead, and the machines' clocks are behind.
       lab.close();
       await onAll(setClock);
     },
@@ -85,7 +85,7 @@ export function overSsh(topology: Plan, config: string): Plan {
 const CLOCK_TIMEOUT_MS = 60_000;
 const ANSWER_TIMEOUT_MS = 10_000;
 
-/** Waits first: a restored machine is not reachable immediately. */
+/** Sets the host's clock to the current time. It first waits for the host, because a restored machine is not reachable immediately. */
 async function setClock(host: Host): Promise<void> {
   await waitFor(`${host.name} to respond`, { timeoutMs: CLOCK_TIMEOUT_MS, intervalMs: 200 }, async () => ({
     done: await host.run(['true'], { timeoutMs: ANSWER_TIMEOUT_MS }),

@@ -5,19 +5,19 @@ import type { Host, PowerState } from '../../../hosts/host.ts';
 import { waitFor } from '../../../util/wait.ts';
 import type { Hypervisor } from './hypervisor.ts';
 
-/** An emulated machine boots in a minute, or in several if all boot at once. */
+/** An emulated machine takes a minute to boot, or several minutes if all machines boot at the same time. */
 export const BOOT_TIMEOUT_MS = 600_000;
 const SHUTDOWN_TIMEOUT_MS = 300_000;
 const ANSWER_TIMEOUT_MS = 30_000;
 
 export class MachinePower extends GuestPower {
-  /** Unlike a frozen container, the host does not answer on the network. */
+  /** Unlike a frozen container, a frozen virtual machine does not respond on the network. */
   readonly frozenKernel = 'stands still';
   protected readonly boot = { timeoutMs: BOOT_TIMEOUT_MS, accepts: 'degraded' } as const;
   readonly #hypervisor: Hypervisor;
   readonly #machine: string;
 
-  /** @param machine as the hypervisor knows it */
+  /** @param machine the machine's name in the hypervisor */
   constructor(hypervisor: Hypervisor, machine: string, host: Host) {
     super(host);
     this.#hypervisor = hypervisor;
@@ -28,7 +28,7 @@ export class MachinePower extends GuestPower {
     return this.#hypervisor.startCommand(this.#machine);
   }
 
-  /** Runs in the guest, because not every box reacts to the power button. */
+  /** The shutdown is started inside the guest, because not every box reacts to the virtual power button. */
   async shutDown(): Promise<void> {
     await this.thaw();
     if ((await this.state()) === 'off') return;

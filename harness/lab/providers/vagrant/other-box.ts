@@ -1,4 +1,4 @@
-// Completes the machines of a box that holdfast did not build.
+// Adds missing programs and images to machines that boot from a box that holdfast did not build.
 import type { Host } from '../../../hosts/host.ts';
 import type { ProvisionOptions, Testbed } from '../../../hosts/provider.ts';
 import { UsageError } from '../../../util/errors.ts';
@@ -7,8 +7,8 @@ import { unfitSystem } from '../inventory/bare.ts';
 import { type LackingHost, missingParts, openMissing, whatIsMissing } from '../inventory/missing.ts';
 
 /**
- * Copies what the machines of a new lab lack.
- * @throws UsageError if no cluster can work on the box
+ * Copies the programs and images that the machines of a new lab lack.
+ * @throws UsageError if the cluster cannot run on the box
  */
 export async function addMissing(testbed: Testbed, options: ProvisionOptions): Promise<void> {
   const look = async (hosts: readonly Host[]): Promise<readonly LackingHost[]> =>
@@ -20,11 +20,11 @@ export async function addMissing(testbed: Testbed, options: ProvisionOptions): P
   const lacking = await look(testbed.hosts);
   await requireFitBox(testbed, lacking[0], options);
   await add(lacking, 'host');
-  // Nothing is copied to this machine.
+  // If holdfast's own machine is the observer, nothing is copied to it.
   if (!testbed.descriptor.topology.observer.local) await add(await look([testbed.observer]), 'observer');
 }
 
-/** All machines have the same box, so one of them is examined. */
+/** Only one machine is checked, because all machines boot from the same box. */
 async function requireFitBox(
   { hosts }: Testbed,
   lacking: LackingHost | undefined,

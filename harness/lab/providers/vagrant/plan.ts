@@ -19,38 +19,38 @@ export interface MachinePlan extends Box {
   readonly network: {
     readonly name: string;
     readonly netmask: string;
-    /** This machine's address on it, if it is the observer. */
+    /** The address of holdfast's own machine on the lab network. It is set only if that machine is the observer. */
     readonly hostAddress?: string;
   };
   readonly libvirt: {
     readonly driver: LibvirtDriver;
     readonly cpuMode: 'host-passthrough' | 'custom';
-    /** Only with the mode "custom". */
+    /** The CPU model, which is set only if `cpuMode` is "custom". */
     readonly cpuModel?: string;
     /** The network through which Vagrant reaches the machines. */
     readonly managementNetwork: string;
     readonly managementAddress: string;
   };
-  /** The cluster's hosts and the observer, unless that is this machine. */
+  /** The virtual machines to create: the cluster's hosts, and also the observer unless holdfast's own machine is the observer. */
   readonly machines: readonly { readonly name: string; readonly address: string }[];
 }
 
 interface PlanChoices extends Pick<MachinePlan, 'hypervisor'> {
   readonly box: Box;
   readonly driver: LibvirtDriver;
-  /** CIDR of a free network. */
+  /** The CIDR of a free network, which becomes Vagrant's management network. */
   readonly managementAddress: string;
 }
 
-/** Networks through which Vagrant can reach the machines. */
+/** The candidates for the management network, through which Vagrant reaches the machines. */
 const CANDIDATES = Array.from({ length: 50 }, (_, index) => `192.168.${200 + index}.0/24`);
 
 /** Emulated machines boot much more slowly. */
 const BOOT_TIMEOUT_S = { kvm: 300, qemu: 900 } as const;
 
 /**
- * It can run every distribution, but does not announce fast string operations (erms), as QEMU's "max" does. With them, kernels clear and
- * copy memory byte by byte, which takes QEMU 7.2 20 µs a page instead of 1 µs.
+ * The CPU model EPYC can run every distribution and, unlike QEMU's "max", does not announce fast string operations (erms). With erms,
+ * kernels clear and copy memory byte by byte, which takes 20 µs per page instead of 1 µs in QEMU 7.2.
  */
 const EMULATED_CPU = { cpuMode: 'custom', cpuModel: 'EPYC' } as const;
 
@@ -71,7 +71,7 @@ export function machinePlan(
     prefix: `${networkName(runId)}-`,
     network: {
       name: networkName(runId),
-      // Vagrant's default is /24, which does not contain all hosts.
+      // The netmask is explicit, because Vagrant's default of /24 would not contain all hosts.
       netmask: ipaddr.IPv4.subnetMaskFromPrefixLength(Number(prefixLength)).toString(),
       ...(observer.local && { hostAddress: observer.address }),
     },

@@ -1,20 +1,20 @@
-// Settings of the virtual machines, from environment variables.
+// Reads the settings of the virtual machines from environment variables.
 import { z } from 'zod';
 import { UsageError } from '../../../util/errors.ts';
 
 export interface VagrantSettings {
-  /** A name, a URL or a path. */
+  /** The name, URL or path of the Vagrant box. */
   readonly box?: string;
-  /** Default: libvirt if available, else VirtualBox. */
+  /** The default hypervisor is libvirt if it is available, and otherwise VirtualBox. */
   readonly hypervisor?: HypervisorName;
-  /** Default: kvm if hardware virtualisation works, else qemu. */
+  /** The default driver is kvm if hardware virtualisation works, and otherwise qemu. */
   readonly driver?: LibvirtDriver;
   readonly memoryMiB: number;
   readonly cpus: number;
 }
 
 export type HypervisorName = 'libvirt' | 'virtualbox';
-/** qemu: emulation in software. */
+/** `kvm` uses hardware virtualisation, and `qemu` emulates the CPU in software. */
 export type LibvirtDriver = 'kvm' | 'qemu';
 
 export const BOX_VARIABLE = 'HOLDFAST_VAGRANT_BOX';

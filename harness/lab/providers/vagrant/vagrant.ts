@@ -33,10 +33,10 @@ const DESTROY_TIMEOUT_MS = 300_000;
 const SSH_CONFIG_TIMEOUT_MS = 120_000;
 
 export interface VagrantOptions {
-  /** Replaced in tests. */
+  /** Tests pass fakes for Vagrant and the hypervisors here. */
   readonly surroundings?: Surroundings;
   readonly notes?: LabNotes;
-  /** Path of the box that holdfast has made. Default: the one that the user has set. */
+  /** The path of the box that holdfast has built. If it is undefined, the box that the user has set is used. */
   readonly box?: string | undefined;
 }
 
@@ -52,7 +52,7 @@ export class VagrantProvider implements Provider {
     this.#box = box;
   }
 
-  /** VirtualBox needs boxes in another format. */
+  /** Returns whether holdfast must build its own box. It builds a box only for libvirt, because VirtualBox needs another format. */
   async needsBox(): Promise<boolean> {
     if (process.env[BOX_VARIABLE]) return false;
     const choice = await chooseHypervisor(vagrantSettings().hypervisor, this.#surroundings);
@@ -97,7 +97,7 @@ export class VagrantProvider implements Provider {
       createdAt: new Date().toISOString(),
       topology: shiftTopology(topology, instance),
     };
-    // Recorded first, so that the machines can be removed even if this process is killed.
+    // The lab is recorded first, so that its machines can be removed even if this process is killed.
     await this.#notes.write(descriptor);
     try {
       const driver = await this.#writePlan(descriptor, choice.hypervisor, box);
@@ -105,7 +105,7 @@ export class VagrantProvider implements Provider {
       const booted = machineLab(descriptor, choice.hypervisor, this.#folder(runId));
       await runSteps(booted.machines.map(bootStep(planIn(descriptor.topology))), undefined, options);
       const lab = driver === 'qemu' && needs ? await this.#stretched(booted) : booted;
-      // holdfast's own box has everything.
+      // holdfast's own box already has all programs and images.
       if (this.#box === undefined) await addMissing(lab, options);
       return lab;
     } catch (thrown) {
@@ -113,7 +113,7 @@ export class VagrantProvider implements Provider {
     }
   }
 
-  /** For a cluster on emulated machines. */
+  /** Measures the slowness of emulated machines, and returns the lab with its timers scaled by that factor. */
   async #stretched(lab: MachineLab): Promise<MachineLab> {
     const slowness = Math.max(...(await Promise.all(lab.hosts.map(slownessOf))));
     await Promise.all(lab.hosts.map(coarsenTimers));
@@ -147,7 +147,7 @@ export class VagrantProvider implements Provider {
     return removed;
   }
 
-  /** Creates all machines in parallel with libvirt, and one after the other with VirtualBox. */
+  /** Returns the step that runs `vagrant up`. libvirt creates all machines in parallel, and VirtualBox one after the other. */
   #up(runId: string, { name }: Hypervisor, progress: ProgressListener): Step<void> {
     const folder = this.#folder(runId);
     return {
@@ -194,11 +194,11 @@ export class VagrantProvider implements Provider {
     }
   }
 
-  /** Removes a lab with Vagrant, then searches by name for incomplete machines that Vagrant does not know. */
+  /** Removes a lab with Vagrant, and then searches by name for half-created machines that Vagrant has no record of. */
   async #remove(runId: string): Promise<readonly string[]> {
-    // Disarmed first, so that no watchdog starts a machine during the removal.
+    // The watchdogs are disarmed first, so that none starts a machine during the removal.
     await disarmAll(runId);
-    // Without a plan no machines were created.
+    // If plan.json is missing, no machines were created.
     const plan = await this.#plan(runId).catch(() => undefined);
     const swept = plan ? await this.#removeMachines(runId, plan) : [];
     await this.#notes.remove(runId);
@@ -229,7 +229,10 @@ export class VagrantProvider implements Provider {
   }
 }
 
-/** Lab networks are isolated, so all labs can use the same addresses, unless this machine is the observer and has one of them. */
+/**
+ * Chooses the instance number, which shifts the lab's addresses. Lab networks are isolated, so all labs can use the same addresses. A free
+ * range is needed only if this machine is the observer, and so has an address on the lab network.
+ */
 async function firstInstance({ topology, instance }: ProvisionOptions): Promise<number> {
   if (!topology.observer.local) return instance ?? 0;
   const [free = 0] = instancesToTry(topology, await routedNetworks(), instance);

@@ -1,4 +1,4 @@
-// VirtualBox through VBoxManage. Written from its manual and not tested with a real VirtualBox.
+// Controls VirtualBox through VBoxManage. This code follows the VirtualBox manual, and has not been tested with a real VirtualBox.
 import type { PowerCommand } from '../../../hosts/guest-power.ts';
 import { type PowerState, shellQuote } from '../../../hosts/host.ts';
 import { hasProgram, type LocalRunOptions, runLocal } from '../../../hosts/local.ts';
@@ -6,7 +6,7 @@ import { CommandError, EnvironmentError } from '../../../util/errors.ts';
 import { goneError, type Hypervisor } from './hypervisor.ts';
 
 const SNAPSHOT_TIMEOUT_MS = 180_000;
-/** The adapter on the lab network. Vagrant uses the first one. */
+/** The number of the network adapter that is on the lab network. Vagrant itself uses adapter 1. */
 const LAB_ADAPTER = 2;
 
 const STATES: Readonly<Record<string, PowerState>> = {
@@ -33,7 +33,7 @@ export const virtualbox: Hypervisor = {
   async unavailable() {
     if (!(await hasProgram('VBoxManage'))) return 'VirtualBox is not installed (no VBoxManage)';
     try {
-      // Without its kernel modules it prints a warning but exits with 0.
+      // Without its kernel modules, VBoxManage prints a warning but still exits with 0.
       const output = await manage(['--version'], { timeoutMs: 15_000 });
       const warning = output.split('\n').find((line) => line.startsWith('WARNING:'));
       return warning === undefined ? undefined : `VirtualBox does not work: ${warning.slice(9)}`;
@@ -71,7 +71,7 @@ export const virtualbox: Hypervisor = {
     await manage(['snapshot', machine, 'take', label, '--live'], { timeoutMs: SNAPSHOT_TIMEOUT_MS });
   },
 
-  /** Snapshots can only be restored while the machine is off. It then starts with the saved memory. */
+  /** VirtualBox restores a snapshot only while the machine is off. The machine then starts with the saved memory. */
   async restore(machine, label) {
     if ((await virtualbox.state(machine)) !== 'off') await virtualbox.control(machine, 'cut');
     await manage(['snapshot', machine, 'restore', label], { timeoutMs: SNAPSHOT_TIMEOUT_MS });
@@ -84,7 +84,7 @@ export const virtualbox: Hypervisor = {
     return `${isOn} || ${ask(COMMANDS.resume(machine))} || ${ask(COMMANDS.start(machine))}`;
   },
 
-  /** VirtualBox removes internal networks with their last machine. */
+  /** Only machines need to be removed, because VirtualBox deletes an internal network together with its last machine. */
   async sweep(network) {
     const list = await manage(['list', 'vms']);
     const machines = [...list.matchAll(/^"([^"]+)"/gm)].flatMap(([, name = '']) =>

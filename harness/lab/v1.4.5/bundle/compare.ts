@@ -1,4 +1,4 @@
-// Compares a bundle with its plan: missing, wrong and unused files.
+// Compares a bundle with the list of expected files, and reports missing, wrong and unused files.
 import {
   ARCHITECTURE,
   IMAGES,
@@ -14,10 +14,10 @@ import { fullImageName } from './network-manifest.ts';
 
 type FindingKind = 'missing' | 'wrong' | 'note';
 
-/** `purpose` and `chapter` are absent if the item is not needed. */
+/** A difference between a bundle and the expected files. `purpose` and `chapter` are absent if the installation does not need the item. */
 export interface BundleFinding extends Partial<Planned> {
   readonly kind: FindingKind;
-  /** File, package or image. */
+  /** The name of the file, package or image. */
   readonly item: string;
   readonly text: string;
 }

@@ -20,7 +20,7 @@ import { readRpm, type RpmPackage } from './rpm.ts';
 export const LOCK_FILE = 'bundle.lock.json';
 
 export interface BundleFile {
-  /** Relative to the bundle's folder, with forward slashes. */
+  /** The file's path relative to the bundle's folder, with forward slashes. */
   readonly path: string;
   readonly sizeBytes: number;
   readonly sha256: string;
@@ -40,7 +40,7 @@ export interface FoundImages {
 
 export interface FoundManifest {
   readonly where: string;
-  /** Every image that its objects use. */
+  /** All images that the manifest's objects use. */
   readonly images: readonly string[];
 }
 
@@ -49,7 +49,7 @@ export interface BundleContents {
   readonly rpms: readonly FoundRpm[];
   readonly images: readonly FoundImages[];
   readonly manifests: readonly FoundManifest[];
-  /** Paths of unused files. */
+  /** The paths of files that the installation does not use. */
   readonly others: readonly string[];
 }
 
@@ -59,10 +59,10 @@ export interface ReadBundleOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The contents while they are read. */
+/** A mutable form of `BundleContents`, which is filled while the bundle is read. */
 type Found = { readonly [Part in keyof BundleContents]: BundleContents[Part][number][] };
 
-/** @throws BundleRefusal for the first file that is damaged, unsafe or has a wrong name */
+/** @throws InvalidArchiveError for the first file that is damaged, unsafe or has a wrong name */
 export async function readBundle(options: ReadBundleOptions): Promise<BundleContents> {
   const paths = await pathsIn(options.folder);
   for (const path of paths) requireKnownName(path);
@@ -96,7 +96,7 @@ async function pathsIn(folder: string): Promise<readonly string[]> {
 
 const COMPRESSED = /\.(tar\.(gz|xz|zst|bz2)|tgz|zip)$/;
 
-/** Rejects archives that would be ignored, because their name is probably misspelled. */
+/** Rejects an archive with an unknown name. Such an archive would be ignored, and its name is probably misspelled. */
 function requireKnownName(path: string): void {
   const name = posix.basename(path);
   const names = ARCHIVES.map(({ file }) => file);

@@ -1,4 +1,4 @@
-// bundle.lock.json: the checksums of a bundle that was verified before.
+// Reads and writes bundle.lock.json, which holds the checksums of a bundle that was verified earlier.
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -20,7 +20,10 @@ const schema = z.strictObject({
 
 export type BundleLock = z.infer<typeof schema>;
 
-/** Returns undefined when there is none. @throws UsageError when it is invalid */
+/**
+ * Returns undefined if the folder has no lock file.
+ * @throws UsageError if the lock file is invalid
+ */
 export async function readLock(folder: string): Promise<BundleLock | undefined> {
   const path = join(folder, LOCK_FILE);
   try {
@@ -36,7 +39,7 @@ export async function readLock(folder: string): Promise<BundleLock | undefined> 
   }
 }
 
-/** Replaces the file atomically. */
+/** Writes the lock file atomically, and returns its path. */
 export async function writeLock(folder: string, files: readonly BundleFile[]): Promise<string> {
   const lock: BundleLock = { schemaVersion: 1, profile: VERSION, files: [...files] };
   const path = join(folder, LOCK_FILE);
@@ -45,7 +48,7 @@ export async function writeLock(folder: string, files: readonly BundleFile[]): P
   return path;
 }
 
-/** One text for each file that differs from the lock. */
+/** Returns one message for each file that is missing, changed or new, compared with the lock file. */
 export function deviationsFromLock(files: readonly BundleFile[], lock: BundleLock): string[] {
   const now = new Map(files.map((file) => [file.path, file]));
   const then = new Set(lock.files.map(({ path }) => path));

@@ -7,7 +7,10 @@ import { BundleRefusal } from '../../images/archive/refusal.ts';
 
 export const MANIFEST_NAME = /\.(ya?ml|json)$/;
 
-/** Full image names, sorted and unique. @throws BundleRefusal when the file is not a manifest */
+/**
+ * Returns the full names of the manifest's images, sorted and without duplicates.
+ * @throws InvalidArchiveError if the file is not a manifest
+ */
 export async function imagesInManifest(source: Bytes, where: string): Promise<readonly string[]> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
@@ -20,7 +23,7 @@ export async function imagesInManifest(source: Bytes, where: string): Promise<re
     try {
       const [error] = document.errors;
       if (error) throw error;
-      // Throws if aliases expand to too much data.
+      // toJS throws if YAML aliases expand to too much data.
       return document.toJS() as { readonly kind?: unknown } | null;
     } catch (thrown) {
       const [reason = ''] = asError(thrown).message.split('\n');

@@ -22,25 +22,28 @@ const HEADER_MAGIC = Buffer.from('8eade801', 'hex');
 const INTRODUCTION_BYTES = 16;
 const ENTRY_BYTES = 16;
 
-/** Types of values; the texts end with a zero byte. */
+/** These constants list the type codes of each kind of value in an RPM header. Text values end with a zero byte. */
 const INT32 = [4];
 const BINARY = [7];
 const TEXT = [6, 8, 9];
 const TAG = { name: 1000, version: 1001, release: 1002, epoch: 1003, arch: 1022 } as const;
-/** Tags of the signature: size and digests of the data after it. */
+/** The tags in the signature section. They hold the size and the digests of the data that follows the signature. */
 const SIGNATURE = { headerSha1: 269, headerSha256: 273, size: 1000, md5: 1004 } as const;
 
 interface Header {
-  /** The unparsed bytes, for digests. */
+  /** The unparsed bytes of the header, from which its digests are computed. */
   readonly raw: Buffer;
-  /** By tag. `bytes` are those from the value to the end of the store. */
+  /** The index entries, keyed by tag. `bytes` runs from the start of the value to the end of the store. */
   readonly entries: ReadonlyMap<
     number,
     { readonly type: number; readonly count: number; readonly bytes: Buffer }
   >;
 }
 
-/** Reads the whole stream. @throws BundleRefusal when it is not an rpm, incomplete or damaged */
+/**
+ * Reads and verifies an RPM, consuming the whole stream.
+ * @throws InvalidArchiveError if the stream is not an RPM, or is incomplete or damaged
+ */
 export async function readRpm(source: Bytes, where: string): Promise<RpmPackage> {
   const reader = new ByteReader(source);
   const lead = await reader.take(LEAD_BYTES);
@@ -157,7 +160,7 @@ function binaryAt(header: Header, tag: number, where: string): Buffer | undefine
   return valueAt(header, tag, where, BINARY, (_, count) => count);
 }
 
-/** @param lengthOf returns the length of the value, or -1 if it has no end */
+/** @param lengthOf returns the length of the value in bytes, or -1 for a text without its terminating zero byte */
 function valueAt(
   header: Header,
   tag: number,

@@ -7,13 +7,13 @@ import type { SeedPlan } from '../plan/plan.ts';
 
 export interface BundleFolder {
   readonly path: string;
-  /** Relative paths, sorted. */
+  /** The sorted paths of all files, relative to the bundle's folder. */
   readonly files: readonly string[];
-  /** The content of files that holdfast adds. */
+  /** The content of the files that holdfast adds to the bundle in memory, keyed by path. */
   readonly added?: ReadonlyMap<string, Buffer>;
 }
 
-/** @throws UsageError when it cannot be read */
+/** @throws UsageError if the folder cannot be read */
 export async function openBundle(path: string): Promise<BundleFolder> {
   try {
     const entries = await readdir(path, { recursive: true, withFileTypes: true });
@@ -40,16 +40,22 @@ export async function readBundleFile({ path, added }: BundleFolder, file: string
   return added?.get(file) ?? readFile(join(path, file));
 }
 
-/** @param images archives by the name of their image */
+/**
+ * Returns the bundle with additional image archives.
+ * @param images the archives, keyed by the name of their image
+ */
 export function withImages(bundle: BundleFolder, images: ReadonlyMap<string, Buffer>): BundleFolder {
-  // "holdfast/logapi:v1"
+  // For example, the image "holdfast/logapi:v1" becomes the file "logapi/v1.tar".
   const added = new Map(
     [...images].map(([name, archive]) => [`${name.replace(/^.*\//, '').replace(':', '/')}.tar`, archive]),
   );
   return { ...bundle, files: [...bundle.files, ...added.keys()], added };
 }
 
-/** Changes with the files. Their content can be gigabytes, so only that of added ones is read. */
+/**
+ * Returns a hash that changes when the bundle's files change. Files on disk can be gigabytes, so only their size and modification time are
+ * hashed.
+ */
 export async function versionOf({ path, files, added }: BundleFolder): Promise<string> {
   const hash = createHash('sha256');
   for (const file of files) {

@@ -1,4 +1,4 @@
-// Installs Kubernetes v1.4.5 as the design document does, by running its plan row by row.
+// Installs Kubernetes v1.4.5 as the design document does, by running the installation plan step by step.
 import { addressedInterface } from '../../../cluster/state/link-addresses.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
 import { planIn } from '../../../domain/topology/topology.ts';
@@ -30,14 +30,14 @@ export interface CreateSeedClusterOptions {
 
 export interface SeedCluster {
   readonly steps: readonly StepTime[];
-  /** The document's known errors that occurred, in order, and how each was repaired. */
+  /** The design document's known errors that occurred, in order, and how each error was repaired. */
   readonly repairs: readonly RepairDone[];
 }
 
-/** Extra time per row for repairs and for checking what is already done. */
+/** Each step gets this much extra time for repairs, and for checking which actions are already done. */
 const ROW_EXTRA_MS = 120_000;
 
-/** Runs each row on all its hosts in parallel, then the next row. Skips what is already done. */
+/** Runs the steps of the plan in order, each on all its hosts in parallel. Actions that are already done are skipped. */
 export async function createSeedCluster(options: CreateSeedClusterOptions): Promise<SeedCluster> {
   const { lab, plan, bundle, progress, signal } = options;
   requireAllFiles(bundle, plan);
@@ -93,7 +93,7 @@ export async function makeSeedCluster(
       return [own, JSON.stringify(choices), await versionOf(bundle)].join(' ');
     },
     create: async (lab) => {
-      // The addresses of the lab can differ from those of the requested topology.
+      // The plan is made only now, because the lab's addresses can differ from those in the requested topology.
       const devices = lab.hosts.map(
         async (host) => [host.name, await addressedInterface(host, signal)] as const,
       );

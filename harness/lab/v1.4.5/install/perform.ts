@@ -12,7 +12,7 @@ import { type ActionContext, runSupervised } from './supervised.ts';
 
 const BRING_TIMEOUT_MS = 1_200_000;
 const COMMAND_TIMEOUT_MS = 60_000;
-/** Large files are sent through a command, because uploads are limited to small files. */
+/** This script writes its standard input to a file. Large files are copied this way, because `upload` supports only small files. */
 const BRING = 'mkdir -p "$(dirname "$1")" && cat > "$1.part" && mv "$1.part" "$1"';
 
 export async function perform(action: PlannedAction, context: ActionContext): Promise<void> {
@@ -78,7 +78,10 @@ function isAsExpected({ expect }: PlannedCommand, output: string): boolean {
   return expect === undefined || new RegExp(expect, 'm').test(output);
 }
 
-/** Reads the token from the log on the first master, so that an interrupted installation can continue. */
+/**
+ * Returns the join token. It is read from the log of kubeadm init on the first control-plane node, so that an interrupted installation can
+ * continue.
+ */
 async function knownToken({ token, lab }: ActionContext): Promise<string> {
   if (token.value !== undefined) return token.value;
   const first = lab.host(preferredHolder(lab.descriptor.topology).name);
@@ -88,7 +91,7 @@ async function knownToken({ token, lab }: ActionContext): Promise<string> {
   throw new UsageError(`${first.name}: no token found in ${INIT_LOG}, the output of kubeadm init`);
 }
 
-/** Skips files that exist with the same size, because the archives are large. */
+/** Copies a file to the host. The archives are large, so a file that already exists with the same size is skipped. */
 async function bring(content: Buffer, path: string, host: Host, signal: AbortSignal): Promise<void> {
   const sameSize = 'test "$(stat -c %s "$1" 2> /dev/null)" = "$2"';
   const isThere = ['sh', '-c', sameSize, 'sh', path, String(content.length)];

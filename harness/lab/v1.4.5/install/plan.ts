@@ -8,7 +8,10 @@ import { type BundleFolder, matchingFiles } from './bundle-folder.ts';
 
 const MANIFESTS = new URL('../../../../fixtures/manifests/', import.meta.url);
 
-/** Installed from the bundle if it has their rpms; otherwise from a repository, as in the design document. */
+/**
+ * These packages are installed from the bundle if it has their RPMs. Otherwise they come from the distribution's repository, as in the
+ * design document.
+ */
 const OF_THE_DISTRIBUTION = ['etcd', 'keepalived'] as const;
 
 export async function planFor(

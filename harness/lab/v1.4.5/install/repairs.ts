@@ -1,19 +1,20 @@
-// Applies the design document's repairs, each at most once: if an error occurs again, the repair does not work.
+// Applies the design document's repairs for known errors. Each repair is applied at most once: if its error occurs again, the repair has
+// failed.
 import type { Testbed } from '../../../hosts/provider.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import type { PlannedRow, SeedPlan } from '../plan/plan.ts';
 import { bashArgv, isDone } from './shell.ts';
 
-/** An error that occurred, and its repair. */
+/** A known error that occurred during the installation, and the commands that repaired it. */
 export interface RepairDone {
-  /** Id of the plan's row with the repair. */
+  /** The id of the step in the plan that contains the repair. */
   readonly row: string;
   readonly chapter: string;
-  /** The first host where it occurred, and the line of output with the error. */
+  /** The first host on which the error occurred. `said` is the line of output that showed the error. */
   readonly host: string;
   readonly said: string;
-  /** "<host>: <command>", in order. */
+  /** The commands of the repair in order, each in the form "<host>: <command>". */
   readonly commands: readonly string[];
 }
 
@@ -28,7 +29,7 @@ interface Occasion {
 interface RepairsOptions {
   readonly lab: Testbed;
   readonly plan: SeedPlan;
-  /** Time during which a retrying program may still print the error; kubeadm retries every five seconds. */
+  /** How long after a repair a retrying program may still print the error. kubeadm retries every five seconds. */
   readonly lingeringMs?: number;
 }
 

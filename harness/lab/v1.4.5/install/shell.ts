@@ -2,12 +2,12 @@
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
 import type { PlannedCommand } from '../plan/plan.ts';
 
-/** Stops at the first command that fails; stdout and stderr are combined in order. */
+/** Wraps a script for bash, so that it stops at the first failing command and writes its stderr to stdout. */
 export function bashArgv(command: string): readonly string[] {
   return ['bash', '-ec', `exec 2>&1\n${command}`];
 }
 
-/** Whether the command can be skipped, because its check exits with 0. */
+/** Returns whether the command can be skipped, because its `unless` check exits with 0. */
 export async function isDone({ unless }: PlannedCommand, host: Host, signal: AbortSignal): Promise<boolean> {
   if (unless === undefined) return false;
   const { exitCode } = await host.run(['bash', '-c', unless], { signal, acceptExitCodes: ANY_EXIT_CODE });

@@ -1,5 +1,5 @@
-// Runs a command and watches its output for the design document's known errors. These are repaired while the command
-// retries, or the command is run again.
+// Runs a command and searches its output for the design document's known errors. Such an error is repaired while the command retries, or
+// before the command is run again.
 import { type Host, shellQuote } from '../../../hosts/host.ts';
 import type { Testbed } from '../../../hosts/provider.ts';
 import { CommandError, type CommandFailure, HoldfastError } from '../../../util/errors.ts';
@@ -16,14 +16,14 @@ export interface InstallContext {
   readonly bundle: BundleFolder;
   readonly repairs: Repairs;
   readonly progress: ProgressListener;
-  /** Known after kubeadm init has printed it, in this run or an earlier one. */
+  /** The join token. Its value is known once kubeadm init has printed it, in this run or in an earlier run. */
   readonly token: { value: string | undefined };
 }
 
-/** The context of one action: its row and its host. */
+/** The context of one action, which adds the id of its step (`row`) and the name of its host. */
 export interface ActionContext extends InstallContext {
   readonly row: string;
-  /** Step name in the progress output. */
+  /** The name of the step in the progress output. */
   readonly step: string;
   readonly host: string;
   readonly signal: AbortSignal;
@@ -49,7 +49,7 @@ export async function runSupervised(
   throw new HoldfastError(`${host.name}: ${action.command}: still fails after all repairs`);
 }
 
-/** `repaired`: number of errors that were repaired while it ran. */
+/** Runs the command once. In the result, `repaired` is the number of errors that were repaired while the command ran. */
 async function runOnce(
   command: string,
   host: Host,

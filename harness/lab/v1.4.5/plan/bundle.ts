@@ -1,35 +1,35 @@
-// The files of the bundle for Kubernetes v1.4.5, which the design document copies to its hosts.
+// Lists the files of the bundle for Kubernetes v1.4.5, which the design document copies to its hosts.
 //
-// File and package names are spelled as in the document ("kubernates"). It only specifies the tag v1.4.5; the other tags are
-// the defaults of that kubeadm version.
+// File and package names are spelled as in the document ("kubernates"). The document specifies only the image tag v1.4.5; the other tags
+// are the defaults of that kubeadm version.
 import { BUNDLE_FILES, IMAGE_FOLDER, RPM_FOLDER } from './names.ts';
 
 /** Why the bundle contains a file. */
 export interface Planned {
-  /** Completes the sentence "it is needed for …". */
+  /** The purpose of the file, worded to complete the sentence "It is needed for …". */
   readonly purpose: string;
-  /** Chapter of the design document that uses it. */
+  /** The chapter of the design document that uses the file. */
   readonly chapter: string;
 }
 
 export interface PlannedRpm extends Planned {
   readonly name: string;
-  /** Version and release; undefined if any is accepted and a repository can provide the package instead. */
+  /** The package's version and release. It is undefined if any version is accepted and a repository can provide the package instead. */
   readonly version: string | undefined;
-  /** The archive that contains it; undefined for a separate file. */
+  /** The archive that contains the package, or undefined if the package is a separate file. */
   readonly archive: string | undefined;
 }
 
 export interface PlannedImage extends Planned {
-  /** File name of its archive. */
+  /** The file name of the image's archive. */
   readonly file: string;
   readonly reference: string;
 }
 
-/** An archive with several files. It can also be an unpacked folder. */
+/** An archive in the bundle that contains several RPMs or images. It can also be an unpacked folder. */
 export interface PlannedArchive {
   readonly file: string;
-  /** Top-level folder in the archive. */
+  /** The top-level folder in the archive. */
   readonly folder: string;
   readonly ending: '.rpm' | '.tar';
 }
@@ -97,14 +97,14 @@ export const IMAGES: readonly PlannedImage[] = [
   image('kubernetes-dashboard-amd64', 'v1.4.1', 'the dashboard, which the document loads but never uses'),
 ];
 
-/** The pod network is the user's choice: any manifest, and every image that it uses. */
+/** The user chooses the pod network. Its folder in the bundle must contain a manifest, and every image that the manifest uses. */
 export const NETWORK = {
   folder: 'network',
   purpose: 'addresses and routes for pods: kubectl apply of a manifest such as weave, and its images',
   chapter: '3.3.4',
 };
 
-/** "socat-1.7.2.2-5.el7.x86_64.rpm"; undefined if any version is accepted. */
+/** Returns a file name such as "socat-1.7.2.2-5.el7.x86_64.rpm", or undefined if any version is accepted. */
 export function rpmFileName({ name, version }: PlannedRpm): string | undefined {
   return version && `${name}-${version}.${ARCHITECTURE.rpm}.rpm`;
 }

@@ -1,4 +1,4 @@
-// Groups the plan by host for `holdfast up --dry-run`, and lists what is not done and why.
+// Groups the installation plan by host for `holdfast up --dry-run`, and lists the steps that are not performed, with the reasons.
 import type { Plan } from '../../../domain/topology/topology.ts';
 import type { PlannedAction, SeedPlan } from './plan.ts';
 import type { Row } from './row.ts';
@@ -11,12 +11,12 @@ export interface ShownPlan {
     readonly name: string;
     readonly address: string;
     readonly actions: readonly ShownAction[];
-    /** Performed only if the row's error occurs. */
+    /** These actions are performed only if the error that they repair occurs. */
     readonly repairs: readonly ShownAction[];
   }[];
-  /** Rows of the design document that are not performed, with the reason. */
+  /** The steps of the design document that are not performed, each with the reason. */
   readonly notDone: readonly Pick<Row, 'id' | 'chapter' | 'seed' | 'fate' | 'note' | 'finding'>[];
-  /** Errors of the document; the note says what holdfast does instead. */
+  /** The mistakes in the design document. Each note says what holdfast does instead. */
   readonly findings: readonly {
     readonly row: string;
     readonly chapter: string;

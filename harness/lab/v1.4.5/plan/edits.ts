@@ -1,4 +1,4 @@
-// The design document's manual file edits as functions. Each returns the text unchanged if the edit is already done.
+// Implements the file edits that the design document makes by hand. Each function returns the text unchanged if the edit is already done.
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { isMapping } from '../../../config/yaml-documents.ts';
 import { HoldfastError } from '../../../util/errors.ts';
@@ -8,7 +8,7 @@ import type { SeedEdit } from './row.ts';
 const DNS_LINE = `Environment="KUBELET_DNS_ARGS=--cluster-dns=${CLUSTER_DNS} --cluster-domain=cluster.local"`;
 const KEEPALIVED_LINE = 'KEEPALIVED_OPTIONS="-D -d -S 0"';
 const ON_MASTERS = { 'kubeadm.alpha.kubernetes.io/role': 'master' };
-/** Metadata that the server sets, which must not be in a manifest. */
+/** The apiserver sets these metadata fields, so they must not appear in a manifest. */
 const SERVERS_OWN = ['creationTimestamp', 'generation', 'resourceVersion', 'selfLink', 'uid'];
 
 type Tree = Record<string, unknown>;
@@ -52,7 +52,7 @@ export function manifestOfThatAge(text: string): string {
 
 /** Replaces the matching line. Without one, inserts the line after the line `after`, or at the end. */
 function lineSet(text: string, matching: RegExp, line: string, after?: string): string {
-  // A replacement string would expand "$&" and similar patterns.
+  // A replacer function is used, because a replacement string would expand "$&" and similar patterns.
   if (matching.test(text)) return text.replace(matching, () => line);
   if (after !== undefined && text.includes(`${after}\n`)) {
     return text.replace(`${after}\n`, () => `${after}\n${line}\n`);
@@ -60,7 +60,7 @@ function lineSet(text: string, matching: RegExp, line: string, after?: string): 
   return `${text === '' || text.endsWith('\n') ? text : `${text}\n`}${line}\n`;
 }
 
-/** Expects a static pod with one container. */
+/** Adds --leader-elect to the command in the manifest of a static pod that has one container. */
 function withLeaderElection(text: string): string {
   const pod = JSON.parse(text) as { spec?: { containers?: { command?: string[] }[] } };
   const words = pod.spec?.containers?.[0]?.command;

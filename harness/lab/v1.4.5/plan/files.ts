@@ -1,13 +1,14 @@
-// Configuration files from the design document, with the topology's names. For topology `seed` they are identical to it.
+// Generates the design document's configuration files with the topology's names and addresses. For the topology `seed`, the files are
+// identical to those in the document.
 import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
 import { preferredHolder } from '../../../domain/facts.ts';
 import type { Plan } from '../../../domain/topology/topology.ts';
 import type { SeedFile } from './row.ts';
 
-/** The hosts' network interface in the document. */
+/** The name of the hosts' network interface in the design document. */
 export const INTERFACE = 'eth0';
 
-/** Manifests of holdfast, converted to the API groups of v1.4. */
+/** holdfast's own manifests, converted to the API groups of Kubernetes v1.4. */
 export type Manifests = Readonly<Record<'logapi.yaml' | 'probe-pods.yaml', string>>;
 
 export interface FileContext {
@@ -49,7 +50,7 @@ ETCD_INITIAL_CLUSTER="${members}"
 `;
 }
 
-/** Including the document's comments and its flawed health check. */
+/** Returns keepalived.conf as the design document has it, including its comments and its flawed health check. */
 function keepalivedConf({ topology, host, device }: FileContext): string {
   const { keepalived, vip } = topology;
   const state = host.name === preferredHolder(topology).name ? 'MASTER' : 'BACKUP';

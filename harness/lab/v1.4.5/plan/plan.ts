@@ -1,4 +1,4 @@
-// Expands the rows of the design document to the actions for each host of a topology.
+// Expands the steps of the design document into the actions for each host of a topology.
 import { clusterMembers, type HostPlan, hostsWithRole } from '../../../domain/description.ts';
 import { preferredHolder } from '../../../domain/facts.ts';
 import type { Plan } from '../../../domain/topology/topology.ts';
@@ -20,11 +20,11 @@ export type PlannedAction =
   | PlannedCommand
   | { readonly kind: 'write'; readonly path: string; readonly content: string }
   | { readonly kind: 'edit'; readonly path: string; readonly edit: SeedEdit }
-  /** Copies files of the bundle to a folder, with their paths in the bundle. */
+  /** This action copies files of the bundle to a folder on the host, keeping their paths in the bundle. */
   | { readonly kind: 'bring'; readonly files: string; readonly to: string; readonly optional: boolean }
   | { readonly kind: 'hand-over'; readonly from: string; readonly path: string };
 
-/** All placeholders are replaced except the token, which is only known after kubeadm init. */
+/** A command in which all placeholders are replaced except the join token, which is known only after kubeadm init. */
 export type PlannedCommand = Omit<CommandAction, 'forEach'>;
 
 export interface PlannedRow {
@@ -33,9 +33,9 @@ export interface PlannedRow {
 }
 
 export interface SeedPlan {
-  /** In order; each row is performed on all its hosts before the next. */
+  /** The installation steps in order. Each step is finished on all its hosts before the next step starts. */
   readonly rows: readonly PlannedRow[];
-  /** Performed only if one of the document's known errors occurs. */
+  /** These steps are performed only if one of the design document's known errors occurs. */
   readonly repairs: readonly PlannedRow[];
 }
 
@@ -43,7 +43,7 @@ export interface PlanOptions {
   readonly topology: Plan;
   readonly choices?: Partial<Choices>;
   readonly manifests: Manifests;
-  /** Host → network interface. Default: the document's, for all hosts. */
+  /** Maps each host name to its network interface. The default is eth0, as in the design document. */
   readonly devices?: ReadonlyMap<string, string>;
 }
 
@@ -60,13 +60,16 @@ export function planSeed(options: PlanOptions): SeedPlan {
   };
 }
 
-/** Defaults are the document's recommendations. The topology can select the variant of kube-dns. */
+/** Completes the user's choices with the design document's recommendations. The topology can select the variant of kube-dns. */
 function chosen({ dns = 'none' }: Plan, requested: Partial<Choices> = {}): Choices {
   const defaults = Object.entries(CHOICES).map(([choice, [first]]) => [choice, first]);
   return { ...(Object.fromEntries(defaults) as Choices), ...(dns !== 'none' && { dns }), ...requested };
 }
 
-/** The repairs for the known errors in the output of a row, or in one line of it. */
+/**
+ * Returns the repairs for the known errors that appear in `output`.
+ * @param during the id of the step that printed the output
+ */
 export function repairsFor({ repairs }: SeedPlan, during: string, output: string): readonly PlannedRow[] {
   return repairs.filter(({ row: { error } }) => error?.during === during && error.message.test(output));
 }
@@ -153,7 +156,7 @@ function placeholders(host: HostPlan, options: PlanOptions): Readonly<Record<str
   };
 }
 
-/** A regular expression for texts that match all patterns. */
+/** Returns a regular expression that matches a text only if the text matches all the patterns. */
 function all(patterns: readonly string[]): string {
   return patterns.map((pattern) => `(?=[\\s\\S]*${pattern.replaceAll('.', '\\.')})`).join('');
 }

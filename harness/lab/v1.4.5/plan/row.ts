@@ -1,18 +1,24 @@
-// One row of the design document's chapter 3: its original text, what holdfast does instead, and why that may differ.
+// Describes one installation step from chapter 3 of the design document: its original text, what holdfast runs for it, and why the two may
+// differ.
 import type { BUNDLE_FILES } from './names.ts';
 
-/** Hosts in the order of the topology. */
+/** The hosts on which a step runs. They are taken in the order of the topology. */
 export type HostSet =
   'every host' | 'first master' | 'other masters' | 'masters' | 'nodes' | 'etcd hosts' | 'first etcd host';
 
 /**
- * as-written: the document's text with the topology's names. mended: with an error corrected. replaced: another command with
- * the same effect. alternative: an option that is not used. repair: only if its error occurs. not-run: never. added: a step
- * that the document omits.
+ * How holdfast treats a step of the design document:
+ * - as-written: it runs the document's text with the topology's names.
+ * - mended: it runs the text with an error corrected.
+ * - replaced: it runs another command with the same effect.
+ * - alternative: the step is an option that is not used.
+ * - repair: the step runs only if its error occurs.
+ * - not-run: the step never runs.
+ * - added: the document omits this step.
  */
 export type Fate = 'as-written' | 'mended' | 'replaced' | 'alternative' | 'repair' | 'not-run' | 'added';
 
-/** The document's options. The first one of each is the default. */
+/** The alternatives that the design document offers. The first value in each list is the default. */
 export const CHOICES = {
   /** The document recommends local rpms. */
   packages: ['rpms', 'repositories'],
@@ -25,14 +31,14 @@ export const CHOICES = {
 } as const;
 export type Choices = { readonly [K in keyof typeof CHOICES]: (typeof CHOICES)[K][number] };
 
-/** The file of a write is created by files.ts, and an edit is implemented in edits.ts. */
+/** One action of an installation step. files.ts generates the files for `write`, and edits.ts implements `edit`. */
 export type Action =
   | CommandAction
   | { readonly kind: 'write'; readonly path: string; readonly file: SeedFile }
   | { readonly kind: 'edit'; readonly path: string; readonly edit: SeedEdit }
-  /** Copies files of the bundle to a folder on the host. */
+  /** This action copies files of the bundle to a folder on the host. */
   | { readonly kind: 'bring'; readonly from: keyof typeof BUNDLE_FILES; readonly to: string }
-  /** Copies a file from the first master to the row's host. */
+  /** This action copies a file from the first control-plane node to the step's host. */
   | { readonly kind: 'hand-over'; readonly path: string };
 export type SeedFile =
   'etcd.conf' | 'keepalived.conf' | 'keepalived-syslog.conf' | 'logapi.yaml' | 'probe-pods.yaml';
@@ -47,47 +53,50 @@ export interface CommandAction {
   readonly unless?: string;
   /** A regular expression that the output must match; can contain placeholders. */
   readonly expect?: string;
-  /** Repeat the command until `expect` matches. */
+  /** If true, the command is repeated until its output matches `expect`. */
   readonly repeated?: true;
   readonly acceptExitCodes?: readonly number[];
   readonly timeoutS?: number;
-  /** Run it on the row's host once for each of these hosts, whose name is {{each}}. */
+  /** The command runs on the step's host once for each host of this group, with that host's name in {{each}}. */
   readonly forEach?: HostSet;
-  /** File on the host for its output, which contains the token. */
+  /** The file on the host in which the command's output is saved. This is used for the output that contains the join token. */
   readonly keepIn?: string;
 }
 
 export interface Row {
   readonly id: string;
-  /** Number of the chapter, or its title if it has none. */
+  /** The number of the chapter in the design document, or the chapter's title if it has no number. */
   readonly chapter: string;
-  /** The document's literal text; empty for steps that it omits. */
+  /** The literal text of the design document. It is empty for steps that the document omits. */
   readonly seed: readonly string[];
   readonly on: HostSet;
   readonly fate: Fate;
-  /** Only performed with these choices. */
+  /** The step is performed only if these alternatives were chosen. */
   readonly when?: Partial<Choices>;
-  /** Of a repair. */
+  /** The error that this step repairs. Only repair steps have an error. */
   readonly error?: SeedError;
   readonly actions: readonly Action[];
   /** Why holdfast deviates from the document, or other useful information. */
   readonly note?: string;
-  /** An error in the document; `fate` determines whether it is corrected. */
+  /** A mistake in the design document. `fate` says whether holdfast corrects the mistake. */
   readonly finding?: string;
 }
 
 /** An error that the design document describes, and how to recognize it in a line of output. */
 export interface SeedError {
-  /** The row whose command prints it. */
+  /** The id of the step whose command prints the error. */
   readonly during: string;
   readonly message: RegExp;
-  /** The repair would destroy data on hosts that run etcd. */
+  /** True if the repair would destroy data on hosts that run etcd. */
   readonly deletesEtcdData?: true;
-  /** The program retries and may print the error again shortly after the repair. */
+  /** True if the failing program retries, and so may print the error again shortly after the repair. */
   readonly isRetried?: true;
 }
 
-/** The rows of one chapter. By default, a row with text of the document is performed as written, and one without is added. */
+/**
+ * Adds the chapter and default values to a list of steps. By default, a step with text from the design document is 'as-written', and a step
+ * without such text is 'added'.
+ */
 export function chapter(
   title: string,
   rows: readonly (Pick<Row, 'id' | 'on'> & Partial<Row>)[],

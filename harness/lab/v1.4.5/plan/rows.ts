@@ -1,4 +1,4 @@
-// All rows of the design document's chapter 3, in order.
+// Lists all installation steps from chapter 3 of the design document, in order.
 import type { Row } from './row.ts';
 import { AFTERWARDS_ROWS } from './rows/afterwards.ts';
 import { COMPONENT_ROWS } from './rows/components.ts';
