@@ -1,27 +1,27 @@
-// A script of maintenance that a host runs in a unit of its own, so that it also finishes if holdfast is killed. It creates a file in its
-// folder for each stage that it has reached.
+// Runs a maintenance script on a host in its own systemd unit, so that the script finishes even if holdfast is killed. The script reports
+// its progress by creating a file in its folder for each stage that it reaches.
 import type { Host } from '../hosts/host.ts';
 import { HoldfastError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
 
 const STAGE_TIMEOUT_MS = 480_000;
 
-/** Files in the folder of a job. */
+/** The names of the script and of its log in the folder of a job. */
 export const JOB_SCRIPT = 'script';
 const LOG = 'log';
 
 export interface HostJob {
   readonly host: Host;
-  /** For messages: "upgrade". */
+  /** The name of the job in messages and in its unit name, such as "upgrade". */
   readonly name: string;
   readonly folder: string;
-  /** The file that the script creates last. */
+  /** The name of the stage file that the script creates last. */
   readonly lastStage: string;
   /** Whether the script can be started again after a power cut. */
   readonly canResume: boolean;
-  /** For the hint after a failure: what the user has to do. */
+  /** What the user has to do if the job fails. The text becomes part of the error's hint. */
   readonly afterFailure: string;
-  /** Shell: prints further stages, one on each line. */
+  /** Optional shell code that detects stages without a file, and prints one stage name on each line. */
   readonly look?: string;
 }
 
@@ -29,21 +29,22 @@ export function jobUnit(name: string): string {
   return `holdfast-${name}`;
 }
 
-/** The text of `JOB_SCRIPT`. */
+/** Returns the content of the job's script file, which runs `body` in the job's folder and logs its output. */
 export function jobScript(folder: string, body: string): string {
   return `set -eu\ncd ${folder}\nexec >> ${LOG} 2>&1\n${body}\n`;
 }
 
 export async function startJob({ host, name, folder }: HostJob): Promise<void> {
   const unit = jobUnit(name);
-  // A failed unit keeps its name.
+  // systemd-run cannot reuse the name of a failed unit until the unit is reset.
   await host.run(['systemctl', 'reset-failed', unit], { acceptExitCodes: [0, 1] });
   await host.run(['systemd-run', '--quiet', `--unit=${unit}`, 'sh', `${folder}/${JOB_SCRIPT}`]);
 }
 
 /**
- * Waits for one of these stages.
- * @returns bounds of the moment at which it was reached. @throws HoldfastError if the job failed
+ * Waits until the job reaches one of the given stages.
+ * @returns the earliest and the latest time at which the stage can have been reached
+ * @throws HoldfastError if the job failed
  */
 export async function untilStage(
   job: HostJob,

@@ -1,7 +1,7 @@
-// How a replaced control-plane node joins again, and what would prevent that.
+// Generates the configuration with which a replaced control-plane node joins again, and checks for problems that would prevent the join.
 //
-// kubeadm's usual discovery by token reads cluster-info anonymously, which hardened clusters refuse (kubernetes/kubeadm#1105). Discovery by
-// file sends the token with every request.
+// The node uses discovery by file, which sends the token with every request. kubeadm's usual discovery by token reads cluster-info
+// anonymously, which hardened clusters refuse (kubernetes/kubeadm#1105).
 import { X509Certificate } from 'node:crypto';
 import { BlockList, isIP } from 'node:net';
 import type { V1Node } from '@kubernetes/client-node';
@@ -16,10 +16,13 @@ import { obstaclesOn, PKI } from './obstacles.ts';
 import { stackedEtcd } from './operation.ts';
 import { KUBELET_CONFIG, type KubeadmInput, lostSettings, readManifest } from './rewritten-files.ts';
 
-/** Who a bootstrap token of kubeadm logs in as. */
+/** These kubectl flags impersonate the user and groups of a kubeadm bootstrap token. */
 const AS_JOINING_NODE =
   '--as system:bootstrap:abcdef --as-group system:bootstrappers --as-group system:bootstrappers:kubeadm:default-node-token';
-/** Since v1.34, kubeadm stores the socket in these files instead of an annotation (kubernetes/kubernetes#129279). */
+/**
+ * This script prints the CRI socket. Since v1.34, kubeadm stores the socket in these files instead of an annotation
+ * (kubernetes/kubernetes#129279).
+ */
 const PRINT_SOCKET = `for file in ${KUBELET_CONFIG} /var/lib/kubelet/instance-config.yaml; do
   [ ! -e $file ] || sed -n 's/^containerRuntimeEndpoint: *//p' $file | tr -d "\\"'"
 done`;
@@ -31,7 +34,7 @@ export interface JoiningNode {
   readonly input: KubeadmInput;
 }
 
-/** A kubeconfig with the token. */
+/** Returns the kubeconfig that kubeadm join uses for discovery. It authenticates with the bootstrap token. */
 export function discoveryFile({ topology, input }: JoiningNode, token: string): string {
   return stringify({
     apiVersion: 'v1',
@@ -60,7 +63,10 @@ function endpointOf({ cluster }: Description, { controlPlaneEndpoint }: KubeadmC
   return new URL(`https://${address}${/:\d+$/.test(address) ? '' : `:${cluster.apiPort}`}`);
 }
 
-/** With the taints, the container runtime and the flags of kubelet that the node has now. @param kubeConfigPath of the discovery file */
+/**
+ * Returns a JoinConfiguration that keeps the node's current taints, container runtime and kubelet flags.
+ * @param kubeConfigPath the path of the discovery kubeconfig on the host
+ */
 export async function joinConfiguration(joining: JoiningNode, kubeConfigPath: string): Promise<string> {
   const { topology, host, node, input } = joining;
   const { stdout: version } = await host.run(['kubeadm', 'version', '-o', 'short']);
@@ -79,7 +85,7 @@ export async function joinConfiguration(joining: JoiningNode, kubeConfigPath: st
     nodeRegistration: {
       name: host.name,
       criSocket: byName['container-runtime-endpoint'] ?? (await criSocketOf(joining)),
-      // The others are set by Kubernetes itself, for example while a node is drained.
+      // Taints under node.kubernetes.io/ are left out, because Kubernetes sets them itself, for example while a node is drained.
       taints: (node.spec?.taints ?? []).filter(({ key }) => !key.startsWith('node.kubernetes.io/')),
       kubeletExtraArgs: kubeadm.extraArgs === 'mapping' ? byName : flags,
     },
@@ -90,7 +96,7 @@ export async function joinConfiguration(joining: JoiningNode, kubeConfigPath: st
   });
 }
 
-/** Without it, kubeadm looks for a runtime, and gives up if it finds two. */
+/** Finds the node's CRI socket. Without an explicit socket, kubeadm searches for a container runtime, and fails if it finds two. */
 async function criSocketOf({ host, node }: JoiningNode): Promise<string> {
   const { stdout } = await host.run(['sh', '-euc', PRINT_SOCKET]);
   const socket =
@@ -102,14 +108,14 @@ async function criSocketOf({ host, node }: JoiningNode): Promise<string> {
   });
 }
 
-/** @returns clauses for `Operation.obstacles` */
+/** @returns the reasons why the node could not join again, in the form that `MaintenanceOperation.obstacles` returns */
 export async function joinObstacles(joining: JoiningNode): Promise<readonly string[]> {
   const { topology, host, input } = joining;
   if (input.config.certificatesDir !== PKI)
     return [`kubeadm-config has the certificates in ${input.config.certificatesDir} instead of ${PKI}`];
   const etcd = stackedEtcd(topology, host.name);
   const found = await Promise.all([
-    // kubeadm requires only that the discovery file exists.
+    // admin.conf stands in for the discovery file, because kubeadm checks only that the file exists.
     obstaclesOn(host, joinTrial(joining), await joinConfiguration(joining, ADMIN_CONF)),
     lostSettings(host, etcd, input),
     etcd.length > 0 ? otherEtcdImage(joining) : [],
@@ -119,7 +125,7 @@ export async function joinObstacles(joining: JoiningNode): Promise<readonly stri
   return found.flat();
 }
 
-/** Shell, with the JoinConfiguration as its input. */
+/** Returns a script that prints each reason why kubeadm join would fail. The script reads the JoinConfiguration from its standard input. */
 function joinTrial({ topology, host, input }: JoiningNode): string {
   const endpoint = endpointOf(topology, input.config);
   const name = endpoint.hostname.replaceAll(/[[\]]/g, '');
@@ -149,7 +155,10 @@ async function withoutTokens(host: Host): Promise<readonly string[]> {
   return isEnabled ? [] : [`${host.name} could not join, because the apiserver accepts no bootstrap tokens`];
 }
 
-/** The node might be unable to pull it, or another version might be unable to join the members. */
+/**
+ * Reports an obstacle if the node would get a different etcd image. The node might be unable to pull that image, or the new version might
+ * be unable to join the other members.
+ */
 async function otherEtcdImage({ host, input }: JoiningNode): Promise<readonly string[]> {
   const [running] = (await readManifest(host, 'etcd')).images;
   const argv = ['sh', '-c', 'cat | kubeadm config images list --config /dev/stdin'];
@@ -162,7 +171,7 @@ async function otherEtcdImage({ host, input }: JoiningNode): Promise<readonly st
   ];
 }
 
-/** Names that were added to the apiserver's certificate by hand. */
+/** Reports names that were added to the apiserver's certificate by hand, and that a new certificate would lack. */
 async function lostNames({ topology, host, input: { config } }: JoiningNode): Promise<readonly string[]> {
   const { subjectAltName = '' } = new X509Certificate(await host.download(`${PKI}/apiserver.crt`));
   const family = (address: string): 'ipv4' | 'ipv6' => (address.includes(':') ? 'ipv6' : 'ipv4');
@@ -171,7 +180,7 @@ async function lostNames({ topology, host, input: { config } }: JoiningNode): Pr
     ...[host.name, host.address, endpointOf(topology, config).hostname.replaceAll(/[[\]]/g, '')],
     ...['', '.default', '.default.svc', `.default.svc.${config.dnsDomain}`].map((end) => `kubernetes${end}`),
   ].map((name) => name.toLowerCase());
-  // It compares addresses however they are written.
+  // BlockList is used as a set of addresses, because it matches an address regardless of its notation.
   const addresses = new BlockList();
   for (const name of kept.filter(isIP)) addresses.addAddress(name, family(name));
   for (const [network = '', bits] of config.serviceSubnet.split(',').map((subnet) => subnet.split('/')))

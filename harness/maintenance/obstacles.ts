@@ -1,4 +1,5 @@
-// Checks that several steps of maintenance share. Each returns clauses for `Operation.obstacles`, and changes nothing.
+// Precondition checks that several maintenance operations share. They change nothing, and report their results in the form that
+// `MaintenanceOperation.obstacles` returns.
 import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Description } from '../domain/description.ts';
 import { lastLine } from '../util/text.ts';
@@ -22,12 +23,12 @@ export async function obstaclesOn(host: Host, script: string, stdin?: string): P
   return [...stdout.split('\n').filter(Boolean), ...failure].map((clause) => `${host.name} ${clause}`);
 }
 
-/** Shell, for `obstaclesOn`. */
+/** Returns a script for `findObstaclesOnHost` that reports each missing program. */
 export function needsPrograms(...programs: readonly string[]): string {
   return `for program in ${programs.join(' ')}; do command -v "$program" > /dev/null || echo "has no $program"; done`;
 }
 
-/** Shell, for `obstaclesOn`: kubeadm signs new certificates with these keys. */
+/** Returns a script for `findObstaclesOnHost` that reports missing CA keys. kubeadm needs these keys to sign new certificates. */
 export function needsAuthorityKeys(topology: Description, host: string): string {
   const keys = ['ca', 'front-proxy-ca', ...stackedEtcd(topology, host).map(() => 'etcd/ca')];
   return `for key in ${keys.map((name) => `${PKI}/${name}.key`).join(' ')}; do
@@ -35,7 +36,7 @@ export function needsAuthorityKeys(topology: Description, host: string): string 
 done`;
 }
 
-/** Shell, for `obstaclesOn`. */
+/** Returns a script for `findObstaclesOnHost` that reports whether the job of an earlier run is still running. */
 export function needsNoRunningJob(unit: string): string {
   return `! systemctl is-active --quiet ${unit} || echo "is still running the unit ${unit} of an earlier run"`;
 }

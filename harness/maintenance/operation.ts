@@ -1,4 +1,4 @@
-// A step of maintenance. It changes the cluster for good, so it is completed and not undone.
+// A maintenance operation, such as an upgrade. Unlike a fault, it changes the cluster permanently, so it is completed instead of undone.
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Api } from '../kube/client.ts';
 import { type Description, hostsWithRole, type ProcessName } from '../domain/description.ts';
@@ -7,44 +7,47 @@ import type { Evidence, FaultEffect } from '../record/events.ts';
 import { HoldfastError } from '../util/errors.ts';
 
 export interface Operation {
-  /** Names it in reports: "upgrade". */
+  /** The name of the operation in reports, such as "upgrade". */
   readonly kind: string;
-  /** Several if it must be allowed on all of them or on none. */
+  /** The host that the operation changes. With a list, the operation runs only if it is allowed on all of these hosts. */
   readonly host: string | readonly string[];
-  /** What does not work while it lasts. */
+  /** What stops working while the operation runs. */
   readonly effect: FaultEffect;
-  /** Aspects of the hosts' fingerprints that stay different. */
+  /** The parts of the hosts' fingerprints that the operation changes permanently, such as "manifests". */
   readonly changes: readonly string[];
   /**
-   * Tries what the step and its way back need, and leaves the cluster as it was. --dry-run calls it too.
-   * @returns why the step could not be completed, one clause each; also what could not be checked
+   * Checks everything that the operation and the recovery from it need, without changing the cluster. --dry-run calls this function too.
+   * @returns one clause for each reason why the operation could not be completed, and for each check that could not be made
    */
   readonly obstacles?: () => Promise<readonly string[]>;
-  /** Starts it. @returns bounds of the moment at which the effect begins, on CLOCK_MONOTONIC */
+  /**
+   * Starts the operation.
+   * @returns the earliest and the latest time at which its effect can have begun, on CLOCK_MONOTONIC
+   */
   readonly begin: () => Promise<{ readonly fromNs: bigint; readonly toNs: bigint }>;
-  /** Resolves when it is complete. */
+  /** Waits until the operation is complete, and returns the evidence that it took effect. */
   readonly finish: () => Promise<readonly Evidence[]>;
 }
 
-/** The effect of a step that stops programs of a host and starts them again. */
+/** Returns the effect of an operation that stops programs on a host and starts them again. */
 export function restarting(host: string, programs: readonly ProcessName[]): FaultEffect {
   return { processesDown: programs.map((process) => ({ host, process, how: 'stopped', comesBack: true })) };
 }
 
-/** etcd, if it is one of the static pods that kubeadm manages on this host. */
+/** Returns ['etcd'] if kubeadm runs etcd as a static pod on this host, and an empty list otherwise. */
 export function stackedEtcd(topology: Description, host: string): readonly 'etcd'[] {
   const isMember = hostsWithRole(topology, 'etcd').some(({ name }) => name === host);
   return isMember && supervisorOf('etcd', topology, host) === 'static-pod' ? ['etcd'] : [];
 }
 
-/** A client with holdfast's credentials that asks only the apiserver of this host. */
+/** Returns an API client with holdfast's credentials that connects only to the apiserver on this host. */
 export function apiserverOn({ clients }: Cluster, name: string): Api {
   const found = clients.find(({ host }) => host === name);
   if (!found) throw new HoldfastError(`${name} is not a control-plane node`);
   return found.client;
 }
 
-/** The program that moves the VIP between control-plane nodes, if there is one. */
+/** Returns the program that moves the VIP between control-plane nodes, as a list that is empty if there is no such program. */
 export function keeperOf(topology: Description): readonly ('keepalived' | 'kube-vip')[] {
   const keeper = topology.cluster.vip.by;
   return keeper === 'other' || keeper === 'Talos' ? [] : [keeper];

@@ -1,7 +1,7 @@
 // Renews the certificates of a control-plane node with kubeadm, and restarts the programs that use them.
 //
-// kubeadm's page restarts them by moving their manifests away for 20 s. Here they are ended instead, so that a node never stays without its
-// manifests, whatever happens meanwhile.
+// kubeadm's documentation restarts the programs by moving their manifests away for 20 s. holdfast stops their processes instead, so that an
+// interruption never leaves a node without its manifests.
 import type { Cluster } from '../cluster/cluster.ts';
 import { restartStaticPods, staticPodPids } from '../config/static-pods.ts';
 import type { Host } from '../hosts/host.ts';
@@ -14,13 +14,16 @@ import { waitFor } from '../util/wait.ts';
 import { needsAuthorityKeys, needsPrograms, obstaclesOn } from './obstacles.ts';
 import { apiserverOn, type Operation, restarting, stackedEtcd } from './operation.ts';
 
-/** Without the API, kubeadm first waits for its configuration. */
+/** The timeout is long because, if the API is down, kubeadm first waits for its configuration from the API. */
 const RENEW_TIMEOUT_MS = 150_000;
-/** kubelet may wait before it starts a pod again. */
+/** The timeout allows for kubelet's back-off before it restarts a pod. */
 const BACK_TIMEOUT_MS = 120_000;
 
 const STORED = 'openssl x509 -noout -serial -in /etc/kubernetes/pki/apiserver.crt';
-/** Prints the serial number of the apiserver's certificate: of the one on the disk, and of the one that clients get. $1: its address. */
+/**
+ * This script prints the serial numbers of two apiserver certificates: the certificate on the disk, and the certificate that clients get.
+ * $1 is the apiserver's address.
+ */
 const SERIALS = `${STORED}
 openssl s_client -connect "$1" < /dev/null 2> /dev/null | openssl x509 -noout -serial`;
 
@@ -28,7 +31,7 @@ export function renewCertificates(cluster: Cluster, name: string): Operation {
   const { testbed, topology } = cluster;
   const host = testbed.host(name);
   const address = `${host.address}:${topology.cluster.apiPort}`;
-  // They read their certificates only when they start.
+  // These programs read their certificates only when they start.
   const programs = [...CONTROL_PLANE, ...stackedEtcd(topology, name)];
   let former = '';
   let pids: readonly string[] = [];
@@ -37,7 +40,7 @@ export function renewCertificates(cluster: Cluster, name: string): Operation {
     host: name,
     effect: restarting(name, programs),
     changes: [],
-    // Without the API, which is away if the certificates have expired.
+    // The checks do not use the API, which is down if the certificates have expired.
     obstacles: () =>
       obstaclesOn(
         host,
@@ -56,7 +59,7 @@ ${needsAuthorityKeys(topology, name)}
     finish: async () => {
       const served = await servedCertificate(host, address, former);
       await untilReady(cluster, name);
-      // The apiserver serves a new certificate without a restart too.
+      // The restart is verified by process ids, because the apiserver serves a new certificate even without a restart.
       const left = (await pidsOn(host, programs)).filter((pid) => pids.includes(pid)).length;
       const detail = `${pids.length - left} of ${pids.length} processes of ${programs.join(', ')} have ended`;
       return [served, { witness: `kernel of ${name}`, holds: pids.length > 0 && left === 0, detail }];
@@ -64,7 +67,9 @@ ${needsAuthorityKeys(topology, name)}
   };
 }
 
-/** With holdfast's credentials, because the apiserver may refuse anonymous requests. */
+/**
+ * Waits until the host's apiserver is ready. The request uses holdfast's credentials, because the apiserver may refuse anonymous requests.
+ */
 async function untilReady(cluster: Cluster, name: string): Promise<void> {
   const limit = { timeoutMs: BACK_TIMEOUT_MS, intervalMs: 500 };
   await waitFor(`the apiserver on ${name} to be ready`, limit, async () => {

@@ -1,9 +1,9 @@
-// Replaces a control-plane node as kubeadm's documentation describes it: the node leaves etcd and the API, everything that kubeadm made on
-// it is erased, and it joins again under the same name and address.
+// Replaces a control-plane node as kubeadm's documentation describes: the node leaves etcd and the API, the files that kubeadm created on
+// it are erased, and it joins again under the same name and address.
 //
-// What kubeadm would not bring back stays: programs, images, the configuration of the VIP and of the pod network, the authorities that all
-// control-plane nodes share, super-admin.conf, and the manifests of the control plane with their changes. The Node returns with its labels,
-// annotations and pod addresses, because the network of the host's pods depends on them.
+// Files that kubeadm would not restore are kept: programs, images, the configuration of the VIP and of the pod network, the CAs that all
+// control-plane nodes share, super-admin.conf, and the control-plane manifests with their changes. The Node object is recreated with its
+// labels, annotations and pod CIDRs, because the network of the host's pods depends on them.
 import { posix } from 'node:path';
 import type { V1Node } from '@kubernetes/client-node';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -24,20 +24,23 @@ import { needsAuthorityKeys, needsNoRunningJob, needsPrograms, obstaclesOn } fro
 import { keeperOf, type Operation, restarting, stackedEtcd } from './operation.ts';
 import { readKubeadmInput } from './rewritten-files.ts';
 
-/** On the host. It keeps a copy of the former /etc/kubernetes. */
+/** The job's folder on the host. It also keeps a copy of the former /etc/kubernetes. */
 const REPLACEMENT_FOLDER = '/var/lib/holdfast/replaced-node';
 const DISCOVERY = `${REPLACEMENT_FOLDER}/discovery.conf`;
 const JOB = 'replacement';
 const [LEAVING, RELEASED, JOINED] = ['leaving', 'released', 'joined'];
 const READY_TIMEOUT_MS = 120_000;
-/** Of requests that fail while the VIP moves or etcd elects a leader. */
+/** The number of attempts for requests that can fail while the VIP moves or etcd elects a leader. */
 const ATTEMPTS = 30;
 
 const OWN_CERTIFICATES = ['apiserver', 'apiserver-kubelet-client', 'front-proxy-client'];
 const ETCD_CERTIFICATES = ['apiserver-etcd-client', 'etcd/server', 'etcd/peer', 'etcd/healthcheck-client'];
 const KUBECONFIGS = ['admin', 'kubelet', 'controller-manager', 'scheduler'];
 
-/** The host does it by itself, so it also finishes without holdfast. */
+/**
+ * Returns the operation that replaces a control-plane node. The host runs the replacement itself, so it finishes even if holdfast is
+ * killed.
+ */
 export function replaceNode(cluster: Cluster, name: string): Operation {
   const { testbed, topology } = cluster;
   const host = testbed.host(name);
@@ -63,7 +66,7 @@ export function replaceNode(cluster: Cluster, name: string): Operation {
     begin: async () => {
       await prepare(cluster, host);
       await startJob(job);
-      // The VIP is given up at some time between these two.
+      // The host releases the VIP at some time between these two stages.
       const { fromNs } = await untilStage(job, [LEAVING]);
       const { toNs } = await untilStage(job, [RELEASED]);
       return { fromNs, toNs };
@@ -104,7 +107,7 @@ async function joiningNode(cluster: Cluster, host: Host): Promise<JoiningNode> {
   return { topology, host, node, input: await readKubeadmInput(host, topology) };
 }
 
-/** Changes nothing of the cluster. */
+/** Uploads the job's script and its input files to the host, without changing the cluster. */
 async function prepare(cluster: Cluster, host: Host): Promise<void> {
   const joining = await joiningNode(cluster, host);
   const token = randomToken();
@@ -123,12 +126,15 @@ function keptOf({ metadata, spec }: V1Node): object {
     apiVersion: 'v1',
     kind: 'Node',
     metadata: { name: metadata?.name, labels: metadata?.labels, annotations: metadata?.annotations },
-    // kubeadm sets the taints.
+    // The taints are left out, because kubeadm join sets them.
     spec: { ...(spec as object | undefined), taints: undefined },
   };
 }
 
-/** Shell. Nothing but the token changes before `LEAVING`. admin.conf may name the node's own apiserver, so kubectl uses the endpoint. */
+/**
+ * Returns the script that replaces the node. Before `STAGE_LEAVING`, its only change to the cluster is a new token. kubectl uses the
+ * control-plane endpoint, because admin.conf may name the node's own apiserver.
+ */
 function replacement(topology: Description, name: string, token: string): string {
   const [keeper] = keeperOf(topology);
   const isUnit = keeper && supervisorOf(keeper, topology, name) === 'systemd';
@@ -164,9 +170,9 @@ retry kubeadm token delete ${token} --kubeconfig "$KUBECONFIG"
 touch ${JOINED}`;
 }
 
-/** Shell: defines `own_id` and `members`, which fail without a real answer, and `remove <id>`. */
+/** Returns the shell functions `own_id`, `members` and `remove <id>`. The first two fail unless etcd gives a valid answer. */
 function etcdFunctions(topology: Description, name: string): string {
-  // Another member removes this one, because a member that removes itself ends before it answers.
+  // The removal is sent to another member, because a member that removes itself exits before it answers.
   const other = hostsWithRole(topology, 'etcd').find((member) => member.name !== name);
   const ofOther = (path: string): string => {
     const curl = other && remoteEtcdCurl(topology, other.name, `v3/cluster/member/${path}`);
@@ -178,14 +184,14 @@ members() { ${ofOther('list')} -d '{}' | tr -d ' \\n' | grep '"members":'; }
 remove() { ${ofOther('remove')} -d "{\\"ID\\": \\"$1\\"}"; }`;
 }
 
-/** Shell, for `obstaclesOn`. */
+/** Returns a script for `findObstaclesOnHost` that checks whether the node could leave etcd. */
 function leavingTrial(topology: Description, name: string): string {
   return `${etcdFunctions(topology, name)}
 own_id > /dev/null || echo "could not leave etcd, because its member does not answer"
 members > /dev/null || echo "could not leave etcd, because the member that has to remove it does not answer"`;
 }
 
-/** Shell. */
+/** Returns a script that removes the node's member from etcd, stops the member and deletes its data. */
 function leaveEtcd(topology: Description, name: string): string {
   const { etcdDataDir = '/var/lib/etcd' } = topology.hosts.find((plan) => plan.name === name) ?? {};
   return `leave() {

@@ -1,7 +1,7 @@
 // Restores etcd from a snapshot, as after the loss of all members.
 //
-// Each member gets new data from the same file, so it forgets everything written afterwards. Kubernetes clients rely on revisions that
-// only grow: the restored ones continue far above those that were given out, and older ones count as compacted, so that every watch
+// Each member gets new data from the same file, so everything written after the snapshot is lost. Kubernetes clients rely on revisions that
+// only grow. The restore therefore raises the revision far above all earlier revisions and marks those as compacted, so that every watch
 // starts again (etcd.io, "Disaster recovery", "Restoring with revision bump").
 import type { Cluster } from '../cluster/cluster.ts';
 import { staticPodPids } from '../config/static-pods.ts';
@@ -14,16 +14,19 @@ import { EnvironmentError, HoldfastError } from '../util/errors.ts';
 import { obstaclesOn } from './obstacles.ts';
 import type { Operation } from './operation.ts';
 
-/** On every member, for the snapshot and the programs of etcd. */
+/** This folder on every etcd host holds the snapshot, etcdctl and etcdutl. */
 const FOLDER = '/var/lib/holdfast/etcd-restore';
 const SNAPSHOT = `${FOLDER}/snapshot.db`;
-/** In the data directory of every member. */
+/** The folder, inside each member's data directory, that keeps the data from before the restore. */
 const FORMER_DATA = 'member.before-restore';
 const TIMEOUT_MS = 120_000;
-/** More than a cluster writes between two snapshots. The documentation of etcd has the same number. */
+/** The revision is raised by more than a cluster writes between two snapshots. etcd's documentation uses the same number. */
 const REVISION_BUMP = 1_000_000_000;
 
-/** Shell: `path_of <name>` prints a program from the container of etcd, which has its version, else from the host. */
+/**
+ * Defines the shell function `path_of <name>`, which prints the path of an etcd tool. It prefers the tool in etcd's container, whose
+ * version matches the server, to the tool on the host.
+ */
 const PATH_OF = `etcd=$({ ${staticPodPids('etcd')}; } | head -n 1)
 path_of() { ls "/proc/$etcd/root/usr/local/bin/$1" 2> /dev/null || command -v "$1"; }`;
 
@@ -32,7 +35,10 @@ rm -rf ${FOLDER}
 mkdir -p -m 700 ${FOLDER}
 for name in etcdctl etcdutl; do cp -L "$(path_of $name)" ${FOLDER}/$name; done`;
 
-/** Shell, for `obstaclesOn`. The snapshot and the restored data may be on one disk, and etcd reserves 128 MiB for a new log. */
+/**
+ * Returns a script for `findObstaclesOnHost` that checks etcd's tools, its data and the free disk space. The snapshot and the restored data
+ * may be on the same disk, and etcd reserves 128 MiB for a new log.
+ */
 function savingTrial({ etcdDataDir = '' }: HostPlan): string {
   return `${PATH_OF}
 advice='(install etcdctl and etcdutl of version 3.5.10 or newer there)'
@@ -54,15 +60,15 @@ interface Member {
 }
 
 export interface EtcdSnapshot {
-  /** The last one that it contains. */
+  /** The last etcd revision that the snapshot contains. */
   readonly revision: number;
-  /** As etcd lists them. */
+  /** The members as etcd listed them when the snapshot was taken. */
   readonly members: readonly Member[];
 }
 
 /**
- * Saves the data of the first member on the hosts of all members. `clearEtcdSnapshot` removes it.
- * @throws EnvironmentError if it could not be restored; then the cluster is unchanged
+ * Takes a snapshot of the first member, and copies it to all etcd hosts. `clearEtcdSnapshot` removes the copies.
+ * @throws EnvironmentError if the snapshot could not be restored later; the cluster is then unchanged
  */
 export async function saveEtcd(cluster: Cluster): Promise<EtcdSnapshot> {
   const { testbed, topology } = cluster;
@@ -82,7 +88,7 @@ ${FOLDER}/etcdutl snapshot status ${SNAPSHOT} --write-out json`,
   return { revision, members };
 }
 
-/** Changes nothing, and needs a running etcd. */
+/** Lists etcd's members and any obstacles to saving and restoring a snapshot. It changes nothing, and needs a running etcd. */
 async function trySaving({
   testbed,
   topology,
@@ -111,14 +117,14 @@ async function trySaving({
   return { members, obstacles };
 }
 
-/** The snapshot has to be on every host, whose etcd is stopped by now. */
+/** Checks that every etcd host has the snapshot and etcdutl. The check does not query etcd, which is stopped by now. */
 async function missingCopies({ testbed, topology }: Cluster): Promise<readonly string[]> {
   const script = `for file in ${SNAPSHOT} ${FOLDER}/etcdutl; do [ -s $file ] || echo "has no $file"; done`;
   const found = hostsWithRole(topology, 'etcd').map(({ name }) => obstaclesOn(testbed.host(name), script));
   return (await Promise.all(found)).flat();
 }
 
-/** Idempotent. The snapshot contains all Secrets of the cluster. */
+/** Deletes the snapshot from all hosts, because it contains all Secrets of the cluster. The operation is idempotent. */
 export async function clearEtcdSnapshot({ testbed, topology }: Cluster): Promise<void> {
   const clear = (plan: HostPlan): Promise<unknown> =>
     testbed.host(plan.name).run(['rm', '-rf', FOLDER, restoredData(plan)]);
@@ -126,9 +132,9 @@ export async function clearEtcdSnapshot({ testbed, topology }: Cluster): Promise
 }
 
 /**
- * Replaces the data of all members, whose etcd must be stopped, with the snapshot.
- * @param snapshot left out in the `steps` of a scenario, which are only checked
- * @param bump 0 shows what the advice of etcd prevents
+ * Replaces the data of all members with the snapshot. etcd must be stopped on all members.
+ * @param snapshot is omitted in the `steps` of a scenario, which are only checked and not run
+ * @param bump the amount by which the revision is raised; 0 demonstrates the problem that etcd's recommended bump prevents
  */
 export function restoreEtcd(cluster: Cluster, snapshot?: EtcdSnapshot, bump = REVISION_BUMP): Operation {
   const { testbed, topology } = cluster;
@@ -143,7 +149,8 @@ export function restoreEtcd(cluster: Cluster, snapshot?: EtcdSnapshot, bump = RE
     obstacles: async () => (snapshot ? missingCopies(cluster) : (await trySaving(cluster)).obstacles),
     begin: async () => {
       if (!snapshot) throw new HoldfastError('restoreEtcd needs the snapshot that saveEtcd returns');
-      // Members with data of different origin cannot form a cluster, so all have it ready before the first one uses it.
+      // All members prepare their data before any member switches to it, because members with data of different origins cannot form a
+      // cluster.
       await Promise.all(
         plans.map((plan) =>
           testbed
@@ -161,7 +168,7 @@ export function restoreEtcd(cluster: Cluster, snapshot?: EtcdSnapshot, bump = RE
   };
 }
 
-/** Shell. Changes nothing that etcd uses. */
+/** Returns a script that restores the snapshot into a separate folder, without changing the data that etcd uses. */
 function unpacking(plan: HostPlan, members: readonly Member[], bump: number): string {
   const name = memberName(plan);
   const own = members.find((member) => member.name === name)?.peerURLs ?? [];
@@ -182,7 +189,7 @@ ${FOLDER}/etcdutl snapshot restore ${SNAPSHOT} --data-dir ${restored} ${shellQuo
 chown -R --reference=${data} ${restored}`;
 }
 
-/** The data directory itself stays, because it is often a disk of its own. */
+/** Swaps the member's data for the restored data. The data directory itself stays, because it is often a mount point. */
 async function replaceData(host: Host, plan: HostPlan, wanted: number, bump: number): Promise<Evidence> {
   const { revision } = await lastLineOf<Status>(
     host,

@@ -1,4 +1,4 @@
-// What a node would lose when kubeadm writes its manifests and kubelet's configuration anew, from the cluster's ConfigMaps.
+// Finds the settings that a node would lose when kubeadm rewrites its manifests and kubelet's configuration from the cluster's ConfigMaps.
 import type { V1ConfigMap } from '@kubernetes/client-node';
 import {
   isPatched,
@@ -19,30 +19,33 @@ import { lastLine } from '../util/text.ts';
 import { CHECK_TIMEOUT_MS } from './obstacles.ts';
 
 export const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
-/** kubeadm mounts these by itself, besides its folder of certificates. */
+/** Matches the paths that kubeadm mounts by default, apart from its folder of certificates. */
 const STANDARD_MOUNTS = /^\/etc\/(ssl\/certs|pki|kubernetes\/[\w-]+\.conf)|ca-certificates|kubelet-plugins/;
-/** kubeadm sets these for each node. */
+/** kubeadm sets these keys of kubelet's configuration separately for each node, so they are never lost. */
 const KUBELET_OWN = ['resolvConf', 'containerRuntimeEndpoint'];
-/** With another value, kubelet or the static pods do not start. */
+/** If one of these keys gets another value, kubelet or the static pods do not start. */
 const KUBELET_VITAL = ['cgroupDriver', 'failSwapOn', 'failCgroupV1', 'staticPodPath'];
 
-/** Prints a ConfigMap. The API may be a moment late after the VIP has moved. */
+/** This script prints a ConfigMap as JSON. It retries, because the API may be briefly unavailable after the VIP has moved. */
 const READ_MAP = `for attempt in 1 2 3; do
   kubectl --kubeconfig ${ADMIN_CONF} --request-timeout 10s -n kube-system get configmap "$1" --ignore-not-found -o json && exit
   sleep 1
 done
 exit 1`;
 
-/** What kubeadm would read on a node. */
+/** The configuration that kubeadm would read on a node: its ConfigMaps and its patches. */
 export interface KubeadmInput {
   readonly config: KubeadmConfig;
-  /** The same as YAML. */
+  /** The ClusterConfiguration in `config`, as its original YAML text. */
   readonly text: string;
   readonly kubeletMap: { readonly name: string; readonly text: string };
   readonly patches: Patches;
 }
 
-/** With the credentials that kubeadm uses. @throws HoldfastError if something cannot be read */
+/**
+ * Reads kubeadm's configuration on the host, with the same credentials that kubeadm uses.
+ * @throws HoldfastError if a part cannot be read
+ */
 export async function readKubeadmInput(host: Host, topology: Description): Promise<KubeadmInput> {
   const text = await readMap(host, 'kubeadm-config', 'ClusterConfiguration');
   const [, version = topology.cluster.kubernetesVersion] = /^kubernetesVersion: *(\S+)/m.exec(text) ?? [];
@@ -74,7 +77,11 @@ export async function readManifest(host: Host, program: string): Promise<StaticP
   return pod;
 }
 
-/** @param programs whose manifests kubeadm writes. @returns clauses for `Operation.obstacles` */
+/**
+ * Lists the settings that would be lost when kubeadm rewrites the node's files.
+ * @param programs the programs whose manifests kubeadm rewrites
+ * @returns clauses for `MaintenanceOperation.obstacles`
+ */
 export async function lostSettings(
   host: Host,
   programs: readonly string[],
@@ -113,7 +120,7 @@ function lostByProgram(host: string, name: string, pod: StaticPod, input: Kubead
   return clauses;
 }
 
-/** Only those with a file that a flag names. */
+/** Returns the mounts that a rewritten manifest would lack. A mount counts only if a flag names a file in it. */
 function lostMounts(program: string, pod: StaticPod, { config, patches }: KubeadmInput): readonly string[] {
   const isIn = (path: string, folder: string): boolean => `${path}/`.startsWith(folder.replace(/\/?$/, '/'));
   const kept = [config.certificatesDir, config.etcdDataDir, ...(config.extraMounts[program] ?? [])];
@@ -126,11 +133,14 @@ function lostMounts(program: string, pod: StaticPod, { config, patches }: Kubead
     .filter((mount) => paths.some((path) => isIn(path, mount)));
 }
 
-/** Other values may differ on purpose: an upgrade is how a changed ConfigMap reaches the nodes. */
+/**
+ * Reports kubelet settings that the ConfigMap lacks, and critical settings whose values differ. Other values may differ on purpose, because
+ * an upgrade is how a changed ConfigMap reaches the nodes.
+ */
 async function lostByKubelet(host: Host, { kubeletMap, patches }: KubeadmInput): Promise<readonly string[]> {
   const own = settingsIn((await host.download(KUBELET_CONFIG)).toString());
   const shared = settingsIn(kubeletMap.text);
-  // Each release of kubeadm spells out other empty values.
+  // Empty values are ignored, because each release of kubeadm writes a different set of them.
   const isEmpty = (value: unknown): boolean => /^(0|"(0s)?"|null|\{\}|\[\])$/.test(JSON.stringify(value));
   const lost = Object.keys(own)
     .filter((key) => (KUBELET_VITAL.includes(key) ? own[key] !== shared[key] : !(key in shared)))

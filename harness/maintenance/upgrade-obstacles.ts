@@ -1,4 +1,4 @@
-// What would stop the upgrade of a control-plane node halfway, or leave the node with other settings.
+// Finds problems that would stop the upgrade of a control-plane node halfway, or that would change the node's settings.
 import type { Cluster } from '../cluster/cluster.ts';
 import { upgradeWords } from '../cluster/inspection/kubeadm-config.ts';
 import { type Host, shellQuote } from '../hosts/host.ts';
@@ -10,7 +10,10 @@ import { stackedEtcd } from './operation.ts';
 import { lostSettings, readKubeadmInput } from './rewritten-files.ts';
 import { outdatedMasters, UPGRADE_JOB } from './upgrade-programs.ts';
 
-/** For both steps, because the host goes on to upgrade kubelet by itself. Does not need `prepareUpgrade`. */
+/**
+ * Checks both the upgrade of the pods and the upgrade of kubelet, because the host continues with kubelet by itself. It works without
+ * `prepareUpgrade`.
+ */
 export async function upgradeObstacles(cluster: Cluster, host: Host): Promise<readonly string[]> {
   const { topology } = cluster;
   const { version, names } = await outdatedMasters(cluster);
@@ -29,12 +32,12 @@ export async function upgradeObstacles(cluster: Cluster, host: Host): Promise<re
   return lostSettings(host, programs, await readKubeadmInput(host, topology));
 }
 
-/** The commands of the inventory cannot be tried, but their syntax and their first program can be checked. */
+/** Checks the install commands in the inventory. They cannot be run as a test, so only their syntax and their first program are checked. */
 export async function installerObstacles({ topology }: Cluster, host: Host): Promise<readonly string[]> {
   const { upgrade } = topology;
   if (!upgrade || !('kubeadm' in upgrade)) return [];
   const checks = (['kubeadm', 'kubelet'] as const).flatMap((key) => {
-    // A relative path depends on the folder of the upgrade.
+    // A program with a relative path is not checked, because the path is resolved in the upgrade folder.
     const [, program] = /^\s*(?:\w+=[\w-]*\s+)*(\/[\w./-]+|[\w-]+)(?:\s|$)/.exec(upgrade[key]) ?? [];
     return [
       `sh -nc ${shellQuote([upgrade[key]])} 2> /dev/null || echo "cannot run upgrade.${key}, which has a syntax error"`,

@@ -1,4 +1,5 @@
-// Prepares the control-plane nodes for an upgrade: the script that installs the new programs and runs kubeadm, and in a lab these programs.
+// Prepares the control-plane nodes for an upgrade. Each node gets a script that installs the new programs and runs kubeadm. In a lab, the
+// nodes also get the new programs.
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -12,21 +13,26 @@ import { compareVersions } from '../domain/versions.ts';
 import { JOB_SCRIPT, jobScript, jobUnit } from './host-job.ts';
 import { addWitness, removeWitness } from './witness.ts';
 
-/** On the hosts. */
+/** The folder on each host that holds the upgrade script and the new programs. */
 export const UPGRADE_FOLDER = '/opt/holdfast/next';
 export const UPGRADE_JOB = 'upgrade';
-/** Files that the script creates: the control-plane pods are new; kubelet is new, too. */
+/** The script creates these stage files after it has upgraded the control-plane pods, and after it has upgraded kubelet. */
 export const PODS_UPGRADED = 'pods-upgraded';
 export const KUBELET_UPGRADED = 'kubelet-upgraded';
-/** The script waits for this file before it upgrades kubelet, for at most this time. The node is drained meanwhile. */
+/**
+ * Before it upgrades kubelet, the script waits for this file, for at most `PROCEED_TIMEOUT_S`. holdfast drains the node in the meantime.
+ */
 export const PROCEED = 'proceed';
 const PROCEEDS_AFTER_S = 240;
-/** After a power cut. */
+/** How long the script waits for the API, which may still be down when the script resumes after a power cut. */
 const API_BACK_WITHIN_S = 300;
 
 const UNPACK_TIMEOUT_MS = 240_000;
 
-/** Imports the images under the names that kubeadm writes into the manifests. $1: their repository, $2: the version. */
+/**
+ * This script imports the new images under the names that kubeadm writes into the manifests. $1 is the image repository, and $2 is the
+ * version.
+ */
 const UNPACK = `cd ${UPGRADE_FOLDER}
 if [ -e references ]; then
   while read -r name reference; do
@@ -52,14 +58,17 @@ CONFIG
   rm -r image
 done`;
 
-/** A lab has its own etcd and DNS. */
+/** The upgrade commands for a lab. kubeadm must skip etcd and CoreDNS, because a lab installs its own etcd and DNS. */
 const IN_LABS: Omit<UpgradePlan, 'to'> = {
   kubeadm: 'install kubeadm /usr/bin/kubeadm',
   kubelet: 'install kubelet kubectl /usr/bin/',
   flags: '--etcd-upgrade=false --skip-phases=preflight,addon/coredns,addon/kube-proxy --patches patches',
 };
 
-/** The first node sets the version of the cluster. The script can be started again after a power cut. */
+/**
+ * Returns the upgrade script, which can be started again after a power cut. The first node runs `kubeadm upgrade apply`, which sets the
+ * cluster's version; the other nodes run `kubeadm upgrade node`.
+ */
 function upgradeScript({ to, kubeadm, kubelet, flags = '' }: UpgradePlan): string {
   return `export KUBECONFIG=/etc/kubernetes/admin.conf
 if [ ! -e ${PODS_UPGRADED} ]; then
@@ -81,7 +90,10 @@ systemctl restart kubelet
 touch ${KUBELET_UPGRADED}`;
 }
 
-/** The control-plane nodes that have the oldest release of all, with this release. An interrupted upgrade leaves some of them. */
+/**
+ * Returns the oldest kubelet version among the control-plane nodes, and the nodes that run it. After an interrupted upgrade, these are only
+ * some of the nodes.
+ */
 export async function outdatedMasters(
   cluster: Cluster,
 ): Promise<{ readonly version: string; readonly names: readonly string[] }> {
@@ -96,7 +108,7 @@ export async function outdatedMasters(
 }
 
 /**
- * For all control-plane nodes that have the oldest release. Idempotent.
+ * Prepares the upgrade on all control-plane nodes that run the oldest release. The operation is idempotent.
  * @throws EnvironmentError if there is no release to upgrade them to
  */
 export async function prepareUpgrade(cluster: Cluster): Promise<void> {
@@ -104,7 +116,7 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
   const { version, names } = await outdatedMasters(cluster);
   if (topology.upgrade) requireNext(version, topology.upgrade.to);
   const hosts = names.map((name) => testbed.host(name));
-  // The stages of a failed upgrade must not count for this one.
+  // A failed job is reset, so that `clearUpgrade` removes its stage files. They must not count for the new upgrade.
   const forget = ['sh', '-c', `systemctl reset-failed ${jobUnit(UPGRADE_JOB)} 2> /dev/null || true`];
   await Promise.all(hosts.map((host) => host.run(forget)));
   await clearUpgrade(cluster);
@@ -119,7 +131,10 @@ export async function prepareUpgrade(cluster: Cluster): Promise<void> {
     await Promise.all(hosts.map((host) => host.upload(`${UPGRADE_FOLDER}/${name}`, text, { mode: 0o600 })));
 }
 
-/** @returns its version */
+/**
+ * Downloads the next release and copies it to the hosts.
+ * @returns the version of that release
+ */
 async function copyNextRelease(hosts: readonly Host[], version: string, wanted?: string): Promise<string> {
   const { version: next, files: stored, references } = await nextRelease(version, wanted);
   const folder = releaseFolder();

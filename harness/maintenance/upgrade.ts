@@ -18,10 +18,13 @@ import { installerObstacles, upgradeObstacles } from './upgrade-obstacles.ts';
 import { KUBELET_UPGRADED, PODS_UPGRADED, PROCEED, UPGRADE_FOLDER, UPGRADE_JOB } from './upgrade-programs.ts';
 
 const BACK_TIMEOUT_MS = 120_000;
-/** A new kubelet restarts the pods within 5 s, if at all. */
+/** If a new kubelet restarts the pods, it does so within 5 s. After this longer time, holdfast assumes that no restart follows. */
 const RESTARTS_WITHIN_S = 30;
 
-/** Its stage "refused": the apiserver or etcd refuses connections (curl's exit code 7). "settled": the new kubelet restarted nothing. */
+/**
+ * Describes the upgrade job, with two extra stages. "refused" means that the apiserver or etcd refuses connections (curl's exit code 7).
+ * "settled" means that the new kubelet has had enough time to restart the pods.
+ */
 function upgradeJob({ testbed, topology }: Cluster, name: string): HostJob {
   const requests = [
     `curl -sk -m 1 https://127.0.0.1:${topology.cluster.apiPort}/livez`,
@@ -37,9 +40,9 @@ function upgradeJob({ testbed, topology }: Cluster, name: string): HostJob {
 }
 
 /**
- * kubeadm replaces the control-plane pods. Requires `prepareUpgrade`. The host upgrades itself, so it also finishes without holdfast, and then
- * upgrades kubelet, too.
- * @param meanwhile runs after the first of these pods has ended. If the host loses its power, the upgrade is continued afterwards
+ * Returns the operation in which kubeadm replaces the control-plane pods. Call `prepareUpgrade` first. The host runs the upgrade itself, so
+ * it finishes, including kubelet, even if holdfast is killed.
+ * @param meanwhile runs after the first control-plane pod has stopped. If it cuts the host's power, the upgrade resumes afterwards.
  */
 export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Promise<void>): Operation {
   const { testbed, topology } = cluster;
@@ -51,7 +54,7 @@ export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Pr
     changes: ['manifests'],
     obstacles: () => upgradeObstacles(cluster, job.host),
     begin: async () => {
-      // No later run may take the lab for one of its former release.
+      // The marker is removed so that later runs do not mistake the lab for a cluster of its former release.
       if (topology.cluster.isLab) await removeMarker(testbed);
       await startJob(job);
       return untilStage(job, ['refused', PODS_UPGRADED]);
@@ -64,7 +67,7 @@ export function upgradePods(cluster: Cluster, name: string, meanwhile?: () => Pr
   };
 }
 
-/** Requires `upgradePods`. */
+/** Returns the operation that replaces kubelet. `upgradePods` must have run on the node first. */
 export function upgradeKubelet(cluster: Cluster, name: string): Operation {
   const { topology } = cluster;
   const job = upgradeJob(cluster, name);
@@ -86,7 +89,10 @@ export function upgradeKubelet(cluster: Cluster, name: string): Operation {
   };
 }
 
-/** With holdfast's credentials, because the apiserver may refuse anonymous requests. */
+/**
+ * Waits until the host's apiserver reports the new version. The request uses holdfast's credentials, because the apiserver may refuse
+ * anonymous requests.
+ */
 function apiserverVersion(cluster: Cluster, host: Host): Promise<Evidence> {
   return awaitVersion('the apiserver', host, async () => {
     const { gitVersion } = await sendTo<VersionInfo>(apiserverOn(cluster, host.name), 'GET', '/version');

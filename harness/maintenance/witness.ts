@@ -1,4 +1,4 @@
-// A workload that shows in labs what maintenance does to bystanders.
+// Deploys a sample workload in labs, to show how maintenance affects bystanders.
 import { readFile } from 'node:fs/promises';
 import type { Cluster } from '../cluster/cluster.ts';
 import { kubectlOf } from '../domain/facts.ts';

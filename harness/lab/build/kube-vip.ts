@@ -30,7 +30,7 @@ export function kubeVipManifest({ vip }: Plan, plan: KubeVipPlan, device: string
     metadata: { name: 'kube-vip', namespace: 'kube-system' },
     spec: {
       hostNetwork: true,
-      // kube-vip uses this name for the apiserver on its own host.
+      // kube-vip connects to the host name "kubernetes", which must resolve to the apiserver on its own host.
       hostAliases: [{ ip: '127.0.0.1', hostnames: ['kubernetes'] }],
       containers: [
         {

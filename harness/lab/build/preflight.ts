@@ -31,7 +31,7 @@ const PITFALLS = [
   {
     what: 'port 2379 is in use',
     check: 'Port-2379',
-    // In the design document an unneeded etcd container used the port.
+    // In the design document, an unneeded etcd container used the port. Here, socat takes its place.
     lay: 'socat TCP-LISTEN:2379,fork,reuseaddr OPEN:/dev/null > /dev/null 2>&1 & sleep 1',
     clear: 'kill $!; sleep 0.2',
   },

@@ -77,7 +77,7 @@ function handleEvent(event: EngineEvent, onText: (text: string) => void): void {
   const error = event.errorDetail?.message ?? event.error;
   if (error !== undefined) throw new Error(error);
   if (event.stream !== undefined) onText(event.stream);
-  // Progress bars are not logged.
+  // Events that only update a progress bar are not logged.
   if (event.status !== undefined && event.progressDetail?.current === undefined) {
     onText(`${event.id === undefined ? '' : `${event.id}: `}${event.status}\n`);
   }

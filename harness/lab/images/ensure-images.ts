@@ -26,7 +26,7 @@ export interface EnsureImagesOptions {
   /** The folder for the build logs (image-<name>.log). It is created if it is missing. */
   readonly logDir: string;
   readonly progress: ProgressListener;
-  /** The downloaded files of a release profile. */
+  /** The downloaded files of the Kubernetes release. Only profiles of official releases need them. */
   readonly release?: ReleaseArtefacts;
   /** The registry from which images are pulled. Without a registry, all images are built. */
   readonly registry?: ImageRegistry | undefined;

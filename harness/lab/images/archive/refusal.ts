@@ -21,7 +21,7 @@ export class BundleRefusal extends UsageError {
 
 export const COPY_AGAIN = 'copy or download the file again, and compare its checksum with the source';
 
-/** Formats a location inside an archive. */
+/** Formats the location of an entry for error messages, as "<archive> › <entry>". */
 export function inside(where: string, entry: string): string {
   return `${where} › ${printable(entry)}`;
 }

@@ -25,9 +25,9 @@ export interface Profile {
   };
   readonly kubeadm: {
     readonly apiVersion: string;
-    /** The type of kubeletExtraArgs: a mapping, or since v1beta4 a list. */
+    /** The form of kubeletExtraArgs in kubeadm's configuration: a mapping, or a list since v1beta4. */
     readonly extraArgs: 'mapping' | 'list';
-    /** The configuration key of the discovery timeout. */
+    /** The key in kubeadm's JoinConfiguration that holds the discovery timeout. */
     readonly discoveryTimeout: 'discovery.timeout' | 'timeouts.discovery';
     /** The keys of ClusterConfiguration that make kubeadm create ECDSA keys, which is seconds faster than its default of RSA keys. */
     readonly ecdsaKeys: object;
@@ -66,7 +66,7 @@ export interface PackagedSource {
 /** Official binaries and images of a release. */
 export interface ReleaseSource {
   readonly kind: 'release';
-  /** Limitations of this version, shown to the user. */
+  /** Warnings about this Kubernetes version, which are shown to the user. */
   readonly notes: readonly string[];
   readonly images: OfficialImages;
 }

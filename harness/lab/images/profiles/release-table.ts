@@ -8,7 +8,7 @@ export interface ReleaseRow {
   readonly kubeadmApi: 'v1beta2' | 'v1beta3' | 'v1beta4';
   /** The CRI socket, which is a path up to v1.23 and a URL since v1.24. */
   readonly criSocket: string;
-  /** Tag of kubeadm's default pause image. */
+  /** The tag of kubeadm's default pause image. */
   readonly pause: string;
   /** kubeadm's default DNS image, without its registry. */
   readonly coreDns: string;

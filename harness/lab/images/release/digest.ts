@@ -1,4 +1,4 @@
-// Checksums of release files.
+// Parses the checksum files of a Kubernetes release.
 import { UsageError } from '../../../util/errors.ts';
 
 /** The checksum algorithms, in order of preference. */

@@ -1,8 +1,8 @@
 // The paths of a Kubernetes release's files on the official download site, which mirrors must use too.
 
-/** Programs that run directly on hosts. */
+/** The programs of a release that run directly on the hosts. */
 export const PROGRAMS = ['kubelet', 'kubeadm', 'kubectl'] as const;
-/** Components that run in containers, released as image archives. */
+/** The components of a release that run in containers. They are published as image archives. */
 export const COMPONENTS = [
   'kube-apiserver',
   'kube-controller-manager',

@@ -1,9 +1,9 @@
-// The interface of release mirrors.
+// Defines how holdfast reads files from a mirror of Kubernetes releases.
 
 export interface MirrorFile {
   /** The offset in the file at which `bytes` starts. It is 0 if the mirror cannot resume downloads. */
   readonly startsAtByte: number;
-  /** Size of the whole file, if known. */
+  /** The size of the whole file, if the mirror reports it. */
   readonly totalBytes?: number;
   readonly bytes: AsyncIterable<Uint8Array>;
 }

@@ -77,7 +77,7 @@ export function observerContainer(
 ): ContainerCreateOptions {
   return labContainer(lab, address, image, NAMES_FROM_FILES, {
     CapAdd: ['NET_ADMIN', 'NET_RAW'],
-    // Measurements must not be delayed by the hosts, which share the same CPUs.
+    // The observer gets ten times a host's CPU share, so that busy hosts do not delay its measurements.
     CpuShares: OBSERVER_CPU_SHARES,
   });
 }

@@ -124,7 +124,7 @@ async function isInUse(machine: EngineMachine): Promise<boolean> {
     if ((await docker.listContainers({ all: true })).length > 0) return true;
     return (await docker.listNetworks({ filters: labelFilter() })).length > 0;
   } catch (thrown) {
-    // The engine may have died since it was found.
+    // The requests may have failed because the Docker Engine has died in the meantime. A dead engine is not in use.
     if (await machine.find()) throw thrown;
     return false;
   }

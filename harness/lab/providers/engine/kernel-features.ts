@@ -15,7 +15,7 @@ export interface KernelFeature {
 /** The state is `unknown` if the module was not found and the kernel configuration is not available. */
 export type FeatureState = 'present' | 'absent' | 'unknown';
 
-/** File contents that describe the kernel. */
+/** The contents of the files that list the kernel's configuration and modules. */
 export interface KernelDescription {
   readonly config: string | undefined;
   readonly loadedModules: string;

@@ -4,7 +4,7 @@ import { hasProgram, runLocal } from '../../../hosts/local.ts';
 import { briefReason } from '../../../util/errors.ts';
 import { lastLine } from '../../../util/text.ts';
 
-/** Exit codes of a shell for a program that cannot be run, or does not exist. */
+/** A shell exits with these codes if a program cannot be run (126) or does not exist (127). */
 const NOT_RUN = [126, 127];
 /** Matches what virsh, VirtualBox, Proxmox, govc and curl (for Redfish) print if the machine is already running. */
 const IS_ON = /already|powered on|is (running|active)|\b409\b/i;

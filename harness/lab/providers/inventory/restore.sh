@@ -38,7 +38,7 @@ quietly pkill -9 -f 'containerd-shim.* -namespace k8s.io '
 awk '$2 ~ "^/(var/lib/kubelet|run/containerd/io.containerd.grpc.v1.cri)/" { print $2 }' /proc/mounts | sort -r | xargs -r umount ||
   problem 'cannot unmount all pod volumes'
 
-# Delete only the routes to other hosts' pods that the unit has added.
+# Delete only the pod routes that holdfast-pod-routes.service has added.
 routes=/etc/systemd/system/holdfast-pod-routes.service
 if [ -e $routes ]; then
   quietly systemctl disable --now --quiet holdfast-pod-routes
@@ -86,7 +86,7 @@ if quietly systemctl is-active firewalld; then
   distrust() { sed 's/[^ ][^ ]*/--remove-source=&/g' | xargs -r firewall-cmd --quiet "--zone=$1" || problem "cannot remove sources from the zone $1"; }
   [ ! -e /run/holdfast-trusted ] || distrust trusted < /run/holdfast-trusted
   sources=$(firewall-cmd --zone=holdfast --list-sources 2> /dev/null)
-  # 112 is INVALID_ZONE: the host has not booted since the zone was written.
+  # Exit code 112 (INVALID_ZONE) is harmless: it means that the host has not booted since the zone was written.
   case $? in 0 | 112) ;; *) problem 'cannot list the sources of the zone holdfast' ;; esac
   distrust holdfast << END
 $sources

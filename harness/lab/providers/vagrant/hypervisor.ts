@@ -4,7 +4,7 @@ import type { PowerState } from '../../../hosts/host.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import type { HypervisorName } from './settings.ts';
 
-/** Machines are identified by their names in the hypervisor. */
+/** The operations of a hypervisor. Each `machine` parameter is the name that the machine has in the hypervisor. */
 export interface Hypervisor {
   readonly name: HypervisorName;
   /** Returns the reason why the hypervisor cannot be used on this machine, or undefined if it can. */

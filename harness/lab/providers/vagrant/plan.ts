@@ -13,7 +13,7 @@ export interface MachinePlan extends Box {
   readonly memoryMiB: number;
   readonly cpus: number;
   readonly bootTimeoutS: number;
-  /** Prefix of the machine names in the hypervisor. */
+  /** The prefix of the machines' names in the hypervisor. */
   readonly prefix: string;
   /** The isolated lab network. */
   readonly network: {
@@ -45,7 +45,7 @@ interface PlanChoices extends Pick<MachinePlan, 'hypervisor'> {
 /** The candidates for the management network, through which Vagrant reaches the machines. */
 const CANDIDATES = Array.from({ length: 50 }, (_, index) => `192.168.${200 + index}.0/24`);
 
-/** Emulated machines boot much more slowly. */
+/** The boot timeout for each libvirt driver. Emulated machines (qemu) boot much more slowly. */
 const BOOT_TIMEOUT_S = { kvm: 300, qemu: 900 } as const;
 
 /**

@@ -16,7 +16,7 @@ import { ARCHIVES, NETWORK, type PlannedArchive } from '../plan/bundle.ts';
 import { imagesInManifest, MANIFEST_NAME } from './network-manifest.ts';
 import { readRpm, type RpmPackage } from './rpm.ts';
 
-/** The file with the expected checksums. */
+/** The file in a bundle that holds the expected checksums of all other files. */
 export const LOCK_FILE = 'bundle.lock.json';
 
 export interface BundleFile {

@@ -103,7 +103,7 @@ function verifyHeaderDigests(signature: Header, header: Header, where: string): 
   }
 }
 
-/** The signature's size and MD5 cover header and payload. */
+/** Verifies the size and the MD5 digest in the RPM's signature. Both cover the header and the payload together. */
 async function verifyPayload(
   signature: Header,
   header: Header,

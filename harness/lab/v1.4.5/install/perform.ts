@@ -1,4 +1,4 @@
-// Performs one action of the plan on one host.
+// Performs one action of the v1.4.5 installation plan on one host.
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
 import { preferredHolder } from '../../../domain/facts.ts';
 import { HoldfastError, UsageError } from '../../../util/errors.ts';

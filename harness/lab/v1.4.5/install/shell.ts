@@ -1,4 +1,4 @@
-// Runs the plan's commands with the hosts' bash.
+// Runs the commands of the v1.4.5 installation plan with bash on a host.
 import { ANY_EXIT_CODE, type Host } from '../../../hosts/host.ts';
 import type { PlannedCommand } from '../plan/plan.ts';
 

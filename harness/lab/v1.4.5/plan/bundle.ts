@@ -4,7 +4,7 @@
 // are the defaults of that kubeadm version.
 import { BUNDLE_FILES, IMAGE_FOLDER, RPM_FOLDER } from './names.ts';
 
-/** Why the bundle contains a file. */
+/** The reason why the installation needs a file of the bundle. */
 export interface Planned {
   /** The purpose of the file, worded to complete the sentence "It is needed for …". */
   readonly purpose: string;

@@ -38,7 +38,7 @@ export function manifestOfThatAge(text: string): string {
       const group = API_GROUPS[kind];
       if (group === undefined) return stringify(object);
       const template = tree(tree(object, 'spec'), 'template');
-      // v1.4 has no fields for tolerations and for the type of a hostPath.
+      // Kubernetes v1.4 has no field for tolerations, and no field for the type of a hostPath volume.
       const { volumes, ...others } = without(tree(template, 'spec'), ['tolerations']);
       const podSpec = {
         ...others,

@@ -15,7 +15,7 @@ export interface FileContext {
   readonly topology: Plan;
   readonly host: HostPlan;
   readonly manifests: Manifests;
-  /** The host's network interface. */
+  /** The name of the host's network interface, such as "eth0". */
   readonly device: string;
 }
 

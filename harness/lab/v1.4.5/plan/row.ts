@@ -20,12 +20,12 @@ export type Fate = 'as-written' | 'mended' | 'replaced' | 'alternative' | 'repai
 
 /** The alternatives that the design document offers. The first value in each list is the default. */
 export const CHOICES = {
-  /** The document recommends local rpms. */
+  /** The design document recommends installing from local RPMs. */
   packages: ['rpms', 'repositories'],
   /** The document installs etcd and keepalived from the distribution; a bundle can also contain their rpms. */
   etcd: ['repository', 'rpm'],
   keepalived: ['repository', 'rpm'],
-  /** The document recommends ifconfig. */
+  /** The design document recommends adding the VIP with ifconfig. */
   vip: ['ifconfig', 'ip'],
   dns: ['deployment', 'daemonset'],
 } as const;
@@ -51,7 +51,7 @@ export interface CommandAction {
   readonly command: string;
   /** If this command exits with 0, the action is already done and is skipped. */
   readonly unless?: string;
-  /** A regular expression that the output must match; can contain placeholders. */
+  /** A regular expression that the command's output must match. It can contain placeholders. */
   readonly expect?: string;
   /** If true, the command is repeated until its output matches `expect`. */
   readonly repeated?: true;
@@ -76,7 +76,7 @@ export interface Row {
   /** The error that this step repairs. Only repair steps have an error. */
   readonly error?: SeedError;
   readonly actions: readonly Action[];
-  /** Why holdfast deviates from the document, or other useful information. */
+  /** The reason why holdfast deviates from the design document, or another remark about the step. */
   readonly note?: string;
   /** A mistake in the design document. `fate` says whether holdfast corrects the mistake. */
   readonly finding?: string;

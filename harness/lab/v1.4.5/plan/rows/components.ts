@@ -1,4 +1,4 @@
-// Chapters 3.3.7 to 3.3.9: kube-dns and kube-discovery on the masters, and leader election.
+// The steps of chapters 3.3.7 to 3.3.9 of the design document: kube-dns and kube-discovery on the control-plane nodes, and leader election.
 import { chapter, command } from '../row.ts';
 
 const KUBE_DNS = 'deployment kube-dns -n kube-system';

@@ -1,7 +1,7 @@
-// Chapter 3.2: the external etcd.
+// The steps of chapter 3.2 of the design document, which installs the external etcd.
 import { chapter, command } from '../row.ts';
 
-/** A host without firewalld has nothing to stop. */
+/** This command succeeds on a host without firewalld, where the steps that stop firewalld are skipped. */
 export const NO_FIREWALLD = '! systemctl cat firewalld.service';
 
 export const ETCD_ROWS = chapter('3.2', [

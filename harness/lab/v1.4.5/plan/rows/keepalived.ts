@@ -1,4 +1,4 @@
-// Chapter 3.3.10, and the installation chapters without a number.
+// The steps of chapter 3.3.10 of the design document (keepalived), and of the installation chapters that have no number.
 import { HAS_VIP } from '../names.ts';
 import { chapter, command } from '../row.ts';
 

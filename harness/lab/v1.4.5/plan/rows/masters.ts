@@ -1,4 +1,5 @@
-// Chapters 3.3.2 to 3.3.4: the VIP, kubeadm init and its errors, the other masters, the pod network.
+// The steps of chapters 3.3.2 to 3.3.4 of the design document: the VIP, kubeadm init and its errors, the other control-plane nodes, and the
+// pod network.
 import { HAS_VIP, INIT_LOG, VERSION } from '../names.ts';
 import { chapter, command } from '../row.ts';
 
@@ -6,10 +7,10 @@ const INIT = `kubeadm init --api-advertise-addresses={{vip}} --external-etcd-end
 const SEEDS_INIT = `kubeadm init --api-advertise-addresses=10.10.102.21 --external-etcd-endpoints=http://10.10.103.96:2379,http://10.10.103.97:2379 --use-kubernetes-version ${VERSION}`;
 const ETCD_IMAGE = 'docker images -q gcr.io/google_containers/etcd-amd64';
 const SUCCESS = 'Kubernetes master initialised successfully!';
-/** Contains private keys. */
+/** This archive of /etc/kubernetes contains private keys, so it is deleted after the copy. */
 const PACKED = '/root/etc-kubernetes.tar.gz';
 
-/** Succeeds if the host has the VIP, or keepalived already manages it. */
+/** This command succeeds if the host has the VIP, or if keepalived already manages the VIP. */
 const HELD = `${HAS_VIP} || systemctl --quiet is-active keepalived`;
 
 const KUBE_PROXY = 'daemonset kube-proxy-amd64 -n kube-system';

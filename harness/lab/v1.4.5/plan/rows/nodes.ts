@@ -1,4 +1,4 @@
-// Chapters 3.3.5 and 3.3.6: joining the nodes, and labels.
+// The steps of chapters 3.3.5 and 3.3.6 of the design document, which join the workers and label all nodes.
 import { chapter, command } from '../row.ts';
 import { NO_FIREWALLD } from './etcd.ts';
 
@@ -53,7 +53,10 @@ const JOIN = chapter('3.3.5', [
   },
 ]);
 
-/** `kubectl label` fails if the label exists, and kubeadm already labels the first master. */
+/**
+ * Returns a command that succeeds if the node already has the role label. The check is needed because `kubectl label` fails if the label
+ * exists, and kubeadm already labels the first control-plane node.
+ */
 function labelled(role: string): string {
   return `kubectl get nodes -l ${ROLE}=${role} | grep -q '^{{each}} '`;
 }

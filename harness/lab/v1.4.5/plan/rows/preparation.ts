@@ -1,4 +1,4 @@
-// Chapter 3.3.1: names, packages, docker, images, kubelet.
+// The steps of chapter 3.3.1 of the design document, which prepares every host: host names, packages, Docker, images and kubelet.
 import { IMAGES } from '../bundle.ts';
 import { BUNDLE_FILES, IMAGE_FOLDER, RPM_FOLDER } from '../names.ts';
 import { chapter, command } from '../row.ts';
