@@ -4,13 +4,13 @@ import { counts, exitCodeOf } from '../judge/result.ts';
 import { unexplainedIn } from '../judge/violations/violations.ts';
 import type { RunReport } from '../report/report.ts';
 import { badNews } from '../report/reporters/chat.ts';
-import { firstSentence } from '../report/reporters/digest.ts';
+import { reasonIn } from '../report/reporters/digest.ts';
 import { sectionsOf } from '../report/reporters/sections/run.ts';
 import type { Notification } from '../run/options/settings-file.ts';
 import { fromEnvironment } from '../util/environment.ts';
 import { asError } from '../util/errors.ts';
+import { oneLine } from '../util/escape.ts';
 import { fetchThroughProxy } from '../util/proxy.ts';
-import { withReadableTimes } from '../util/text.ts';
 
 const TIMEOUT_MS = 10_000;
 const RETRIES = 2;
@@ -64,7 +64,7 @@ function messageFor(report: RunReport): { readonly text: string } & Readonly<Rec
     )
     .map(({ name, verdict: shown, checks, violations }) => {
       const worst = unexplainedIn({ violations })[0] ?? checks.find((check) => check.verdict === shown);
-      return `• ${name}: ${shown}${worst ? `. ${firstSentence(withReadableTimes(worst.explanation))}` : ''}`;
+      return `• ${name}: ${shown}${worst ? `. ${oneLine(reasonIn(worst))}.` : ''}`;
     });
   const job = linkToJob();
   const sections = sectionsOf(report);

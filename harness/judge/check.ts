@@ -1,11 +1,14 @@
 // A check computes a verdict, with a measurement and an explanation, from the record of one scenario.
 import type { Need } from '../domain/facts.ts';
 import type { ScenarioRecord } from '../record/events.ts';
+import { sentences } from '../util/text.ts';
 import type { CheckResult } from './result.ts';
 import { byVerdict, type Verdict } from './verdict.ts';
 import type { Violation, ViolationSubject } from './violations/schema.ts';
 
-export interface Judgement extends Pick<CheckResult, 'verdict' | 'measured' | 'explanation' | 'moment'> {
+export type Explanation = Pick<CheckResult, 'explanation' | 'reason'>;
+
+export interface Judgement extends Explanation, Pick<CheckResult, 'verdict' | 'measured' | 'moment'> {
   /** Default: that of the check. */
   readonly limit?: string;
   /** Each thing that did not pass. Default: the judgement as a whole, with the subject of the check. */
@@ -17,7 +20,7 @@ export interface Judgement extends Pick<CheckResult, 'verdict' | 'measured' | 'e
 /** The verdict on one requirement of a check. With the verdict fail, it becomes a violation. */
 export interface Breach extends Pick<
   Violation,
-  'subject' | 'probe' | 'summary' | 'explanation' | 'moment' | 'measured'
+  'subject' | 'probe' | 'summary' | 'explanation' | 'reason' | 'moment' | 'measured'
 > {
   readonly verdict: Verdict;
 }
@@ -35,23 +38,36 @@ export interface Check {
   judge(record: ScenarioRecord): Judgement | undefined;
 }
 
-type Judge = (explanation: string, measured?: CheckResult['measured']) => Judgement;
+type Judge = (explanation: string | Explanation, measured?: CheckResult['measured']) => Judgement;
 
 const judge =
   (verdict: Verdict): Judge =>
-  (explanation, measured) => ({ verdict, measured, explanation });
+  (explanation, measured) => ({ verdict, measured, ...withDetails(explanation) });
 
 export const pass = judge('pass');
 export const fail = judge('fail');
 export const inconclusive = judge('inconclusive');
 export const invalid = judge('invalid');
 
+/** Adds sentences that tables and notifications leave out. Empty ones are skipped. */
+export function withDetails(main: string | Explanation, ...details: readonly string[]): Explanation {
+  const { explanation, reason }: Explanation = typeof main === 'string' ? { explanation: main } : main;
+  const all = [explanation, ...details.filter((detail) => detail !== '')];
+  return { explanation: all.join(' '), reason: all.length > 1 ? (reason ?? explanation) : reason };
+}
+
+/** A sentence for each of the first few findings; the first is the reason. @param findings without full stops */
+export function listing(findings: readonly string[]): Explanation {
+  const reason = findings.length > 1 ? sentences(findings.slice(0, 1)) : undefined;
+  return { explanation: sentences(findings), reason };
+}
+
 /** The judgement of the worst one, or else of the longest; undefined for an empty list. */
 export function judgedBy(breaches: readonly Breach[]): Judgement | undefined {
   const lengthMs = ({ measured }: Breach): number => measured?.lowerMs ?? -1;
   const [worst] = breaches.toSorted((one, other) => byVerdict(one, other) || lengthMs(other) - lengthMs(one));
   if (!worst) return undefined;
-  const { verdict, measured, explanation, moment } = worst;
+  const { verdict, measured, explanation, reason, moment } = worst;
   const time = measured && { lowerMs: measured.lowerMs, upperMs: measured.upperMs, unit: 'ms' };
-  return { verdict, measured: time, explanation, moment, breaches };
+  return { verdict, measured: time, explanation, reason, moment, breaches };
 }

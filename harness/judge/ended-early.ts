@@ -1,7 +1,7 @@
 // Finds faults that ended before they were healed. What the cluster did afterwards says nothing about these faults.
 import type { ProcessName } from '../domain/description.ts';
 import type { Capability, ScenarioRecord } from '../record/events.ts';
-import { ms } from '../util/text.ts';
+import { timeText } from '../util/text.ts';
 import { damageBy } from '../model/damage.ts';
 import { judgedPromises } from './promises/judged.ts';
 import { type InjectedFault, injectedFaults } from './scenario-view.ts';
@@ -50,7 +50,7 @@ function answersDuring(
     const program = PROGRAMS[capability];
     const hasAnswered = phase.fault === fault && promised.kind === 'loss' && verdict === 'fail';
     return hasAnswered && moment && program && isGone(host, program)
-      ? `the probe ${name}: it was answered ${ms(moment.fromMs - phase.since.toMs)} after the fault`
+      ? `the probe ${name}: it was answered ${timeText(moment.fromMs - phase.since.toMs)} after the fault`
       : [];
   });
 }

@@ -1,7 +1,7 @@
 // Whether all etcd members store the same data after a scenario.
 import type { ScenarioRecord } from '../record/events.ts';
 import { count } from '../util/text.ts';
-import { fail, inconclusive, type Judgement, pass } from './check.ts';
+import { type Explanation, fail, inconclusive, type Judgement, pass, withDetails } from './check.ts';
 import { eventsOfType } from './scenario-view.ts';
 
 /** undefined if no member was compared. */
@@ -11,24 +11,29 @@ export function judgeEtcdMembers({ events }: ScenarioRecord): Judgement | undefi
   const { revision, members } = compared;
   const known = members.flatMap((member) => (member.hash === undefined ? [] : [member]));
   const unknown = members.flatMap((member) =>
-    member.hash === undefined ? [` The data of ${member.host} is unknown: ${member.unknown}.`] : [],
+    member.hash === undefined ? [`The data of ${member.host} is unknown: ${member.unknown}.`] : [],
   );
-  const listed = (facts: readonly string[]): string => `${facts.join(', ')}.${unknown.join('')}`;
+  const listed = (what: string, facts: readonly string[]): Explanation =>
+    withDetails(`${what}: ${facts.join(', ')}.`, ...unknown);
   if (new Set(known.map(({ hash }) => hash)).size > 1) {
     const at = `at revision ${revision}`;
     return new Set(known.map(({ compacted }) => compacted)).size > 1
       ? inconclusive(
-          `The data of etcd's members cannot be compared ${at}, because they were compacted at different ones: ` +
-            listed(known.map(({ host, compacted }) => `${host} at ${compacted}`)),
+          listed(
+            `The data of etcd's members cannot be compared ${at}, because they were compacted at different ones`,
+            known.map(({ host, compacted }) => `${host} at ${compacted}`),
+          ),
         )
       : {
           summary: "etcd's members store different data",
           ...fail(
-            `The data of etcd's members differs ${at}: ` +
-              listed(known.map(({ host, hash }) => `${host} has the hash ${hash}`)),
+            listed(
+              `The data of etcd's members differs ${at}`,
+              known.map(({ host, hash }) => `${host} has the hash ${hash}`),
+            ),
           ),
         };
   }
-  if (known.length < 2) return pass(`The data of etcd's members was not compared.${unknown.join('')}`);
-  return pass(`${count(known.length, 'etcd member')} have the same data.${unknown.join('')}`);
+  if (known.length < 2) return pass(withDetails("The data of etcd's members was not compared.", ...unknown));
+  return pass(withDetails(`${count(known.length, 'etcd member')} have the same data.`, ...unknown));
 }

@@ -35,9 +35,23 @@ const cost = z
 /** From worst to best. */
 export const OUTCOMES = ['fails', 'unclear', 'weakness', 'impaired', 'survives', 'expected'] as const;
 
+/** In the order in which a headline prefers them. */
+export const FAILOVERS = ['power-off', 'isolation', 'apiserver-killed'] as const;
+
 const failure = z
   .object({
     label: z.string().describe('the kind of failure, for readers'),
+    parts: z
+      .array(z.string())
+      .readonly()
+      .optional()
+      .describe('the label of each fault in a combination; absent for a single fault'),
+    failover: z
+      .enum(FAILOVERS)
+      .optional()
+      .describe(
+        'set if the failure is one of these sudden losses of the control-plane node that may serve clients',
+      ),
     outcome: z
       .enum(OUTCOMES)
       .describe(

@@ -1,6 +1,18 @@
 // Outages, disruptions and bad stretches in result.json.
 import { z } from 'zod';
+import type { FailureKind } from '../record/events.ts';
 import { atMs, durationMs } from '../util/schema.ts';
+
+const failureKind: z.ZodType<FailureKind> = z.enum([
+  'refused',
+  'timeout',
+  'reset',
+  'unreachable',
+  'tls',
+  'status',
+  'slow',
+  'other',
+]);
 
 export const outageResultSchema = z
   .object({
@@ -18,6 +30,12 @@ export const outageResultSchema = z
     failures: z.int().positive().describe('number of failed samples'),
     cause: z.string().optional().describe('kinds of failure with their counts'),
     reason: z.string().optional().describe('the most frequent failure in words, with its status and message'),
+    failureKind: failureKind.optional().describe('the kind of the most frequent failure'),
+    status: z
+      .int()
+      .optional()
+      .describe('HTTP status of the most frequent failure; absent without a response'),
+    failureKinds: z.array(failureKind).readonly().optional().describe('all kinds of failure that occurred'),
   })
   .readonly();
 

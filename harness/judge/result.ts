@@ -18,7 +18,7 @@ import { outageKeys, type outageResultSchema, paceSchema, type stretchSchema } f
 import { promiseKeys } from './promises/schema.ts';
 import { timerResult } from './run-timers.ts';
 import { VERDICTS } from './verdict.ts';
-import { violationKeys } from './violations/schema.ts';
+import { reasonSchema, violationKeys } from './violations/schema.ts';
 
 export const RESULT_SCHEMA_VERSION = 1;
 
@@ -56,6 +56,7 @@ const checkResultSchema = object({
   measured: measuredSchema.optional(),
   limit: z.string().describe('the limit that was applied, with its unit'),
   explanation: z.string().describe('one or two sentences that explain the verdict'),
+  reason: reasonSchema,
   moment: momentSchema
     .optional()
     .describe('when it was not met; absent when it passed or is not about a certain time'),
@@ -178,8 +179,13 @@ const scenarioResultSchema = object({
   ...clusterChangesResult,
   ...workloadResults,
   hypothesis: z.string(),
+  limits: list(z.string()).optional().describe('the limits that you set, as given; absent without any'),
   verdict,
   cleanliness,
+  dirtyReason: z
+    .string()
+    .optional()
+    .describe('the most important thing that was not restored; set if the cluster is dirty'),
   startedAt: timestamp,
   finishedAt: timestamp.optional().describe('absent when the record ends during the scenario'),
   startedAtMs: atMs,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { readableBounds, readableTime, withReadableTimes } from './text.ts';
+import { boundsText, decimalsBeside, readableBounds, readableTime, timeText } from './text.ts';
 
 test.each([
   [0, '0 ms'],
@@ -31,21 +31,22 @@ test.each([
 
 describe('the sentence of a verdict', () => {
   test('has readable times', () => {
-    expect(withReadableTimes('recovered 10323–11336 ms after the fault; the limit is 10200 ms')).toBe(
-      'recovered 10.3–11.3 s after the fault; the limit is 10.2 s',
-    );
-    expect(withReadableTimes('had not recovered 26000 ms after')).toBe('had not recovered 26.0 s after');
-    expect(withReadableTimes('for ≥ 3400 ms')).toBe('for ≥ 3.4 s');
+    expect(decimalsBeside(10_200, 10_323, 11_336)).toBe(1);
+    expect(boundsText(10_323, 11_336)).toBe('10.3–11.3 s');
+    expect(timeText(10_200)).toBe('10.2 s');
+    expect(timeText(26_000)).toBe('26.0 s');
+    expect(timeText(-3000)).toBe('-3.0 s');
+    expect(boundsText(3400, undefined)).toBe('≥ 3.4 s');
   });
 
   test('keeps a time and its limit apart', () => {
-    expect(withReadableTimes('held after 3899–3990 ms; the limit is 3879 ms')).toBe(
-      'held after 3.90–3.99 s; the limit is 3.88 s',
-    );
+    const decimals = decimalsBeside(3879, 3899, 3990);
+    expect(boundsText(3899, 3990, decimals)).toBe('3.90–3.99 s');
+    expect(timeText(3879, decimals)).toBe('3.88 s');
+    expect(decimalsBeside(3879, 3879, undefined)).toBe(1);
   });
 
-  test('keeps short times exact, and what is no time', () => {
-    for (const text of ['for 252 ms; ≤ 250 ms', 'was down for 0–199 ms', 'v1.36.2', '12000 msg'])
-      expect(withReadableTimes(text)).toBe(text);
+  test('keeps short times exact', () => {
+    expect([timeText(252), timeText(250), boundsText(0, 199)]).toEqual(['252 ms', '250 ms', '0–199 ms']);
   });
 });

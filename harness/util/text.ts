@@ -24,10 +24,13 @@ export function bounds(lowerMs: number, upperMs: number | undefined): string {
 
 /** "450 ms", "3.1 s", "1 min 20 s": for reports. Rounding may make two times equal, but never swaps them. */
 export function readableTime(durationMs: number, decimals = 1): string {
-  if (durationMs < 99.5) return ms(durationMs);
-  if (durationMs < 995) return ms(Math.round(durationMs / 10) * 10);
+  if (durationMs < 995) return ms(roundedMs(durationMs));
   if (durationMs < 59_950) return `${(durationMs / 1000).toFixed(decimals)} s`;
   return formatDuration(durationMs);
+}
+
+function roundedMs(durationMs: number): number {
+  return durationMs < 99.5 ? Math.round(durationMs) : Math.round(durationMs / 10) * 10;
 }
 
 /** "3.1–3.4 s", "450–600 ms", "up to 200 ms", or "at least 3.1 s" without an upper bound. */
@@ -35,36 +38,37 @@ export function readableBounds(lowerMs: number, upperMs: number | undefined, dec
   if (upperMs === undefined) return `at least ${readableTime(lowerMs, decimals)}`;
   const upper = readableTime(upperMs, decimals);
   if (lowerMs < 0.5) return upperMs < 0.5 ? upper : `up to ${upper}`;
+  if (upperMs >= 59_950) {
+    const lower = readableTime(lowerMs, decimals);
+    return lower === upper ? upper : `${lower} – ${upper}`;
+  }
   // Both in the unit of the upper bound.
-  const lower =
-    upper.endsWith(' ms') || upperMs >= 59_950
-      ? readableTime(lowerMs, decimals)
-      : `${(lowerMs / 1000).toFixed(decimals)} s`;
-  if (lower === upper) return upper;
-  return upper.includes('min') ? `${lower} – ${upper}` : `${lower.replace(/ m?s$/, '')}–${upper}`;
+  const numberOf = (timeMs: number): string =>
+    upperMs < 995 ? String(roundedMs(timeMs)) : (timeMs / 1000).toFixed(decimals);
+  return numberOf(lowerMs) === numberOf(upperMs) ? upper : `${numberOf(lowerMs)}–${upper}`;
 }
 
-/**
- * Rewrites the milliseconds in a sentence of a verdict: "down for 3099–3299 ms" → "down for 3.1–3.3 s". With two decimals if a
- * time and its limit would otherwise look the same. Times below a second stay exact.
- */
-export function withReadableTimes(text: string): string {
-  const times = /(?<![\d.–])(\d+(?:\.\d+)?)(?:–(\d+))? ms\b/g;
-  const limits = [...text.matchAll(/(?:limit is|≤) (\d+) ms/g)].map(([, limit]) => Number(limit));
-  const isClose = [...text.matchAll(times)].some(([, lower, upper]) =>
-    limits.some((limitMs) =>
-      [lower, upper ?? lower].some(
-        (timeMs) => Number(timeMs) !== limitMs && readableTime(Number(timeMs)) === readableTime(limitMs),
-      ),
-    ),
+/** "252 ms", "3.1 s": for the sentences of a verdict. Times below a second stay exact. */
+export function timeText(durationMs: number, decimals = 1): string {
+  const wholeMs = Math.round(durationMs);
+  if (wholeMs < 0) return `-${timeText(-wholeMs, decimals)}`;
+  return wholeMs < 995 ? ms(wholeMs) : readableTime(wholeMs, decimals);
+}
+
+/** "0–199 ms", "3.1–3.3 s", or "≥ 3.4 s" without an upper bound: like `timeText`. */
+export function boundsText(lowerMs: number, upperMs: number | undefined, decimals = 1): string {
+  if (upperMs === undefined) return `≥ ${timeText(lowerMs, decimals)}`;
+  const [fromMs, toMs] = [Math.round(lowerMs), Math.round(upperMs)];
+  return toMs < 995 ? bounds(fromMs, toMs) : readableBounds(fromMs, toMs, decimals);
+}
+
+/** The decimals for a limit and the times that are compared with it: two if a time would otherwise look the same as the limit. */
+export function decimalsBeside(limitMs: number, ...timesMs: readonly (number | undefined)[]): number {
+  const isClose = timesMs.some(
+    (timeMs = limitMs) =>
+      Math.round(timeMs) !== Math.round(limitMs) && timeText(timeMs) === timeText(limitMs),
   );
-  const decimals = isClose ? 2 : 1;
-  return text.replaceAll(times, (exact: string, lower: string, upper?: string) => {
-    if (Number(upper ?? lower) < 995) return exact;
-    return upper === undefined
-      ? readableTime(Number(lower), decimals)
-      : readableBounds(Number(lower), Number(upper), decimals);
-  });
+  return isClose ? 2 : 1;
 }
 
 interface Measured {
@@ -87,6 +91,13 @@ export function measure(measured: Measured | undefined): string {
   const { lowerMs, upperMs, value, unit } = measured;
   if (lowerMs !== undefined) return lowerMs === upperMs ? ms(lowerMs) : bounds(lowerMs, upperMs);
   return value === undefined ? '–' : `${value} ${value === 1 ? (SINGULAR[unit] ?? unit) : unit}`;
+}
+
+/** Like `measure`, with times as in the sentences of a verdict. */
+export function readableMeasure(measured: Measured | undefined): string {
+  const { lowerMs, upperMs, value = 0, unit } = measured ?? {};
+  if (lowerMs !== undefined) return lowerMs === upperMs ? timeText(lowerMs) : boundsText(lowerMs, upperMs);
+  return unit === 'ms' && value >= 995 ? timeText(value) : measure(measured);
 }
 
 /** "99.47 %". Rounded down, so that 100 % means no failures at all. */
@@ -148,6 +159,10 @@ export function named(all: readonly string[]): string {
 
 export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+export function withoutFullStop(text: string): string {
+  return text.endsWith('.') ? text.slice(0, -1) : text;
 }
 
 /** In the pattern, * stands for any text. */

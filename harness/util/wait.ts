@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asError, WaitTimeoutError } from './errors.ts';
 import { stretched } from './patience.ts';
+import { timeText } from './text.ts';
 
 export interface WaitOptions {
   readonly timeoutMs: number;
@@ -16,7 +17,7 @@ export type Attempt<T> = { readonly done: T } | { readonly missing: string };
 /**
  * Repeats an attempt until it returns `done`. Errors count as `missing`.
  * @param what completes "waiting for …" in the error message
- * @throws WaitTimeoutError "timed out after <limit> ms waiting for <what>: <last answer>", or the signal's reason
+ * @throws WaitTimeoutError "timed out after <limit> waiting for <what>: <last answer>", or the signal's reason
  */
 export async function waitFor<T>(
   what: string,
@@ -45,7 +46,7 @@ export async function waitFor<T>(
   parent?.throwIfAborted();
   const { text, ...cause } = last;
   throw new WaitTimeoutError(
-    `timed out after ${stretched(timeoutMs)} ms waiting for ${what}: ${text}`,
+    `timed out after ${timeText(stretched(timeoutMs))} waiting for ${what}: ${text}`,
     cause,
   );
 }
@@ -107,7 +108,7 @@ export async function withTimeout<T>(what: string, timeoutMs: number, work: Prom
   const done = new AbortController();
   const limit = sleep(stretched(timeoutMs), undefined, { signal: done.signal, ref: false }).then(
     () => {
-      throw new WaitTimeoutError(`${what} timed out after ${stretched(timeoutMs)} ms`);
+      throw new WaitTimeoutError(`${what} timed out after ${timeText(stretched(timeoutMs))}`);
     },
     () => undefined as never,
   );

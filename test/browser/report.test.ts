@@ -14,7 +14,6 @@ import { pageAssets } from '../../harness/report/page-assets.ts';
 import type { RunReport } from '../../harness/report/report.ts';
 import { writeReports } from '../../harness/report/reports.ts';
 import { indexPage } from '../../harness/report/trend/index-page.ts';
-import { withReadableTimes } from '../../harness/util/text.ts';
 import { launchChromium } from './chromium.ts';
 
 /** Folder for screenshots, for manual review. */
@@ -123,8 +122,8 @@ describe('report.html from disk', () => {
     const text = (await page.locator('main').textContent()) ?? '';
     for (const { name, limit, explanation } of scenario?.checks ?? []) {
       expect(text).toContain(name);
-      expect(text).toContain(withReadableTimes(limit));
-      expect(text).toContain(withReadableTimes(explanation));
+      expect(text).toContain(limit);
+      expect(text).toContain(explanation);
     }
     for (const { name, samples, failures } of scenario?.probes ?? []) {
       const row = page.locator('tr', { hasText: name }).filter({ hasText: String(samples) });

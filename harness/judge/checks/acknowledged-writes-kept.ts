@@ -1,12 +1,21 @@
 // Compares the writes that the API acknowledged with what is stored afterwards. Writes that were refused or got no clear
 // answer promise nothing to a client, so losing them is no failure.
 import type { LedgerRead, ScenarioRecord } from '../../record/events.ts';
-import { count, sentences } from '../../util/text.ts';
-import { type Check, fail, inconclusive, invalid, type Judgement, pass } from '../check.ts';
+import { count } from '../../util/text.ts';
+import {
+  type Check,
+  fail,
+  inconclusive,
+  invalid,
+  type Judgement,
+  listing,
+  pass,
+  withDetails,
+} from '../check.ts';
 import { judgeEtcdMembers } from '../etcd-members.ts';
 import { accountOf, appendsOf, forgottenIn, type LedgerAccount, ledgerReadOf } from '../ledger.ts';
 import { faultCourses } from '../scenario-view.ts';
-import { byVerdict, worstVerdict } from '../verdict.ts';
+import { byVerdict } from '../verdict.ts';
 
 const LIMIT = 'all acknowledged records stored once and in order, no refused record stored';
 
@@ -19,16 +28,13 @@ export const acknowledgedWritesKept = {
     const writes = judgeWrites(record);
     const members = judgeEtcdMembers(record);
     if (!members) return writes;
-    const both = [writes, members];
+    const [worse, other] = byVerdict(writes, members) <= 0 ? [writes, members] : [members, writes];
     return {
       ...writes,
       limit: `${LIMIT}, and the same data on all etcd members`,
       summary: writes.summary ?? members.summary,
-      verdict: worstVerdict(both.map(({ verdict }) => verdict)),
-      explanation: both
-        .toSorted(byVerdict)
-        .map(({ explanation }) => explanation)
-        .join(' '),
+      verdict: worse.verdict,
+      ...withDetails(worse, other.explanation),
     };
   },
 } as const satisfies Check;
@@ -43,7 +49,7 @@ function judgeWrites(record: ScenarioRecord): Judgement {
   const { acknowledged, refused, indeterminate, indeterminateKept, lost } = account;
   // Records with the same number cannot be distinguished, so no other finding would be reliable.
   const doubled = found(account.repeated, 'with a duplicate number');
-  if (doubled.length > 0) return invalid(sentences(doubled));
+  if (doubled.length > 0) return invalid(listing(doubled));
   const measured = {
     value: lost.length,
     unit: `of ${count(acknowledged.length, 'acknowledged record')} lost`,
@@ -63,12 +69,12 @@ function judgeWrites(record: ScenarioRecord): Judgement {
   if (breaches.length > 0) {
     const summary =
       gone.length > 0 ? `${count(gone.length, 'acknowledged write')} lost` : 'writes stored wrongly';
-    return { ...fail(sentences(breaches), measured), summary };
+    return { ...fail(listing(breaches), measured), summary };
   }
   const unsent = found(account.unsentKept, 'stored although recorded as never sent');
-  if (unsent.length > 0) return invalid(sentences(unsent), measured);
+  if (unsent.length > 0) return invalid(listing(unsent), measured);
   const doubts = doubtsAbout(record, account, read);
-  if (doubts.length > 0) return inconclusive(sentences(doubts), measured);
+  if (doubts.length > 0) return inconclusive(listing(doubts), measured);
   const missing =
     forgotten.size === 0 ? 'none' : `only the ${forgotten.size} written after the snapshot of etcd`;
   return pass(

@@ -1,7 +1,7 @@
 // Judges the content of answers: consistent reads and watches, compared with acknowledged writes (measure/prober/cluster/answer-rules.ts).
 import { groupedBy, sumsOf } from '../../util/grouped.ts';
-import { count, sentences } from '../../util/text.ts';
-import { type Check, fail, pass } from '../check.ts';
+import { count } from '../../util/text.ts';
+import { type Check, fail, listing, pass } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
 
 export const answersRight = {
@@ -19,7 +19,7 @@ export const answersRight = {
         return `A ${rule} from ${places}${same.length > 1 ? ` (${same.length} times)` : ''}: ${same[0]?.detail ?? ''}`;
       });
       return {
-        ...fail(sentences(kinds), measured),
+        ...fail(listing(kinds), measured),
         summary: `${count(wrong.length, 'wrong answer')} (${[...new Set(wrong.map(({ rule }) => rule))].join(', ')})`,
         moment: { fromMs: first.atMs, toMs: wrong.at(-1)?.atMs },
       };

@@ -1,7 +1,7 @@
 // Checks that there is a baseline: without samples and writes from before the fault, its effect cannot be seen.
 import type { Sample } from '../../record/events.ts';
-import { count, ms, sentences } from '../../util/text.ts';
-import { type Check, inconclusive, pass } from '../check.ts';
+import { count, timeText } from '../../util/text.ts';
+import { type Check, inconclusive, listing, pass } from '../check.ts';
 import { beginningMs, type Series, seriesOf } from '../scenario-view.ts';
 
 /** Completed samples that each series needs before the fault. */
@@ -29,7 +29,7 @@ export const baselineLoad = {
     ];
     const acknowledged = writers.flatMap((one) => acknowledgedBefore(one, faultMs)).length;
     const measured = { value: acknowledged, unit: 'acknowledged writes' };
-    if (doubts.length > 0) return inconclusive(sentences(doubts), measured);
+    if (doubts.length > 0) return inconclusive(listing(doubts), measured);
     const wrote =
       writers.length === 0
         ? 'No probe writes.'
@@ -60,6 +60,6 @@ function doubtAboutWrites(series: Series, faultMs: number): string[] {
   const acknowledged = acknowledgedBefore(series, faultMs).length;
   if (acknowledged >= LEAST_WRITES && acknowledged >= LEAST_SHARE * due) return [];
   return [
-    `${name} had ${count(acknowledged, 'write')} acknowledged in the ${ms(faultMs - firstMs)} before the fault, but ${due} were due`,
+    `${name} had ${count(acknowledged, 'write')} acknowledged in the ${timeText(faultMs - firstMs)} before the fault, but ${due} were due`,
   ];
 }

@@ -4,7 +4,7 @@
 import { contradictionMs } from '../../record/clock-offset.ts';
 import type { ClockMeasured, ProberNoise, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import { ms } from '../../util/text.ts';
+import { timeText } from '../../util/text.ts';
 import { type Check, inconclusive, pass } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
@@ -29,7 +29,7 @@ export const clockSteady = {
     if (jump) {
       const { clock, byMs, fromMs, toMs } = jump;
       return inconclusive(
-        `The ${clock} jumped by ${ms(byMs)} between ${ms(fromMs)} and ${ms(toMs)} into the run, so events timestamped by it are misplaced.`,
+        `The ${clock} jumped by ${timeText(byMs)} between ${timeText(fromMs)} and ${timeText(toMs)} into the run, so events timestamped by it are misplaced.`,
         { value: Math.abs(byMs), unit: 'ms' },
       );
     }
@@ -39,7 +39,7 @@ export const clockSteady = {
     );
     if (missing !== undefined) return inconclusive(missing);
     return pass(
-      `The wall clock moved by at most ${ms(stepMs(worst))} against the monotonic clock in any of ${windows.length} windows.`,
+      `The wall clock moved by at most ${timeText(stepMs(worst))} against the monotonic clock in any of ${windows.length} windows.`,
       worst && { value: stepMs(worst), unit: 'ms' },
     );
   },
@@ -97,6 +97,6 @@ function whyUnmeasured({ events }: ScenarioRecord, windows: readonly ProberNoise
   const unwatchedMs = stoppedMs - startedMs - compared.reduce((sum, { windowMs }) => sum + windowMs, 0);
   const windowMs = Math.max(...compared.map((window) => window.windowMs));
   return unwatchedMs > windowMs
-    ? `Clock drift was not measured for ${ms(unwatchedMs)} of the scenario.`
+    ? `Clock drift was not measured for ${timeText(unwatchedMs)} of the scenario.`
     : undefined;
 }

@@ -1,6 +1,6 @@
 // Judges the demands that a scenario made while it ran.
-import { count, ms, sentences } from '../../util/text.ts';
-import { type Breach, type Check, invalid, pass } from '../check.ts';
+import { count, sentences, timeText } from '../../util/text.ts';
+import { type Breach, type Check, invalid, pass, withDetails } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { worstVerdict } from '../verdict.ts';
 import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
@@ -21,22 +21,22 @@ export const demandsKept = {
         verdict: limitMs === undefined ? 'fail' : unlessStarved('fail', starved, { fromMs, toMs }),
         subject: 'demand',
         explanation: sentences([
-          `${what}: not met${limitMs === undefined ? '' : ` within ${ms(limitMs)}`}, ${found}`,
+          `${what}: not met${limitMs === undefined ? '' : ` within ${timeText(limitMs)}`}, ${found}`,
         ]),
         moment: { fromMs, toMs },
       }));
+      const [main = '', ...others] = breaches.map(({ explanation }) => explanation);
       const moment = { fromMs: first.fromMs, toMs: first.atMs };
       return {
         verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
         breaches,
         measured,
-        explanation:
-          breaches.map(({ explanation }) => explanation).join(' ') + starvedRemark(starved, moment),
+        ...withDetails(main, ...others, starvedRemark(starved, moment)),
         moment,
       };
     }
     const kept = demands.map(({ what, atMs, fromMs, limitMs }) =>
-      limitMs === undefined ? what : `${what} after ${ms(atMs - fromMs)}`,
+      limitMs === undefined ? what : `${what} after ${timeText(atMs - fromMs)}`,
     );
     return pass(`${kept.join('; ')}.`, measured);
   },

@@ -1,5 +1,5 @@
 // Judges the cluster DNS as a resolver sees it: single lost queries are retried, so only longer outages count.
-import { bounds, ms, percent } from '../../util/text.ts';
+import { boundsText, percent, timeText } from '../../util/text.ts';
 import { type Breach, type Check, invalid, judgedBy, pass } from '../check.ts';
 import { seriesOf } from '../scenario-view.ts';
 import { stretchesOf } from '../timelines/series.ts';
@@ -12,7 +12,7 @@ const RESOLVER_TIMEOUT_MS = 5_000;
 export const dnsAnswered = {
   name: 'dns-answered',
   question: 'Did the cluster DNS answer at least once within every resolver timeout?',
-  limit: `at least one answer every ${ms(RESOLVER_TIMEOUT_MS)}`,
+  limit: `at least one answer every ${timeText(RESOLVER_TIMEOUT_MS)}`,
   judge(record) {
     // From a kept port, a retry goes to the same pod. Only a topology with `dns`, or a limit, judges that.
     const asked = seriesOf(record).filter(
@@ -32,7 +32,7 @@ export const dnsAnswered = {
           subject: 'dns',
           probe,
           measured: { of: 'length', lowerMs, upperMs, limitMs: RESOLVER_TIMEOUT_MS },
-          explanation: `${probe} had no answer for ${bounds(lowerMs, upperMs)}; ${overall}`,
+          explanation: `${probe} had no answer for ${boundsText(lowerMs, upperMs)}; ${overall}`,
           moment: { fromMs: startMs, toMs: endMs },
         };
       }),

@@ -48,7 +48,7 @@ describe('the control series', () => {
         : sample,
     );
     expect(enoughSamples.judge(recordOf(slow)).explanation).toContain(
-      'The outage of api-vip-new at 64382 ms is doubtful: the control series took 260 ms at the same time.',
+      'The outage of api-vip-new at 1 min 4 s is doubtful: the control series took 260 ms at the same time.',
     );
     const later = changed('sample', (sample) =>
       sample.probe === 'control' && isBetween(sample, 93_000, 93_100) ? failed(sample) : sample,
@@ -66,6 +66,6 @@ describe('the control series', () => {
 
 test('the explanation counts all samples, series and samplers', () => {
   expect(enoughSamples.judge(recordOf(goodRun())).explanation).toBe(
-    '4909 samples from 25 series and 3 samplers in 36000 ms.',
+    '4909 samples from 25 series and 3 samplers in 36.0 s.',
   );
 });

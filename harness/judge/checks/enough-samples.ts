@@ -1,8 +1,8 @@
 // Judges the measurement itself: missing samples, gaps or a noisy sampler make the scenario inconclusive.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { HOLE_INTERVALS, weightOf } from '../../record/folding.ts';
-import { formatDuration, ms, sentences, utcTime } from '../../util/text.ts';
-import { type Check, inconclusive, invalid, type Judgement, pass } from '../check.ts';
+import { formatDuration, timeText, utcTime } from '../../util/text.ts';
+import { type Check, inconclusive, invalid, type Judgement, listing, pass } from '../check.ts';
 import { type Series, unmeasuredTimesOf } from '../scenario-view.ts';
 import { lengthMs, type Span, totalMs } from '../timelines/span.ts';
 import { UNMEASURED } from '../timelines/unmeasured.ts';
@@ -46,11 +46,11 @@ function judgeSamplers(record: ScenarioRecord, samplers: readonly Sampler[]): Ju
     ...covered.flatMap(({ series, coverage }) => doubtsAboutSeries(series, coverage)),
     ...samplers.flatMap((sampler) => noiseDoubts(record, sampler)),
   ];
-  if (doubts.length > 0) return inconclusive(sentences(doubts), measured);
+  if (doubts.length > 0) return inconclusive(listing(doubts), measured);
   const total = covered.reduce((sum, { coverage }) => sum + coverage.got, 0);
   const longestMs = Math.max(...samplers.map(({ startedMs, dueUntilMs }) => dueUntilMs - startedMs));
   const from = samplers.length > 1 ? ` and ${samplers.length} samplers` : '';
-  return pass(`${total} samples from ${covered.length} series${from} in ${ms(longestMs)}.`, measured);
+  return pass(`${total} samples from ${covered.length} series${from} in ${timeText(longestMs)}.`, measured);
 }
 
 /** Shorter ones hide no outage that matters. */
@@ -111,7 +111,7 @@ function doubtsAboutSeries({ definition }: Series, { got, due, widestHoleMs }: C
   const doubts: string[] = [];
   if (got < LEAST_SHARE * due) doubts.push(`${name} has ${got} of ${due} expected samples`);
   if (widestHoleMs > HOLE_INTERVALS * intervalMs) {
-    doubts.push(`${name} has a gap of ${ms(widestHoleMs)} that could hide an outage`);
+    doubts.push(`${name} has a gap of ${timeText(widestHoleMs)} that could hide an outage`);
   }
   return doubts;
 }

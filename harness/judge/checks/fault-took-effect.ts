@@ -1,6 +1,6 @@
 // Requires positive evidence for every fault: without it, a scenario proves nothing.
-import { ms, sentences } from '../../util/text.ts';
-import { type Check, inconclusive, invalid, pass } from '../check.ts';
+import { timeText } from '../../util/text.ts';
+import { type Check, inconclusive, invalid, listing, pass } from '../check.ts';
 import { endedEarly, impossibleAnswers } from '../ended-early.ts';
 import { type FaultCourse, faultCourses } from '../scenario-view.ts';
 
@@ -19,17 +19,17 @@ export const faultTookEffect = {
     }
     if (courses.length === 0) return invalid('No fault was injected.');
     const doubts = [...courses.flatMap(doubtsAbout), ...endedEarly(record), ...impossibleAnswers(record)];
-    if (doubts.length > 0) return invalid(sentences(doubts));
+    if (doubts.length > 0) return invalid(listing(doubts));
     const unconfirmed = courses.flatMap(({ prepared: { kind, target }, remained }) =>
       remained?.unread === undefined
         ? []
         : `${kind} on ${target} could not be confirmed before it was healed: ${remained.unread}`,
     );
-    if (unconfirmed.length > 0) return inconclusive(sentences(unconfirmed));
+    if (unconfirmed.length > 0) return inconclusive(listing(unconfirmed));
     const witnesses = courses.flatMap(({ evidence }) => evidence);
     const confirmations = witnesses.map(({ witness, detail }) => `${witness}: ${detail}`).join('; ');
     const slow = courses.flatMap(({ prepared: { kind, target }, injectionMs = 0 }) =>
-      injectionMs < SLOW_MS ? [] : ` ${kind} on ${target} took ${ms(injectionMs)} to complete.`,
+      injectionMs < SLOW_MS ? [] : ` ${kind} on ${target} took ${timeText(injectionMs)} to complete.`,
     );
     return pass(`Confirmed by ${confirmations}.${slow.join('')}`, {
       value: witnesses.length,

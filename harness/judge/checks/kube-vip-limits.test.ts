@@ -39,13 +39,13 @@ describe.each([
 ])('%s', (name, limitMs) => {
   test('the takeover has a limit that follows from the lease', () => {
     const { verdict, limit } = vipMovedWithinBudget.judge(recorded(name)) ?? {};
-    expect(limit).toBe(`≤ ${limitMs} ms until cp-a or cp-b holds the VIP`);
+    expect(limit).toBe(`≤ ${limitMs / 1000} s until cp-a or cp-b holds the VIP`);
     expect(verdict).toBe('pass');
     expect(vipMovedWithinBudget.judge(tightened(name))?.verdict).toBe('fail');
   });
 
   test('the outage has a limit that follows from the lease', () => {
-    const tooLong = /api-vip-new .*; the limit is 15000 ms/;
+    const tooLong = /api-vip-new .*; the limit is 15\.0 s/;
     expect(outcomeAsExpected.judge(recorded(name)).explanation).not.toMatch(tooLong);
     expect(outcomeAsExpected.judge(tightened(name)).explanation).toMatch(tooLong);
   });

@@ -3,9 +3,9 @@ import { FULL_PACE } from '../../domain/pace.ts';
 import { BYSTANDERS } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { WATCH_STOPPED } from '../../record/workloads.ts';
-import { bounds, count, ms, percent } from '../../util/text.ts';
+import { boundsText, count, decimalsBeside, percent, timeText } from '../../util/text.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
-import { type Breach, type Check, invalid, judgedBy } from '../check.ts';
+import { type Breach, type Check, invalid, judgedBy, withDetails } from '../check.ts';
 import { isAbout, type Limit, parseLimit } from '../limits.ts';
 import { eventsOfType, injectedFaults, type Series, seriesOf, unmeasuredTimesOf } from '../scenario-view.ts';
 import { type Disruption, partialShare } from '../timelines/disruptions.ts';
@@ -22,11 +22,16 @@ export const limitsKept = {
   judge(record) {
     const limits = (record.started.limits ?? []).map(parseLimit);
     const judged = limits.flatMap((limit) => judgedBy(judgeLimit(limit, record)) ?? []).toSorted(byVerdict);
-    const [worst] = judged;
+    const [worst, ...others] = judged;
     if (!worst) return invalid('No limits were set.');
     const limit = limits.map(({ text }) => text).join('; ');
     const breaches = judged.flatMap((one) => one.breaches ?? []);
-    return { ...worst, limit, breaches, explanation: judged.map(({ explanation }) => explanation).join(' ') };
+    return {
+      ...worst,
+      limit,
+      breaches,
+      ...withDetails(worst, ...others.map(({ explanation }) => explanation)),
+    };
   },
 } as const satisfies Check;
 
@@ -75,7 +80,10 @@ function judgeBystanders(limitMs: number, record: ScenarioRecord): Judged {
   return {
     verdict: over.length > 0 ? 'fail' : isBack ? 'pass' : 'inconclusive',
     measured: { of: 'length', lowerMs: outageMs, ...(isBack && { upperMs: outageMs }), limitMs },
-    explanation: `${count(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${ms(limitMs)}. ${bystanderText(worst)}.`,
+    ...withDetails(
+      `${count(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${timeText(limitMs)}.`,
+      `${bystanderText(worst)}.`,
+    ),
     moment: { fromMs: seenAtMs, toMs: seenAtMs },
   };
 }
@@ -101,9 +109,10 @@ function blindSpot({ definition, samples }: Series, limitMs: number): string | u
     0,
   );
   if (intervalMs > Math.max(limitMs, 5 * FULL_PACE.intervalMs))
-    return `${name} has a sample every ${ms(intervalMs)}, too few for a limit of ${ms(limitMs)}; lower --interval.`;
+    return `${name} has a sample every ${timeText(intervalMs)}, too few for a limit of ${timeText(limitMs)}; lower --interval.`;
+  const decimals = decimalsBeside(limitMs, waitedMs);
   if (waitedMs > seenMs)
-    return `A request of ${name} took ${ms(waitedMs)} longer than usual; the limit is ${ms(limitMs)}.`;
+    return `A request of ${name} took ${timeText(waitedMs, decimals)} longer than usual; the limit is ${timeText(limitMs, decimals)}.`;
   return undefined;
 }
 
@@ -125,13 +134,15 @@ function judgeDisruption(
   const which = disruptions.some((one) => one.lowerMs > lowerMs) ? 'An' : 'The longest';
   const share =
     partialShare(disruption) === undefined ? '' : `, in which ${failures} of ${samples} requests failed`;
-  const explanation = `${which} outage of ${definition.name} was ${bounds(lowerMs, upperMs)}${share}; the limit is ${ms(limitMs)}.`;
+  const decimals = decimalsBeside(limitMs, lowerMs, upperMs);
+  const explanation = `${which} outage of ${definition.name} was ${boundsText(lowerMs, upperMs, decimals)}${share}; the limit is ${timeText(limitMs, decimals)}.`;
   return {
     verdict: isOpen ? 'inconclusive' : verdict,
     measured: { of: 'length', lowerMs, upperMs, limitMs },
-    explanation:
-      explanation +
-      (isOpen ? ' The fault was healed while the outage lasted, before the limit ran out.' : ''),
+    ...withDetails(
+      explanation,
+      isOpen ? 'The fault was healed while the outage lasted, before the limit ran out.' : '',
+    ),
     moment: { fromMs: startMs, toMs: endMs },
   };
 }

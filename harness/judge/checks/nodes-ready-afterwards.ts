@@ -1,8 +1,8 @@
 // Judges whether the cluster recovers after the fault is healed.
 import { clusterMembers } from '../../domain/description.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { count, ms } from '../../util/text.ts';
-import { type Breach, type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';
+import { count, timeText } from '../../util/text.ts';
+import { type Breach, type Check, fail, inconclusive, type Judgement, pass, withDetails } from '../check.ts';
 import { repairsIn } from '../results/repairs.ts';
 import { eventsOfType, faultCourses } from '../scenario-view.ts';
 
@@ -33,7 +33,10 @@ function judgeNodes(record: ScenarioRecord, expected: readonly string[]): Judgem
   const measured = { value: expected.length - missing.length, unit: `of ${count(expected.length, 'node')}` };
   if (missing.length > 0) {
     const judged = record.finished ? fail : inconclusive;
-    return judged(`Not Ready ${ms(last.atMs - healedMs)} after healing: ${missing.join(', ')}.`, measured);
+    return judged(
+      `Not Ready ${timeText(last.atMs - healedMs)} after healing: ${missing.join(', ')}.`,
+      measured,
+    );
   }
   const steady = eventsOfType(record.events, 'steady').findLast(({ when }) => when === 'after');
   if (!steady) {
@@ -45,18 +48,17 @@ function judgeNodes(record: ScenarioRecord, expected: readonly string[]): Judgem
   const repairs = repairsIn(record, before?.atMs);
   if (repairs.length > 0) {
     const summary = 'the cluster did not recover by itself';
-    const breaches = repairs.map(({ text, moment }): Breach => ({
+    const breaches = repairs.map((repair): Breach => ({
       verdict: 'fail',
       subject: 'repair',
       summary,
-      explanation: text,
-      moment,
+      ...repair,
     }));
-    const texts = repairs.map(({ text }) => text);
-    return { ...fail(`The cluster did not recover by itself. ${texts.join(' ')}`, measured), breaches };
+    const texts = repairs.map(({ explanation }) => explanation);
+    return { ...fail(withDetails('The cluster did not recover by itself.', ...texts), measured), breaches };
   }
   const first = seen.find(({ ready }) => expected.every((node) => ready.includes(node))) ?? last;
-  const afterMs = ms(first.atMs - healedMs);
+  const afterMs = timeText(first.atMs - healedMs);
   return pass(`All nodes were Ready ${afterMs} after healing. Steady state: ${found}.`, measured);
 }
 

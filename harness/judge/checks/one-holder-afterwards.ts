@@ -1,8 +1,8 @@
 // Judges whether exactly one host holds the VIP when the scenario ends.
 import { hasVrrp } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { ms } from '../../util/text.ts';
-import { type Check, fail, inconclusive, type Judgement, pass } from '../check.ts';
+import { timeText } from '../../util/text.ts';
+import { type Check, fail, inconclusive, type Judgement, pass, withDetails } from '../check.ts';
 import { advertTimelineOf } from '../results/vip-results.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { VipStretch } from '../timelines/vip-timeline.ts';
@@ -20,13 +20,13 @@ export const oneHolderAfterwards = {
     if (!last) return inconclusive('The VIP was not watched on any control-plane node.');
     const { holders } = last;
     const measured = { value: holders.length, unit: holders.length === 1 ? 'holder' : 'holders' };
-    const meanwhile = `During the scenario two hosts held it for ${ms(timeline.dualHolderMs)}, none for ${ms(timeline.noHolderMs)}.`;
+    const meanwhile = `During the scenario two hosts held it for ${timeText(timeline.dualHolderMs)}, none for ${timeText(timeline.noHolderMs)}.`;
     const { verdict, explanation } = judgeEnd(record, last);
     return {
       verdict,
       measured,
       summary: `the VIP ended with ${holders.length === 0 ? 'no holder' : 'several holders'}`,
-      explanation: `${explanation} ${meanwhile}`,
+      ...withDetails(explanation, meanwhile),
       moment: { fromMs: last.fromMs },
     };
   },

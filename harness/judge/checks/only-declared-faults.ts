@@ -1,8 +1,8 @@
 // Detects hosts and processes that restarted or exited during the scenario without a fault that explains it.
 import type { VitalsTaken } from '../../record/events.ts';
 import { BOOT, OOM_KILLS, SINCE } from '../../record/lives.ts';
-import { count, sentences } from '../../util/text.ts';
-import { type Check, inconclusive, invalid, pass } from '../check.ts';
+import { count } from '../../util/text.ts';
+import { type Check, inconclusive, invalid, listing, pass } from '../check.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { explainedBy } from '../expectations/explained-restarts.ts';
 
@@ -40,8 +40,8 @@ export const onlyDeclaredFaults = {
     const unexplained = changes.filter(({ host, what }) => !isExplained(host, what));
     const measured = { value: unexplained.length, unit: 'unexplained' };
     if (unexplained.length > 0) {
-      const restarts = sentences(unexplained.map(({ inWords }) => inWords));
-      return invalid(`Not explained by the faults: ${restarts}`, measured);
+      const [first = '', ...others] = unexplained.map(({ inWords }) => inWords);
+      return invalid(listing([`Not explained by the faults: ${first}`, ...others]), measured);
     }
     const unknown = hosts.filter((host) => !isWhole(before[host]) || !isWhole(after[host]));
     if (unknown.length > 0) {

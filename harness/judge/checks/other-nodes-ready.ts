@@ -1,6 +1,6 @@
 // Judges whether nodes that no fault affects stay Ready.
-import { count, ms, sentences } from '../../util/text.ts';
-import { type Breach, type Check, pass } from '../check.ts';
+import { count, timeText } from '../../util/text.ts';
+import { type Breach, type Check, listing, pass, withDetails } from '../check.ts';
 import { isSeenLongEnough, type LostNode, otherNodes, otherNodesLost } from '../expectations/other-nodes.ts';
 import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
 import { injectedFaults } from '../scenario-view.ts';
@@ -34,7 +34,7 @@ export const otherNodesReady = {
       verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
       breaches,
       measured,
-      explanation: `${sentences(lost.map((one) => inWords(one, faultMs)))}${starvedRemark(starved, silence)}`,
+      ...withDetails(listing(lost.map((one) => inWords(one, faultMs))), starvedRemark(starved, silence)),
       moment: { fromMs: first.atMs, toMs: first.readyAgainMs },
     };
   },
@@ -42,6 +42,6 @@ export const otherNodesReady = {
 
 function inWords({ node, ready, reason, atMs, readyAgainMs }: LostNode, faultMs: number): string {
   const why = ready === 'Unknown' ? 'its kubelet did not reach the API, but other clients did' : reason;
-  const end = readyAgainMs === undefined ? '' : `, for ${ms(readyAgainMs - atMs)}`;
-  return `${node} was not Ready ${ms(atMs - faultMs)} after the fault${end}${why === undefined ? '' : `: ${why}`}`;
+  const end = readyAgainMs === undefined ? '' : `, for ${timeText(readyAgainMs - atMs)}`;
+  return `${node} was not Ready ${timeText(atMs - faultMs)} after the fault${end}${why === undefined ? '' : `: ${why}`}`;
 }

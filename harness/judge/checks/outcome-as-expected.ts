@@ -2,7 +2,7 @@
 import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { count, sentences } from '../../util/text.ts';
-import { type Breach, type Check, inconclusive, invalid } from '../check.ts';
+import { type Breach, type Check, inconclusive, invalid, listing, withDetails } from '../check.ts';
 import { endedEarly } from '../ended-early.ts';
 import { compareScheduling, compareVip, type Comparison } from '../expectations/comparison-of-states.ts';
 import { possibleDamages } from '../../model/damage.ts';
@@ -43,11 +43,14 @@ export const outcomeAsExpected = {
     if (verdict === 'pass') return { verdict, measured, explanation: asExpected(tested.length, promises) };
     const worst = tested.filter((one) => one.verdict === verdict).toSorted(byStart);
     const moment = worst[0]?.moment;
-    const explanation = sentences([...new Set(worst.map(({ text }) => text))]);
+    // Times are rounded, so different outages can have the same text.
+    const distinct = new Map(worst.map((one) => [`${one.text} ${String(one.moment?.fromMs)}`, one.text]));
+    const all = listing([...distinct.values()]);
+    const reason = worst[0]?.reason ?? all.reason;
     return {
       verdict,
       measured,
-      explanation: explanation + starvedRemarkFor(record, verdict, moment),
+      ...withDetails({ ...all, reason }, starvedRemarkFor(record, verdict, moment)),
       moment,
       breaches: [...ofClients.flatMap(partsOfPromise), ...others]
         .filter(isTested)
@@ -62,11 +65,12 @@ function partsOfPromise(judged: JudgedPromise): readonly Compared[] {
   const { name: probe, capability } = judged.part.definition;
   const subject = judged.promised.kind === 'loss' ? 'unexpected success' : SUBJECT_OF_PROBE[capability];
   const parts = judged.verdict === 'fail' ? (judged.broken ?? [judged]) : [judged];
-  return parts.map(({ verdict, text, moment, measured }) => ({
+  return parts.map(({ verdict, text, reason, moment, measured }) => ({
     verdict,
     subject,
     probe,
     text,
+    reason,
     moment,
     measured,
   }));

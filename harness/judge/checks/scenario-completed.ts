@@ -12,9 +12,7 @@ export const scenarioCompleted = {
     const { unavailable, error } = finished;
     if (unavailable !== undefined) return invalid(`Not available on this cluster: ${unavailable}`);
     const isRefused = events.some(({ type }) => type === 'fault.refused');
-    // Summaries show an explanation up to its first colon.
-    if (error !== undefined && isRefused)
-      return invalid(error.replace(' is refused: ', ' is refused, because '));
+    if (error !== undefined && isRefused) return invalid(error);
     if (error !== undefined) return invalid(`The scenario stopped with an error: ${error}`);
     return pass('All steps of the scenario completed.');
   },

@@ -1,7 +1,7 @@
 // Requires every request to the workload to succeed, as a rolling update promises.
 import type { Sample } from '../../record/events.ts';
-import { count, sentences } from '../../util/text.ts';
-import { type Check, invalid, pass } from '../check.ts';
+import { count } from '../../util/text.ts';
+import { type Check, invalid, listing, pass } from '../check.ts';
 import { type Series, seriesOf } from '../scenario-view.ts';
 import { overlap, type Span } from '../timelines/span.ts';
 import { starvedTimes } from '../measurement/machine.ts';
@@ -29,12 +29,11 @@ export const serviceUninterrupted = {
       return failuresOf(series).every((failure) => noisy.some((span) => overlap(span, spanOf(failure))));
     });
     const doubt = isDoubtful ? ['The machine was overloaded at the same time, which may be the cause'] : [];
-    const explanation = sentences([...doubt, ...failing.map(inWords)]);
     const timesMs = failures.map(({ atMs }) => atMs);
     return {
       verdict: isDoubtful ? 'inconclusive' : 'fail',
       measured,
-      explanation,
+      ...listing([...doubt, ...failing.map(inWords)]),
       moment: { fromMs: Math.min(...timesMs), toMs: Math.max(...timesMs) },
     };
   },

@@ -1,7 +1,7 @@
 // Requires a healthy cluster before the fault; otherwise later failures cannot be attributed to it.
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/events.ts';
-import { count, sentences } from '../../util/text.ts';
-import { type Check, inconclusive, invalid, pass } from '../check.ts';
+import { count } from '../../util/text.ts';
+import { type Check, inconclusive, invalid, listing, pass, withDetails } from '../check.ts';
 import { type Starved, starvedRemark, starvedTimes } from '../measurement/machine.ts';
 import { besideStalls } from '../promises/stalls-of-lab.ts';
 import { beginningMs, eventsOfType, type Series, seriesOf } from '../scenario-view.ts';
@@ -20,13 +20,13 @@ export const steadyBefore = {
       .filter(({ definition }) => definition.capability === 'api')
       .flatMap((series) => doubtAboutBaseline(record, series, faultMs));
     if (doubts.length === 0) return pass(`Steady state before the fault: ${found}.`);
-    const text = sentences(doubts.map((doubt) => doubt.text));
+    const text = listing(doubts.map((doubt) => doubt.text));
     // Without CPU time, a healthy apiserver answers too late.
     const starved = starvedTimes(record);
     const remarks = doubts.flatMap(({ failed }) =>
       failed.length === 0 ? '' : failed.map((one) => remarkOn(one, starved)),
     );
-    return remarks.includes('') ? invalid(text) : inconclusive(`${text}${remarks[0] ?? ''}`);
+    return remarks.includes('') ? invalid(text) : inconclusive(withDetails(text, remarks[0] ?? ''));
   },
 } as const satisfies Check;
 

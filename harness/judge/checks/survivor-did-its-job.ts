@@ -27,27 +27,31 @@ export const survivorDidItsJob = {
           verdict: same.every(({ outcome }) => outcome === 'silent')
             ? unlessStarved('fail', starvedTimes(record), moment)
             : 'fail',
-          text: `${hosts.join(' or ')} took over, and ${MEANINGS[kind].what(named(same.map(({ about }) => about)))}. ${same[0]?.detail ?? ''}`,
+          what: `${hosts.join(' or ')} took over, and ${MEANINGS[kind].what(named(same.map(({ about }) => about)))}`,
+          detail: same[0]?.detail ?? '',
         }));
       }),
       // At the end of the fault, so that what was measured counts as the first thing that went wrong.
       ...triggeredDefects(record).map(({ defect, how, untilMs }) => ({
         moment: { fromMs: untilMs - 1, toMs: untilMs },
         verdict: 'fail' as const,
-        text: `${how}, so ${defect.consequence}. Found beforehand: ${defect.what}`,
+        what: `${how}, so ${defect.consequence}`,
+        detail: `Found beforehand: ${defect.what}`,
       })),
-    ];
+    ].map(({ what, detail, ...one }) => ({ ...one, text: `${what}. ${detail}`, reason: `${what}.` }));
     const [first] = failures;
     if (first) {
       const explanation = sentences([...new Set(failures.map(({ text }) => text))]);
       return {
         verdict: worstVerdict(failures.map(({ verdict }) => verdict)),
         explanation,
+        reason: first.reason,
         moment: first.moment,
-        breaches: failures.map(({ verdict, moment, text }) => ({
+        breaches: failures.map(({ verdict, moment, text, reason }) => ({
           verdict,
           subject: 'survivor',
           explanation: sentences([text]),
+          reason,
           moment,
         })),
       };

@@ -2,9 +2,9 @@
 import { holderLease } from '../../domain/facts.ts';
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { bounds, ms } from '../../util/text.ts';
+import { boundsText, timeText } from '../../util/text.ts';
 import { type Breach, type Check, inconclusive, pass } from '../check.ts';
-import { budgetOf, term } from '../../model/budget.ts';
+import { budgetOf, exactSeconds, term } from '../../model/budget.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { recordEndMs, vrrpInstancesAt } from '../scenario-view.ts';
 import { lengthMs, type Span } from '../timelines/span.ts';
@@ -28,7 +28,7 @@ export const vipHeldOnce = {
       ...term('advert interval', Math.max(0, ...intervalsMs)),
       ...term('takeover allowance', TAKEOVER_ALLOWANCE_MS),
     ]);
-    const limit = `≤ ${ms(limitMs)} at a time`;
+    const limit = `≤ ${exactSeconds(limitMs)} at a time`;
     const { stretches } = possibleVipTimelineOf(record);
     if (stretches.length === 0) {
       return { ...inconclusive('The VIP was not watched on any control-plane node.'), limit };
@@ -72,7 +72,7 @@ export const vipHeldOnce = {
 } as const satisfies Check;
 
 function inWords({ holders, lowerMs, upperMs, verdict }: JudgedSpell): string {
-  const duration = lowerMs === upperMs ? ms(lowerMs) : bounds(lowerMs, upperMs);
+  const duration = lowerMs === upperMs ? timeText(lowerMs) : boundsText(lowerMs, upperMs);
   const why =
     verdict === 'inconclusive' ? ': the clock offsets between hosts are too uncertain to decide' : '';
   return `${holders.join(' and ')} held the VIP at the same time for ${duration}${why}.`;

@@ -44,7 +44,7 @@ test('every failover is judged, and the worst explained', () => {
     verdict: 'pass',
     measured: { lowerMs: 3_560, upperMs: 3_600 },
     explanation: expect.stringMatching(
-      /This was the worst of 2 failovers, with the fault injected 52–92 ms after the last advert; the best took 3438–3480 ms, with the fault injected 149–191 ms after the last advert\.$/,
+      /This was the worst of 2 failovers, with the fault injected 52–92 ms after the last advert; the best took 3\.4–3\.5 s, with the fault injected 149–191 ms after the last advert\.$/,
     ) as string,
   });
   expect(judged(withSecondFault(HOLDER, takenOverAfter(4_600)))?.verdict).toBe('fail');

@@ -1,9 +1,17 @@
 // Judges which host took over the VIP after each fault, and whether the time matches the VRRP timers, or the lease of kube-vip.
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { FaultInjected, ScenarioRecord, VipAddress } from '../../record/events.ts';
-import { bounds, count, ms } from '../../util/text.ts';
-import { type Breach, type Check, fail, inconclusive, invalid, type Judgement } from '../check.ts';
-import { termsText } from '../../model/budget.ts';
+import { boundsText, count, decimalsBeside, timeText } from '../../util/text.ts';
+import {
+  type Breach,
+  type Check,
+  fail,
+  inconclusive,
+  invalid,
+  type Judgement,
+  withDetails,
+} from '../check.ts';
+import { exactSeconds, termsText } from '../../model/budget.ts';
 import { earliestTakeoverMs } from '../../model/departure.ts';
 import { type FailoverPremise, failoversOf, type NoFailover } from '../failover/premise.ts';
 import { starvedRemark, starvedTimes, unlessStarved } from '../measurement/machine.ts';
@@ -22,7 +30,7 @@ export const vipMovedWithinBudget = {
     const failovers = failoversOf(record);
     if ('missing' in failovers) return judgeNoFailover(failovers);
     const limits = failovers.map(
-      ({ budget, takers }) => `≤ ${ms(budget.totalMs)} until ${takers.join(' or ')} holds the VIP`,
+      ({ budget, takers }) => `≤ ${exactSeconds(budget.totalMs)} until ${takers.join(' or ')} holds the VIP`,
     );
     const judged = failovers.map((premise, index) => {
       const untilMs = failovers[index + 1]?.fault.injected.fromMs;
@@ -46,9 +54,9 @@ interface Failover extends Judgement {
   readonly premise: FailoverPremise;
 }
 
-function breachOf({ verdict, explanation, moment, measured, premise: { budget } }: Failover): Breach {
+function breachOf({ verdict, explanation, reason, moment, measured, premise: { budget } }: Failover): Breach {
   const { lowerMs, upperMs } = measured ?? {};
-  const found = { verdict, subject: 'takeover', explanation, moment } as const;
+  const found = { verdict, subject: 'takeover', explanation, reason, moment } as const;
   if (lowerMs === undefined) return found;
   return {
     ...found,
@@ -62,13 +70,13 @@ function worstOf(record: ScenarioRecord, failovers: readonly Failover[]): Judgem
   const sorted = failovers.toSorted((one, other) => byVerdict(one, other) || upperMs(other) - upperMs(one));
   const [worst, best] = [sorted[0], sorted.at(-1)];
   if (!worst || !best) return invalid('No fault moved the VIP.');
-  const { verdict, measured, explanation, moment } = worst;
-  if (worst === best) return { verdict, measured, explanation, moment };
+  const { verdict, measured, explanation, reason, moment } = worst;
+  if (worst === best) return { verdict, measured, explanation, reason, moment };
   const times =
-    best.measured?.lowerMs === undefined ? '' : bounds(best.measured.lowerMs, best.measured.upperMs);
+    best.measured?.lowerMs === undefined ? '' : boundsText(best.measured.lowerMs, best.measured.upperMs);
   const fastest = times && `; the best took ${times}${phaseInWords(record, best.premise)}`;
   const of = `This was the worst of ${count(failovers.length, 'failover')}${phaseInWords(record, worst.premise)}`;
-  return { verdict, measured, explanation: `${explanation} ${of}${fastest}.`, moment };
+  return { verdict, measured, ...withDetails(worst, `${of}${fastest}.`), moment };
 }
 
 /** ", with the fault injected 20–60 ms after the last advert"; empty with kube-vip, which sends none. */
@@ -79,7 +87,7 @@ function phaseInWords(record: ScenarioRecord, { departure, fault, holder }: Fail
   );
   if (!departure || !last) return '';
   const { atMs, uncertaintyMs = 0 } = last;
-  const since = bounds(Math.max(0, fromMs - atMs - uncertaintyMs), toMs - atMs + uncertaintyMs);
+  const since = boundsText(Math.max(0, fromMs - atMs - uncertaintyMs), toMs - atMs + uncertaintyMs);
   return `, with the fault injected ${since} after the last advert`;
 }
 
@@ -101,11 +109,15 @@ function judgeTakeover(record: ScenarioRecord, premise: FailoverPremise, untilMs
   const { fromMs, toMs } = fault.injected;
   const lowerMs = Math.max(0, atMs - uncertaintyMs - toMs);
   const measured = { lowerMs, upperMs: atMs + uncertaintyMs - fromMs, unit: 'ms' };
-  const took = `${taken.host} took over after ${bounds(measured.lowerMs, measured.upperMs)}`;
+  const decimals = decimalsBeside(budget.totalMs, lowerMs, measured.upperMs);
+  const took = `${taken.host} took over after ${boundsText(lowerMs, measured.upperMs, decimals)}`;
   const earliestMs = departure ? earliestTakeoverMs(departure) : 0;
   if (measured.upperMs < earliestMs - TAKEOVER_ALLOWANCE_MS) {
     return invalid(
-      `${took}, but the VRRP timers expire after ${ms(earliestMs)} at the earliest. Something other than the fault must have moved the VIP.`,
+      withDetails(
+        `${took}, but the VRRP timers expire after ${timeText(earliestMs)} at the earliest.`,
+        'Something other than the fault must have moved the VIP.',
+      ),
       measured,
     );
   }
@@ -121,7 +133,7 @@ function judgeTakeover(record: ScenarioRecord, premise: FailoverPremise, untilMs
   return {
     verdict,
     measured,
-    explanation: `${took}; the limit consists of ${termsText(budget.terms)}.${remark}`,
+    ...withDetails(`${took}; the limit consists of ${termsText(budget.terms)}.`, remark),
     moment: time,
   };
 }
@@ -170,12 +182,12 @@ function judgeNoTakeover(
   );
   if (!isBlind && lowerMs > budget.totalMs) {
     return {
-      ...fail(`No host took over the VIP during the ${ms(lowerMs)} of the fault.`, measured),
+      ...fail(`No host took over the VIP during the ${timeText(lowerMs)} of the fault.`, measured),
       moment: { fromMs: injected.fromMs, toMs: healed?.atMs },
     };
   }
   const why = isBlind
     ? `${takers.join(' or ')} was not watched all the time`
-    : `it lasted only ${ms(lowerMs)}`;
+    : `it lasted only ${timeText(lowerMs)}`;
   return inconclusive(`No takeover was seen during the fault, but ${why}.`, measured);
 }

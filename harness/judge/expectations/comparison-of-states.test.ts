@@ -99,7 +99,7 @@ describe('the VIP', () => {
     const two = { ...predictionOf({ works: false, transitionMs }), capability: 'vip-unique' };
     expect(compareVip(record, two, works)).toMatchObject({
       verdict: 'fail',
-      text: expect.stringContaining('Two hosts held the VIP for only 0 ms of 5769 ms') as string,
+      text: expect.stringContaining('Two hosts held the VIP for only 0 ms of 5.8 s') as string,
     });
     const none = { ...predictionOf({ works: false, transitionMs }), capability: 'vip' };
     expect(compareVip(record, none, works).verdict).toBe('fail');

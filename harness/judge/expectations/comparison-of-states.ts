@@ -1,7 +1,7 @@
 // Compares expectations that no probe series measures: who holds the VIP, and whether leases are renewed.
 import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { bounds, ms } from '../../util/text.ts';
+import { boundsText, timeText } from '../../util/text.ts';
 import { leaseTimes } from '../../model/timers.ts';
 import { unlessStarved } from '../measurement/machine.ts';
 import type { Moment } from '../result.ts';
@@ -19,10 +19,21 @@ export interface Comparison {
   readonly verdict: Verdict | undefined;
   /** The finding, as a sentence without its full stop; if not tested, the reason as a clause. */
   readonly text: string;
+  /** The first sentence of a text that has several, with its full stop. */
+  readonly reason?: string | undefined;
   /** When the capability was not as expected. */
   readonly moment?: Moment | undefined;
   /** What was compared with the limit. */
   readonly measured?: Reading | undefined;
+}
+
+/** A finding, followed by details and by what the design promises. @param finding without a full stop, like the details */
+export function unexpected(
+  finding: string,
+  expected: string,
+  details: readonly string[] = [],
+): Pick<Comparison, 'text' | 'reason'> {
+  return { text: [finding, ...details, `Expected: ${expected}`].join('. '), reason: `${finding}.` };
 }
 
 /** Whether the VIP had a holder, or more than one, as expected. */
@@ -58,27 +69,27 @@ export function compareVip(record: ScenarioRecord, prediction: Prediction, span:
     return {
       verdict,
       measured,
-      text: `${state} for ${ms(brokenMs)}. Expected: ${because}`,
+      ...unexpected(`${state} for ${timeText(brokenMs)}`, because),
       ...(moment && { moment }),
     };
   }
   // An expected failure must last the whole time, except for a short moment at the start.
   if (!works && wholeMs - perhapsBrokenMs - blindMs > TAKEOVER_ALLOWANCE_MS) {
-    const text = `${state} for only ${ms(brokenMs)} of ${ms(wholeMs)}, although ${because}`;
+    const text = `${state} for only ${timeText(brokenMs)} of ${timeText(wholeMs)}, although ${because}`;
     return { verdict: 'fail', text };
   }
   const isStraddled = works
     ? perhapsBrokenMs > TAKEOVER_ALLOWANCE_MS
     : wholeMs - brokenMs - blindMs > TAKEOVER_ALLOWANCE_MS;
   if (isStraddled) {
-    const text = `${state} for ${bounds(brokenMs, perhapsBrokenMs)} of ${ms(wholeMs)}: the clock offsets between hosts are too uncertain to decide`;
+    const text = `${state} for ${boundsText(brokenMs, perhapsBrokenMs)} of ${timeText(wholeMs)}: the clock offsets between hosts are too uncertain to decide`;
     return { verdict: 'inconclusive', text };
   }
   if (blindMs > TAKEOVER_ALLOWANCE_MS) {
-    const text = `The VIP was not watched on every control-plane node for ${ms(blindMs)} during the fault`;
+    const text = `The VIP was not watched on every control-plane node for ${timeText(blindMs)} during the fault`;
     return { verdict: 'inconclusive', text };
   }
-  return { verdict: 'pass', text: works ? `${state} for ${ms(brokenMs)}` : state };
+  return { verdict: 'pass', text: works ? `${state} for ${timeText(brokenMs)}` : state };
 }
 
 /** Whether the scheduler and controller-manager renew their leases, as expected. */
@@ -127,6 +138,6 @@ export function compareScheduling(
   const isWatched = eventsOfType(record.events, 'cluster.watch').findLast(({ atMs }) => atMs <= lastMs);
   return {
     verdict: isWatched?.change === 'opened' ? 'fail' : 'inconclusive',
-    text: `The lease ${silent} was not renewed. Expected: ${because}`,
+    ...unexpected(`The lease ${silent} was not renewed`, because),
   };
 }

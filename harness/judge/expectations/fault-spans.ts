@@ -201,6 +201,11 @@ function withoutFault(record: ScenarioRecord): readonly FaultSpan[] | { readonly
 
 /** The worst expected outcome for each capability over the whole scenario; undefined without expectations. */
 export function expectationsFor(record: ScenarioRecord): readonly Expectation[] | undefined {
+  return worstPredictions(record)?.map(asExpectation);
+}
+
+/** The predictions behind `expectationsFor`. */
+export function worstPredictions(record: ScenarioRecord): readonly Prediction[] | undefined {
   const spans = faultSpans(record);
   if ('unknown' in spans) return undefined;
   const predictions = spans.flatMap((span) => span.predictions);
@@ -209,7 +214,7 @@ export function expectationsFor(record: ScenarioRecord): readonly Expectation[] 
     const before = worst.get(one.capability);
     if (!before || costOf(one) > costOf(before)) worst.set(one.capability, one);
   }
-  return [...worst.values()].map(asExpectation);
+  return [...worst.values()];
 }
 
 /** For sorting: the longest expected failure in ms. */

@@ -2,7 +2,7 @@
 import { hasVrrp } from '../../domain/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { isApiClient } from '../../record/live-state.ts';
-import { bounds } from '../../util/text.ts';
+import { boundsText } from '../../util/text.ts';
 import { noticeMs, type Series, seriesOf } from '../scenario-view.ts';
 import { longestOf, type Outage } from '../timelines/series.ts';
 import { notSeen, stampedBy, type Term } from './decomposition-term.ts';
@@ -54,7 +54,7 @@ function servedAgain(view: FailureView, name: string, series: Series | undefined
   const { lastFailedMs, endMs } = parts.length > 2 ? stretch : outage;
   const { lowerMs, upperMs } = (parts.length > 2 && longestOf(parts)) || outage;
   const times = parts.length > 2 ? `${parts.length} times, at the longest ` : '';
-  const lasted = `${definition.name} was down ${times}for ${bounds(lowerMs, upperMs)}`;
+  const lasted = `${definition.name} was down ${times}for ${boundsText(lowerMs, upperMs)}`;
   const stamped = stampedBy(view.observer, outage);
   const detail = endMs === undefined ? `${lasted} and not back at the end of the record` : lasted;
   return { name, moment: { fromMs: lastFailedMs, toMs: endMs }, stamped, detail, allowedMs };

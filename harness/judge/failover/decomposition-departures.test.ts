@@ -54,7 +54,7 @@ describe('the decomposition of a failover', () => {
     expect(terms[0]).toMatchObject({
       name: `last advert of ${HOLDER} seen`,
       moment: { fromMs: lastFullMs, toMs: lastFullMs },
-      detail: 'priority 100, 1809–1851 ms after the fault',
+      detail: 'priority 100, 1.8–1.9 s after the fault',
     });
     expect(terms[2]).toMatchObject({ moment: { fromMs: takenOverMs + 2_000 }, overran: false });
     expect(overrun).toBeUndefined();

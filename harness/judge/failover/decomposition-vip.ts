@@ -2,7 +2,7 @@
 import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { VrrpAdvert } from '../../record/events.ts';
 import type { Stamp } from '../../util/clock.ts';
-import { bounds, ms } from '../../util/text.ts';
+import { boundsText, timeText } from '../../util/text.ts';
 import { type Departure, latestTimerMs, firstInLine } from '../../model/departure.ts';
 import type { Moment } from '../result.ts';
 import { eventsOfType, mastersOf } from '../scenario-view.ts';
@@ -67,7 +67,7 @@ function lastAdvert(view: FailureView, departure: Departure, takeover: Stamp | u
     if (!finalAdvert) return notSeen(name, 'no advert with priority 0 was captured');
     const offMs = finalAdvert.uncertaintyMs ?? 0;
     const sinceMs = span(injection, widened(exactly(finalAdvert.atMs), offMs)).lowerMs;
-    const detail = `priority 0, ${bounds(sinceMs, finalAdvert.atMs + offMs - injection.fromMs)} after the fault`;
+    const detail = `priority 0, ${boundsText(sinceMs, finalAdvert.atMs + offMs - injection.fromMs)} after the fault`;
     const dueMs = injection.toMs + noticeMs + TAKEOVER_ALLOWANCE_MS;
     return seenAt(name, finalAdvert, view.observer, { detail, dueMs });
   }
@@ -95,9 +95,9 @@ function lastAdvert(view: FailureView, departure: Departure, takeover: Stamp | u
 
 function relative(atMs: number, injection: FailureView['injection']): string {
   if (atMs <= injection.fromMs)
-    return `${bounds(injection.fromMs - atMs, injection.toMs - atMs)} before the fault`;
+    return `${boundsText(injection.fromMs - atMs, injection.toMs - atMs)} before the fault`;
   if (atMs <= injection.toMs) return 'while the fault was injected';
-  return `${bounds(atMs - injection.toMs, atMs - injection.fromMs)} after the fault`;
+  return `${boundsText(atMs - injection.toMs, atMs - injection.fromMs)} after the fault`;
 }
 
 /** Estimates when the last advert was sent, if it was not captured. */
@@ -127,10 +127,10 @@ function timerTerm(view: FailureView, departure: Departure, taker: string, lastA
   const signed = widened(exactly(sign.atMs), sign.uncertaintyMs);
   const signMs = signed.toMs ?? sign.atMs;
   if (signMs < fromMs - STAMPS_DIFFER_MS) {
-    const detail = `expired ${ms(fromMs - signMs)} earlier than the configured ${ms(timerMs)}`;
+    const detail = `expired ${timeText(fromMs - signMs)} earlier than the configured ${timeText(timerMs)}`;
     return { name, moment: signed, detail, allowedMs: timerMs };
   }
-  const detail = `computed: ${ms(timerMs)} after the ${announced ? 'priority-0 advert' : 'last advert'}`;
+  const detail = `computed: ${timeText(timerMs)} after the ${announced ? 'priority-0 advert' : 'last advert'}`;
   return {
     name,
     moment: { fromMs: Math.min(fromMs, signMs), toMs: Math.min(toMs, signMs) },

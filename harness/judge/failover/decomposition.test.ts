@@ -113,7 +113,7 @@ describe('a normal failover', () => {
     const events = delayed(['vip.address', 'vrrp.advert', 'arp.gratuitous', 'arp.entry'], -400);
     expect(termOf(events, `master-down timer of ${SUCCESSOR} expired`)).toMatchObject({
       moment: { fromMs: takenOverMs - 402, toMs: takenOverMs - 402 },
-      detail: 'expired 402 ms earlier than the configured 3629 ms',
+      detail: 'expired 402 ms earlier than the configured 3.6 s',
     });
   });
 

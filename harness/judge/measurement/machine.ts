@@ -56,7 +56,7 @@ export function starvedRemark(starved: readonly Starved[], time: Span): string {
   const worst = worstIn(starved, time);
   if (!worst) return '';
   const { otherCores: other, cores } = worst;
-  return ` Other work on the machine (${other.toFixed(1)} of ${cores} cores) may have caused this.`;
+  return `Other work on the machine (${other.toFixed(1)} of ${cores} cores) may have caused this.`;
 }
 
 function worstIn(starved: readonly Starved[], time: Span): Starved | undefined {

@@ -1,7 +1,7 @@
 // Doubts from measurement noise: a sampler that is late or stalls measures itself, not the cluster.
 import type { ProberNoise, Sample, ScenarioRecord } from '../../record/events.ts';
 import { isTroubled, weightOf } from '../../record/folding.ts';
-import { count, ms } from '../../util/text.ts';
+import { capitalized, count, timeText } from '../../util/text.ts';
 import { type Series, seriesOf } from '../scenario-view.ts';
 import { isExcused, type Sampler, samplerName } from './samplers.ts';
 
@@ -23,7 +23,7 @@ const LATE_INTERVALS = 2;
 /** A stall of half a timeout can cause false failures. */
 function doubtsAboutTiming(sampler: Sampler): string[] {
   const { noise, series } = sampler;
-  const name = samplerName(sampler).replace(/^t/, 'T');
+  const name = capitalized(samplerName(sampler));
   // Each sample of curl is a process of its own, which cannot stall others. Late ones show as gaps.
   if (series.every(({ definition }) => definition.kubeconfig !== undefined)) return [];
   if (noise.length === 0) return [`${name} did not report its timing`];
@@ -37,10 +37,12 @@ function doubtsAboutTiming(sampler: Sampler): string[] {
   const latenessMs = worst(({ latenessMsP99 }) => latenessMsP99);
   const stallMs = worst(({ eventLoopStallMsMax }) => eventLoopStallMsMax);
   if (latenessMs > LATE_INTERVALS * intervalMs) {
-    doubts.push(`${name} was up to ${ms(latenessMs)} late (99th percentile)`);
+    doubts.push(`${name} was up to ${timeText(latenessMs)} late (99th percentile)`);
   }
   if (stallMs > timeoutMs / 2) {
-    doubts.push(`${name} stalled for ${ms(stallMs)}, long enough for good responses to look like timeouts`);
+    doubts.push(
+      `${name} stalled for ${timeText(stallMs)}, long enough for good responses to look like timeouts`,
+    );
   }
   if (lost > 0.01 * (lost + sent)) {
     doubts.push(`${name} did not send ${lost} of ${lost + sent} samples`);
@@ -66,10 +68,10 @@ function doubtfulOutages({ definition, outages }: Series, troubled: readonly Sam
     );
     const [first] = overlapping;
     if (!first) return [];
-    const how = first.ok ? `took ${ms(first.durationMs)}` : 'failed';
+    const how = first.ok ? `took ${timeText(first.durationMs)}` : 'failed';
     const times = overlapping.length > 1 ? ` (${count(overlapping.length, 'such sample')})` : '';
     return [
-      `The outage of ${definition.name} at ${ms(startMs)} is doubtful: the control series ${how} at the same time${times}`,
+      `The outage of ${definition.name} at ${timeText(startMs)} is doubtful: the control series ${how} at the same time${times}`,
     ];
   });
 }

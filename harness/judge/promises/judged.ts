@@ -2,7 +2,7 @@
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { memoize } from '../../util/remembered.ts';
-import { ms } from '../../util/text.ts';
+import { timeText } from '../../util/text.ts';
 import { starvedTimes } from '../measurement/machine.ts';
 import { isExcused, samplersOf } from '../measurement/samplers.ts';
 import { faultCourses, seriesOf } from '../scenario-view.ts';
@@ -35,7 +35,7 @@ export const judgedPromises = memoize(
         return parts.map((part, index) => {
           const promised = promises[index];
           if (!promised)
-            throw new Error(`no promise for ${part.definition.name} at ${ms(part.phase.fromMs)}`);
+            throw new Error(`no promise for ${part.definition.name} at ${timeText(part.phase.fromMs)}`);
           const judge = (one: Part): WithStalls => judgeBesideStalls(record, one, promised, starved);
           const kept = unlessServed(judge(part), servedParts?.[index], judge);
           const judged = withoutStoppedSampler(record, { ...kept, part, promised });
@@ -76,8 +76,8 @@ function withoutEarlierCauses(kept: Kept, index: number, parts: readonly Part[])
   }
   if (index === 0 && kept.verdict === 'fail') return { ...kept, verdict: 'invalid' };
   if (index !== 1 || !open) return kept;
-  const text = `${definition.name} was already down ${ms(phase.untilMs - open.startMs)} before the fault`;
-  return { ...kept, verdict: 'invalid', text };
+  const text = `${definition.name} was already down ${timeText(phase.untilMs - open.startMs)} before the fault`;
+  return { ...kept, verdict: 'invalid', text, reason: undefined };
 }
 
 /** For result.json. Of single apiservers and etcd members only those that are not kept. */

@@ -1,9 +1,9 @@
 // Judges whether the samples of one series keep the promise of one phase.
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FailureKind, Sample } from '../../record/events.ts';
-import { bounds, count, ms } from '../../util/text.ts';
+import { boundsText, count, decimalsBeside, timeText } from '../../util/text.ts';
 import { termsText } from '../../model/budget.ts';
-import type { Comparison } from '../expectations/comparison-of-states.ts';
+import { type Comparison, unexpected } from '../expectations/comparison-of-states.ts';
 import { type Starved, unlessStarved } from '../measurement/machine.ts';
 import { disruptionsOf } from '../timelines/disruptions.ts';
 import { longestOf, MERGE_GAP_MS, type Outage } from '../timelines/series.ts';
@@ -59,7 +59,7 @@ function judgeLoss({ definition, samples, phase }: Part, { fromMs, untilMs, beca
   const times = good.length > 1 ? ` (and ${count(good.length - 1, 'more time')})` : '';
   return {
     verdict: 'fail',
-    text: `${name} ${what} ${ms(first.atMs - phase.since.toMs)} after the fault${times} but should have failed: ${because}`,
+    text: `${name} ${what} ${timeText(first.atMs - phase.since.toMs)} after the fault${times} but should have failed: ${because}`,
     moment: { fromMs: first.atMs, toMs: good.at(-1)?.atMs },
   };
 }
@@ -104,14 +104,16 @@ function judgeLimits(part: Part, limits: Limits, starved: readonly Starved[]): K
   );
   const told = sorted.map((one) => ({
     ...one,
-    text: `${name} ${one.text}${rank(one) < 1 ? '' : `${limitInWords(one)}. Expected: ${limits.because}`}`,
+    ...(rank(one) < 1
+      ? { text: `${name} ${one.text}` }
+      : unexpected(`${name} ${one.text}`, limits.because, limitInWords(one))),
   }));
   const [worst = { verdict: 'pass', text: '' }] = told;
   return { ...worst, broken: told.filter((one) => rank(one) >= 1) };
 }
 
-function limitInWords({ measured }: Kept): string {
-  return measured?.terms ? `. The limit consists of ${termsText(measured.terms)}` : '';
+function limitInWords({ measured }: Kept): string[] {
+  return measured?.terms ? [`The limit consists of ${termsText(measured.terms)}`] : [];
 }
 
 /** An outage that begins before the deadline is measured from the fault or its healing. */
@@ -138,14 +140,15 @@ function judgeRecovery(part: Part, outage: Outage, deadline: Deadline, starved: 
       return { ...seen, verdict: 'pass', text: 'had recovered, and failed again when the host came back' };
     return { ...seen, ...cutShort(part, after, part.phase.untilMs - since.toMs, withinMs) };
   }
+  const decimals = decimalsBeside(withinMs, lowerMs, measured.upperMs);
   const recovery = isOpen
-    ? `had not recovered ${ms(lowerMs)}`
-    : `recovered ${bounds(lowerMs, measured.upperMs)}`;
+    ? `had not recovered ${timeText(lowerMs, decimals)}`
+    : `recovered ${boundsText(lowerMs, measured.upperMs, decimals)}`;
   const time = { fromMs: Math.min(startMs, since.fromMs), toMs: lastFailedMs };
   return {
     ...seen,
     verdict: unlessStarved(judgeAtMost(measured, withinMs), starved, time, lowerMs - withinMs),
-    text: `${recovery} after the ${after} (${kindsInWords(failureKinds)}); the limit is ${ms(withinMs)}`,
+    text: `${recovery} after the ${after} (${kindsInWords(failureKinds)}); the limit is ${timeText(withinMs, decimals)}`,
   };
 }
 
@@ -169,8 +172,9 @@ function returnsWithBoot({ outages, phase }: Part, outage: Outage): boolean {
 
 /** The service might have recovered in time, or not. */
 function cutShort({ definition, phase }: Part, after: string, sinceMs: number, limitMs: number): Comparison {
-  const wasDown = `was still down ${ms(sinceMs)} after the ${after}, when`;
-  const limit = `the limit is ${ms(limitMs)}`;
+  const decimals = decimalsBeside(limitMs, sinceMs);
+  const wasDown = `was still down ${timeText(sinceMs, decimals)} after the ${after}, when`;
+  const limit = `the limit is ${timeText(limitMs, decimals)}`;
   const isOfApi = THROUGH_VIP.has(definition.capability);
   if (phase.endsWith === 'record') {
     return { verdict: isOfApi ? 'inconclusive' : undefined, text: `${wasDown} the record ended; ${limit}` };
@@ -214,7 +218,7 @@ function judgeLength(
     return {
       ...seen,
       verdict: phase.endsWith === 'return' ? undefined : 'pass',
-      text: `was down for the last ${ms(lowerMs)} of a fault that the design may not survive: ${mayBeLost}`,
+      text: `was down for the last ${timeText(lowerMs)} of a fault that the design may not survive: ${mayBeLost}`,
     };
   }
   const isMost = lowerMs > Math.max(definition.timeoutMs, (phase.untilMs - phase.fromMs) / 2);
@@ -225,6 +229,7 @@ function judgeLength(
   // The timeout is a tolerance, not a limit with intervals added. It counts from the first failure to the last, or else a slower pace
   // would tolerate less (test/fixtures/runs/cases/two-writes-time-out.jsonl.gz).
   const mostMs = longestMs === definition.timeoutMs ? lowerMs : upperMs;
+  const decimals = decimalsBeside(longestMs, lowerMs, figure.upperMs);
   return {
     ...seen,
     verdict: unlessStarved(
@@ -233,7 +238,7 @@ function judgeLength(
       time,
       lowerMs - longestMs,
     ),
-    text: `was down for ${bounds(lowerMs, figure.upperMs)}, starting ${whenInWords(phase, startMs)} (${kindsInWords(failureKinds)}); the limit is ${ms(longestMs)}`,
+    text: `was down for ${boundsText(lowerMs, figure.upperMs, decimals)}, starting ${whenInWords(phase, startMs)} (${kindsInWords(failureKinds)}); the limit is ${timeText(longestMs, decimals)}`,
   };
 }
 
@@ -272,10 +277,11 @@ function judgeSum(
   const counted = fromMs < startMs ? `the ${failed.length} after it had to be back` : 'together they';
   const sum = { lowerMs: sumOf(failed), upperMs: sumOf(failed), limitMs: totalMs };
   const measured = { ...sum, of: 'sum', terms: terms.totalMs } as const;
+  const decimals = decimalsBeside(totalMs, sum.lowerMs);
   return [
     {
       verdict: sumOf(undisturbed) > totalMs ? 'fail' : 'inconclusive',
-      text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${ms(toMs - fromMs)}, starting ${whenInWords(phase, fromMs)}; ${counted} stand for ${ms(sumOf(failed))}, and the limit is ${ms(totalMs)}`,
+      text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${timeText(toMs - fromMs)}, starting ${whenInWords(phase, fromMs)}; ${counted} stand for ${timeText(sum.lowerMs, decimals)}, and the limit is ${timeText(totalMs, decimals)}`,
       moment: withoutStrays(part, { fromMs: startMs, toMs }, totalMs),
       figure: { ...sum, isSum: true },
       measured,
@@ -301,9 +307,9 @@ function momentOf({ open, backMs }: Part, outage: Outage): Comparison['moment'] 
 }
 
 function whenInWords({ kind, fault, since, untilMs }: Phase, atMs: number): string {
-  if (kind === 'baseline') return `${ms(untilMs - atMs)} before the fault`;
+  if (kind === 'baseline') return `${timeText(untilMs - atMs)} before the fault`;
   const event = kind === 'return' ? 'healing began' : fault ? 'fault' : 'start';
-  return `${ms(Math.abs(atMs - since.fromMs))} ${atMs < since.fromMs ? 'before' : 'after'} the ${event}`;
+  return `${timeText(Math.abs(atMs - since.fromMs))} ${atMs < since.fromMs ? 'before' : 'after'} the ${event}`;
 }
 
 function kindsInWords(kinds: ReadonlyMap<FailureKind, number>): string {

@@ -1,6 +1,6 @@
 // What the verdict of a scenario does not cover.
 import type { Capability, ScenarioRecord } from '../../record/events.ts';
-import { ms } from '../../util/text.ts';
+import { timeText } from '../../util/text.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
 import { faultSpans } from '../expectations/fault-spans.ts';
 import { otherNodes, silenceShowsMs } from '../expectations/other-nodes.ts';
@@ -12,7 +12,7 @@ import { type JudgedPromise, judgedPromises } from './judged.ts';
 import type { NotJudged } from './schema.ts';
 
 /** What clients do. Other series explain outages. */
-export const NOT_JUDGED_SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
+const NOT_JUDGED_SUBJECTS: Readonly<Partial<Record<Capability, string>>> = {
   api: 'API',
   'api-read': 'API reads',
   'api-write': 'API writes',
@@ -23,6 +23,8 @@ export const NOT_JUDGED_SUBJECTS: Readonly<Partial<Record<Capability, string>>> 
   service: 'service',
   dns: 'DNS',
 };
+
+const PARTS_OF_API: readonly (Capability | undefined)[] = ['api-read', 'api-write', 'api-watch'];
 
 /** Each subject once. */
 export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult[]): readonly NotJudged[] {
@@ -39,10 +41,10 @@ export function notJudgedIn(record: ScenarioRecord, checks: readonly CheckResult
     ...survivor(record),
     ...slowAnswers(promises),
   ];
-  const hasApi = all.some(({ what }) => what === NOT_JUDGED_SUBJECTS.api);
+  const hasApi = all.some(({ capability }) => capability === 'api');
   return all
     .filter(({ what }, index) => all.findIndex((one) => one.what === what) === index)
-    .filter(({ what }) => !hasApi || !/^API (reads|writes|watches)$/.test(what));
+    .filter(({ capability }) => !hasApi || !PARTS_OF_API.includes(capability));
 }
 
 /** Without a failure that clients notice, every limit would have been kept. */
@@ -55,18 +57,25 @@ function openPromise({ part, promised, verdict, text }: JudgedPromise): NotJudge
   if (what === undefined || cached || promised.kind === 'loss') return [];
   const limit = `${capability === 'own' ? name : capability} outage 10s`;
   if (verdict === undefined) {
-    if (promised.kind === 'limits') return failedMs > 0 ? [{ what, why: text, limit }] : [];
+    const open: NotJudged = {
+      what,
+      ...(capability !== 'own' && { capability }),
+      ...(capability === 'dns' && { check: 'dns-answered' }),
+      why: text,
+      limit,
+    };
+    if (promised.kind === 'limits') return failedMs > 0 ? [open] : [];
     // The loss of writes leaves nothing to watch, and is judged itself.
     const isIdle =
       capability === 'api-watch' && phase.inForce.some(({ effect }) => effect?.etcdRefusesWrites);
     // A single pod that fails has waited for a whole timeout.
     const isNoticed = failedMs > timeoutMs || (capability === 'scheduling' && part.open !== undefined);
-    return isNoticed && !isIdle ? [{ what, why: text, limit }] : [];
+    return isNoticed && !isIdle ? [open] : [];
   }
   const atWorst = phase.predictions.find((one) => one.capability === capabilityOf(definition))?.atWorst;
   const isGenerous = atWorst?.kind === 'unknown' && capability === 'api' && failedMs > timeoutMs;
   return isGenerous && verdict === 'pass'
-    ? [{ what: 'speed of the failover', why: `${atWorst.because}, so it had ${ms(atWorst.ms)}`, limit }]
+    ? [{ what: 'speed of the failover', why: `${atWorst.because}, so it had ${timeText(atWorst.ms)}`, limit }]
     : [];
 }
 
@@ -82,7 +91,7 @@ function leases(record: ScenarioRecord, promises: readonly JudgedPromise[]): Not
   );
   const [first] = compared;
   return first && compared.every(({ verdict }) => verdict === undefined)
-    ? [{ what: 'scheduling', why: first.text }]
+    ? [{ what: 'scheduling', capability: 'scheduling', why: first.text }]
     : [];
 }
 
@@ -96,9 +105,13 @@ function nodes(record: ScenarioRecord, checks: readonly CheckResult[]): NotJudge
   });
   if (!isAtRisk || otherNodes(record).length === 0) return [];
   const neededMs = silenceShowsMs(record);
-  const needed = neededMs < Infinity ? `takes a fault of ${ms(neededMs)}` : 'takes an unknown time';
+  const needed = neededMs < Infinity ? `takes a fault of ${timeText(neededMs)}` : 'takes an unknown time';
   return [
-    { what: 'other nodes', why: `it ${needed} to show whether a node that lost its apiserver stays Ready` },
+    {
+      what: 'other nodes',
+      check: 'other-nodes-ready',
+      why: `it ${needed} to show whether a node that lost its apiserver stays Ready`,
+    },
   ];
 }
 
@@ -108,6 +121,7 @@ function survivor({ events }: ScenarioRecord): NotJudged[] {
   return [
     {
       what: 'tokens, Secrets and kubelets',
+      check: 'survivor-did-its-job',
       why: 'they could not be tried after the failover: the API was down, or holdfast lacks the rights',
     },
   ];
@@ -118,6 +132,6 @@ function slowAnswers(promises: readonly JudgedPromise[]): NotJudged[] {
     stalls.map(({ lowerMs }) => lowerMs + definition.timeoutMs),
   );
   if (lengthsMs.length === 0) return [];
-  const why = `answers were slow for up to ${ms(Math.max(...lengthsMs))} while the lab kept all cores of its machine busy; use more cores`;
+  const why = `answers were slow for up to ${timeText(Math.max(...lengthsMs))} while the lab kept all cores of its machine busy; use more cores`;
   return [{ what: 'slow answers', why }];
 }

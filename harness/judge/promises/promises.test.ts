@@ -82,14 +82,14 @@ describe('under a fault, clients', () => {
     const early = changed('fault.healed', (event) => ({ ...event, fromMs: FAULT_MS + 2_000 }));
     expect(promiseIn(early, 'fault')).toMatchObject({
       verdict: 'inconclusive',
-      text: expect.stringContaining('was still down 2000 ms after the fault, when it was healed') as string,
+      text: expect.stringContaining('was still down 2.0 s after the fault, when it was healed') as string,
     });
   });
 
   test('are not its victims if they were down before', () => {
     expect(promiseIn(downAt([[FAULT_MS - 2_500, 73_000]]), 'fault')).toMatchObject({
       verdict: 'invalid',
-      text: expect.stringMatching(/was already down \d+ ms before the fault/) as string,
+      text: expect.stringMatching(/was already down 2\.4 s before the fault/) as string,
     });
   });
 

@@ -1,5 +1,6 @@
 // Promises in result.json.
 import { z } from 'zod';
+import { CAPABILITIES } from '../../record/capabilities.ts';
 import { atMs, durationMs } from '../../util/schema.ts';
 import { VERDICTS } from '../verdict.ts';
 
@@ -72,6 +73,11 @@ const promise = z
 const notJudged = z
   .object({
     what: z.string().describe('what was not judged'),
+    capability: z
+      .enum(CAPABILITIES)
+      .optional()
+      .describe('the capability that was not judged; absent for your own probes and for other subjects'),
+    check: z.string().optional().describe('the check that would have judged it'),
     why: z.string().describe('why it was not judged'),
     limit: z.string().optional().describe('example of a value of --limit that would judge it'),
   })

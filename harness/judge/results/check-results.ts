@@ -59,9 +59,10 @@ export function judgeCheck(name: string, record: ScenarioRecord): readonly Judge
   if (!judgement) return [];
   const { subject = 'other', limit: usualLimit = 'unknown' } = CHECKS.get(name) ?? {};
   const { verdict, measured, limit = usualLimit, explanation, summary } = judgement;
+  const reason = verdict === 'pass' ? undefined : judgement.reason;
   const moment = verdict === 'pass' ? undefined : judgement.moment;
-  const { breaches = [{ verdict, subject, summary, explanation, moment }] } = judgement;
-  const result = { name, verdict, measured, limit, explanation, moment };
+  const { breaches = [{ verdict, subject, summary, explanation, reason, moment }] } = judgement;
+  const result = { name, verdict, measured, limit, explanation, reason, moment };
   return [{ result, breaches: breaches.filter((one) => one.verdict !== 'pass') }];
 }
 

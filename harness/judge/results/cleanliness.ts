@@ -10,6 +10,8 @@ export interface FingerprintComparison {
   readonly cleanliness: Cleanliness;
   /** One line for each part that changed, with its added and removed lines. */
   readonly differences: readonly string[];
+  /** The first difference, in short. Set if the cluster is dirty. */
+  readonly dirtyReason?: string | undefined;
 }
 
 export function compareFingerprints(record: ScenarioRecord): FingerprintComparison {
@@ -22,6 +24,7 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
     const missing = before ? 'after' : 'before';
     return {
       cleanliness: unsteady(record).length > 0 ? 'dirty' : 'unknown',
+      dirtyReason: unsteady(record, 1)[0],
       differences: [
         ...unsteady(record),
         `No fingerprint was taken ${missing} the scenario, so leftovers cannot be detected.`,
@@ -30,35 +33,45 @@ export function compareFingerprints(record: ScenarioRecord): FingerprintComparis
   }
   const meant = eventsOfType(record.events, 'fault.prepared').flatMap(({ changes = [] }) => changes);
   const differences = [...unsteady(record), ...leftovers(before.parts, after.parts, meant)];
-  return { cleanliness: differences.length === 0 ? 'clean' : 'dirty', differences };
+  const [dirtyReason] = [
+    ...unsteady(record, 1),
+    ...changedParts(before.parts, after.parts, meant).map(leftBehind),
+  ];
+  return { cleanliness: differences.length === 0 ? 'clean' : 'dirty', differences, dirtyReason };
 }
 
 /** One line for each part that differs. @param meant the parts that steps of maintenance change for good */
 export function leftovers(was: Parts, is: Parts, meant: readonly string[]): readonly string[] {
+  return changedParts(was, is, meant).map((part) => differenceIn(part, was, is));
+}
+
+function changedParts(was: Parts, is: Parts, meant: readonly string[]): readonly string[] {
   return (
     Object.keys({ ...was, ...is })
-      .filter((part) => !meant.includes(part))
+      .filter((part) => !meant.includes(part) && was[part] !== is[part])
       // Pods that are not Ready matter most.
       .sort((one, other) => Number(other === CONTROL_PLANE_PODS) - Number(one === CONTROL_PLANE_PODS))
-      .flatMap((part) => differenceIn(part, was, is))
   );
 }
 
-/** A cluster that does not work as before is not restored, even if its configuration is. */
-function unsteady({ events }: ScenarioRecord): string[] {
+/** A cluster that does not work as before is not restored, even if its configuration is. @param most how many unmet conditions to name */
+function unsteady({ events }: ScenarioRecord, most = Infinity): string[] {
   const last = eventsOfType(events, 'steady').findLast(({ when }) => when !== 'before');
   if (!last || last.ok) return [];
   const unmet = last.findings.filter((finding) => !finding.endsWith(': yes'));
-  return [`Not restored: the cluster did not become steady again (${unmet.join('; ')}).`];
+  return [`Not restored: the cluster did not become steady again (${unmet.slice(0, most).join('; ')}).`];
 }
 
-function differenceIn(part: string, before: Parts, after: Parts): string[] {
+function differenceIn(part: string, before: Parts, after: Parts): string {
   const [was, is] = [linesOf(before[part]), linesOf(after[part])];
-  if (was.join('\n') === is.join('\n')) return [];
   const appeared = is.filter((line) => !was.includes(line)).map((line) => `+ ${line}`);
   const gone = was.filter((line) => !is.includes(line)).map((line) => `- ${line}`);
   const changes = [...gone, ...appeared];
-  return [`Left behind: ${part} differs: ${changes.length === 0 ? 'different order' : changes.join('; ')}`];
+  return `${leftBehind(part)}: ${changes.length === 0 ? 'different order' : changes.join('; ')}`;
+}
+
+function leftBehind(part: string): string {
+  return `Left behind: ${part} differs`;
 }
 
 function linesOf(text: string | undefined): string[] {

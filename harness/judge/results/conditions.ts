@@ -1,7 +1,7 @@
 // What was wrong with the API without being an outage: draining, failed checks of readiness, throttling and slow answers.
 import { THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { failureInWords, isDraining, isSlow } from '../../record/failures.ts';
+import { isDraining, isSlow } from '../../record/failures.ts';
 import { weightOf } from '../../record/folding.ts';
 import { isApiClient } from '../../record/live-state.ts';
 import type { ProbeDefinition, Sample } from '../../record/observations.ts';
@@ -54,12 +54,14 @@ export function conditionsOf(record: ScenarioRecord): readonly Condition[] {
           lengthMs: last.atMs - first.atMs,
           hosts: [...new Set(period.flatMap(({ definition }) => definition.host ?? []))],
           requests: period.reduce((sum, one) => sum + weightOf(one), 0),
-          reason:
-            kind === 'slow'
-              ? `up to ${readableTime(slowestMs)}`
-              : failureInWords(first, 0).replace(/^\w+, /, ''),
+          reason: kind === 'slow' ? `up to ${readableTime(slowestMs)}` : statusText(first),
         },
       ];
     });
   });
+}
+
+/** "HTTP 500: [-]etcd failed". An apiserver appends "reason withheld" to each failed check. */
+function statusText({ status, detail }: Sample): string {
+  return `HTTP ${String(status)}${detail ? `: ${detail.replace(': reason withheld', '')}` : ''}`;
 }

@@ -24,7 +24,7 @@ describe('the findings of a run', () => {
     );
     const findings = findingsOf(recordOf(withEffect(events, { hostsDown: [NODES[0]] })));
     expect(findings.find((one) => one.startsWith('Writes'))).toMatch(
-      /^Writes failed for 22\d\d\d–22\d\d\d ms, because 2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left\.$/,
+      /^Writes failed for 22\.\d–22\.\d s, because 2 etcd members need 2 for quorum; 10-10-103-96.node is down, 1 is left\.$/,
     );
     expect(findings.findIndex((one) => one.startsWith('Design'))).toBeGreaterThan(0);
   });
@@ -53,7 +53,7 @@ describe('the findings of a run', () => {
       event.type === 'fault.prepared' ? { ...event, kind: 'drop-vrrp' } : event,
     );
     expect(findingsOf(recordOf(run))).toContain(
-      `Two hosts held the VIP at the same time for 4506 ms: ${HOLDER} and ${SUCCESSOR} do not receive each other's adverts, so each becomes master.`,
+      `Two hosts held the VIP at the same time for 4.5 s: ${HOLDER} and ${SUCCESSOR} do not receive each other's adverts, so each becomes master.`,
     );
   });
 

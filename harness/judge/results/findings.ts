@@ -5,7 +5,7 @@ import { capabilityOf, type Prediction } from '../../model/prediction.ts';
 import { lintTopology } from '../../lint/cluster/topology.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import { bounds, formatDuration, ms } from '../../util/text.ts';
+import { boundsText, formatDuration, timeText } from '../../util/text.ts';
 import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
 import { knownFrom } from '../../lint/known.ts';
 import { lintInstances } from '../../lint/keepalived/instances.ts';
@@ -32,8 +32,8 @@ const STALE_MS = 2_000;
 /** After a split, the remaining holder announces nothing, so clients of the other one keep sending to it. */
 function keptToLastHolder(record: ScenarioRecord): string[] {
   const lostMs = arpTimelineOf(record)?.misledMs ?? 0;
-  const stale = `For ${ms(lostMs)} a client kept sending to a host that no longer held the VIP, while another host did: ${whyMisled(record)}`;
-  return [...(lostMs >= STALE_MS ? [stale] : []), ...repairsIn(record).map(({ text }) => text)];
+  const stale = `For ${timeText(lostMs)} a client kept sending to a host that no longer held the VIP, while another host did: ${whyMisled(record).join(' ')}`;
+  return [...(lostMs >= STALE_MS ? [stale] : []), ...repairsIn(record).map(({ explanation }) => explanation)];
 }
 
 function staticFindings({ run, events }: ScenarioRecord): string[] {
@@ -63,7 +63,9 @@ function provenIn(record: ScenarioRecord, span: FaultSpan): string[] {
     const what = PROVABLE.get(prediction.capability);
     const outage = what === undefined ? undefined : longestOutage(record, prediction, span);
     if (!outage) return [];
-    return [`${what} failed for ${bounds(outage.lowerMs, outage.upperMs)}, because ${prediction.because}.`];
+    return [
+      `${what} failed for ${boundsText(outage.lowerMs, outage.upperMs)}, because ${prediction.because}.`,
+    ];
   });
   return [...findings, ...misleadingHealth(record, broken, span)];
 }
@@ -119,7 +121,9 @@ function heldTwice(record: ScenarioRecord, spans: readonly FaultSpan[]): string[
     const timesMs = same.map(({ twiceMs }) => twiceMs);
     const longestMs = Math.max(...timesMs);
     const length =
-      same.length === 1 ? ms(longestMs) : `${bounds(Math.min(...timesMs), longestMs)}, ${same.length} times`;
+      same.length === 1
+        ? timeText(longestMs)
+        : `${boundsText(Math.min(...timesMs), longestMs)}, ${same.length} times`;
     return `Two hosts held the VIP at the same time for ${length}: ${because}.`;
   });
 }

@@ -55,7 +55,7 @@ function judgedScenario(
   { checks, skipped, violations, undecided }: JudgedChecks,
 ): ScenarioResult {
   const { started, finished, run } = record;
-  const { cleanliness, differences } = compareFingerprints(record);
+  const { cleanliness, differences, dirtyReason } = compareFingerprints(record);
   const failover = failoverPremise(record);
   // Additional information must not prevent a verdict: an error becomes a finding.
   const errors: string[] = [];
@@ -73,7 +73,6 @@ function judgedScenario(
   const promised = derive('The promises', () => promisedIn(record, checks, verdict));
   const betterOrder = derive('The better order', () => betterOrders(record)) ?? [];
   const writes = derive('The summary of writes', () => writesOf(record));
-
   const findings = derive('The design findings', () => findingsOf(record)) ?? [];
 
   return {
@@ -85,8 +84,10 @@ function judgedScenario(
     command: commandOf(record),
     changes: started.changedByOthers && changesOf(record),
     hypothesis: started.hypothesis,
+    limits: started.limits?.length ? started.limits : undefined,
     verdict,
     cleanliness,
+    dirtyReason,
     startedAt: timestamp(run, started.atMs),
     finishedAt: finished && timestamp(run, finished.atMs),
     startedAtMs: started.atMs,

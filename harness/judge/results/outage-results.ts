@@ -26,7 +26,7 @@ function describerOf({ definition, samples }: Series): (outage: Outage) => Outag
   return ({ startMs, lastFailedMs, endMs, lowerMs, upperMs, failures, failureKinds }) => {
     const own = failed.filter(({ atMs }) => startMs <= atMs && atMs <= lastFailedMs);
     const reasons = [...groupedBy(own, (one) => failureInWords(one, definition.timeoutMs))];
-    const [reason] = reasons.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
+    const [reason, same] = reasons.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
     return {
       probe: definition.name,
       startMs,
@@ -36,6 +36,9 @@ function describerOf({ definition, samples }: Series): (outage: Outage) => Outag
       failures,
       cause: causeOf(failureKinds),
       reason,
+      failureKind: same?.[0]?.failure,
+      status: same?.[0]?.status,
+      failureKinds: [...failureKinds.keys()],
     };
   };
 }

@@ -1,34 +1,46 @@
 // What holdfast repaired because the cluster did not recover from it by itself.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { ms } from '../../util/text.ts';
+import { timeText } from '../../util/text.ts';
 import { eventsOfType, latestInstances } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
+import { type Explanation, withDetails } from '../check.ts';
 
 /** One sentence for each repair. @param sinceMs leaves out earlier ones */
 export function repairsIn(
   record: ScenarioRecord,
   sinceMs = -Infinity,
-): readonly { readonly text: string; readonly moment: Span }[] {
+): readonly (Explanation & { readonly moment: Span })[] {
   const misled = eventsOfType(record.events, 'vip.misled').map(({ atMs, hosts, holder, forMs }) => {
+    const [why, ...advice] = whyMisled(record);
     const text =
-      `For at least ${ms(forMs)} ${hosts.join(', ')} kept sending to a host that no longer held the VIP, although only ${holder} did, ` +
-      `until holdfast cleared the ARP entries: ${whyMisled(record)}`;
-    return { text, moment: { fromMs: atMs - forMs, toMs: atMs } };
+      `For at least ${timeText(forMs)} ${hosts.join(', ')} kept sending to a host that no longer held the VIP, although only ${holder} did, ` +
+      `until holdfast cleared the ARP entries: ${why}`;
+    return { ...withDetails(text, ...advice), moment: { fromMs: atMs - forMs, toMs: atMs } };
   });
   const ended = eventsOfType(record.events, 'connections.ended').map(({ atMs, hosts, forMs }) => {
     const text =
-      `For at least ${ms(forMs)} clients on ${hosts.join(', ')}, such as kubelet, did not reach the API, until holdfast ended their ` +
-      'connections: they had opened these from the VIP while their host held it. Such a node becomes NotReady.';
-    return { text, moment: { fromMs: atMs - forMs, toMs: atMs } };
+      `For at least ${timeText(forMs)} clients on ${hosts.join(', ')}, such as kubelet, did not reach the API, until holdfast ended their ` +
+      'connections: they had opened these from the VIP while their host held it.';
+    return {
+      ...withDetails(text, 'Such a node becomes NotReady.'),
+      moment: { fromMs: atMs - forMs, toMs: atMs },
+    };
   });
   return [...misled, ...ended].filter(({ moment }) => moment.toMs >= sinceMs);
 }
 
-export function whyMisled({ run: { topology }, events }: ScenarioRecord): string {
-  if (topology.cluster.vip.by === 'kube-vip') return 'the gratuitous ARP of kube-vip did not reach it.';
+/** A clause with its full stop, and sentences of advice. */
+export function whyMisled({
+  run: { topology },
+  events,
+}: ScenarioRecord): readonly [why: string, ...advice: string[]] {
+  if (topology.cluster.vip.by === 'kube-vip') return ['the gratuitous ARP of kube-vip did not reach it.'];
   const instances = latestInstances(events);
   const refreshS = Math.max(0, ...instances.map(({ garpMasterRefreshS = 0 }) => garpMasterRefreshS));
   return refreshS === 0
-    ? 'the change was not announced. keepalived can repeat its gratuitous ARP (garp_master_refresh, off by default).'
-    : `the gratuitous ARP repeated every ${refreshS} s (garp_master_refresh) came too late.`;
+    ? [
+        'the change was not announced.',
+        'keepalived can repeat its gratuitous ARP (garp_master_refresh, off by default).',
+      ]
+    : [`the gratuitous ARP repeated every ${refreshS} s (garp_master_refresh) came too late.`];
 }

@@ -10,7 +10,10 @@ import type { OutageResult } from '../result.ts';
 type SampleResult = Pick<Sample, 'atMs' | 'uncertaintyMs' | 'ok' | 'failure' | 'folded'>;
 
 /** An outage as in result.json, with what checks need in addition. */
-export interface Outage extends Omit<OutageResult, 'probe' | 'cause' | 'reason'> {
+export interface Outage extends Omit<
+  OutageResult,
+  'probe' | 'cause' | 'reason' | 'failureKind' | 'status' | 'failureKinds'
+> {
   /** Start of the last failed sample. */
   readonly lastFailedMs: number;
   /** Start of the last good sample before; undefined when there is none. */

@@ -48,6 +48,13 @@ export const readingSchema = z
   })
   .readonly();
 
+export const reasonSchema = z
+  .string()
+  .optional()
+  .describe(
+    'the main sentence of the explanation, for tables and notifications; absent: the whole explanation',
+  );
+
 const violation = z
   .object({
     check: z.string().describe('name of the check that found it'),
@@ -63,6 +70,7 @@ const violation = z
       .optional()
       .describe('a few words for a headline; set if data was harmed, or something did not recover'),
     explanation: z.string().describe('what happened, and what was required'),
+    reason: reasonSchema,
     moment: z
       .object({ fromMs: atMs, toMs: atMs.optional() })
       .readonly()

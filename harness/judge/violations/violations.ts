@@ -25,9 +25,9 @@ export const SUBJECT_OF_PROBE: Readonly<Record<Capability, ViolationSubject>> = 
 };
 
 export function violationOf(record: ScenarioRecord, check: string, breach: Breach): Violation {
-  const { subject, probe, summary, explanation, moment, measured } = breach;
+  const { subject, probe, summary, explanation, reason, moment, measured } = breach;
   const harm = SUBJECTS[subject];
-  const found = { check, harm, subject, probe, summary, explanation, moment, measured };
+  const found = { check, harm, subject, probe, summary, explanation, reason, moment, measured };
   const lost = harm === 'outage' ? disruptionAround(record, found) : undefined;
   if (!lost) return found;
   const disruption = {

@@ -10,10 +10,10 @@ import { unexplainedIn } from '../../judge/violations/violations.ts';
 import { changesIn } from '../../record/cluster-changes.ts';
 import type { LogLine, PodState, ScenarioRecord } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
-import { count, withReadableTimes } from '../../util/text.ts';
+import { count } from '../../util/text.ts';
 import type { Account, StoryLine } from '../report.ts';
 import { changeText } from './cluster-change-text.ts';
-import { firstSentence, MUCH_LONGER_MS } from './digest.ts';
+import { MUCH_LONGER_MS, reasonIn } from './digest.ts';
 import { faultLines, vipLine } from './story.ts';
 
 /** Events and log lines this close to the deviation still belong to it. */
@@ -41,7 +41,7 @@ export function accountOf(record: ScenarioRecord, result: ScenarioResult): Accou
   if (!violation) return undefined;
   const beganMs = beginningMs(record) ?? result.startedAtMs;
   const { fromMs = beganMs, toMs = Infinity } = violation.moment ?? {};
-  const deviation = firstSentence(withReadableTimes(violation.explanation));
+  const deviation = `${reasonIn(violation)}.`;
   const events = eventsOf(record, result).filter(({ atMs }) => atMs >= beganMs && atMs <= toMs + NEARBY_MS);
   const lines = [
     { atMs: beganMs, text: stateAt(record, beganMs) },

@@ -16,6 +16,18 @@ const CLIENTS: Readonly<Partial<Record<Capability, string>>> = {
   dns: 'DNS',
 };
 
+/** How a figure names these clients in the column of the API or the application. undefined: they stand for the whole column. */
+const PARTS: Readonly<Partial<Record<Capability, string | undefined>>> = {
+  api: undefined,
+  'api-read': 'reads',
+  'api-write': 'writes',
+  'api-watch': 'watches',
+  'api-latency': 'latency',
+  'node-api': 'for kubelets',
+  'pod-api': 'for pods',
+  service: undefined,
+};
+
 const SUBJECT_NAMES: Readonly<Partial<Record<ViolationSubject, string>>> = {
   takeover: 'takeover of the VIP',
   'two holders': 'two holders of the VIP',
@@ -30,6 +42,15 @@ export function clientName({
 }: Pick<ProbeResult, 'name' | 'capability' | 'connection'>): string {
   if (capability === 'api' && connection === 'reused') return 'API on open connections';
   return (capability && CLIENTS[capability]) ?? name;
+}
+
+/** "reads" for the client "API reads". */
+export function partOf(
+  client: string,
+  { capability, connection }: Pick<ProbeResult, 'capability' | 'connection'>,
+): string | undefined {
+  if (capability === 'api' && connection === 'reused') return 'on open connections';
+  return capability && capability in PARTS ? PARTS[capability] : client;
 }
 
 export function subjectName({ probe, subject }: Violation, { probes }: ScenarioResult): string {

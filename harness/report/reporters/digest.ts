@@ -1,4 +1,5 @@
 // Short texts about a run that several reports share.
+import type { Explanation } from '../../judge/check.ts';
 import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { NotJudged } from '../../judge/promises/schema.ts';
 import type {
@@ -13,14 +14,7 @@ import { partialShare } from '../../judge/timelines/disruptions.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import { API_CLIENTS } from '../../record/live-state.ts';
 import { sumsOf } from '../../util/grouped.ts';
-import {
-  count,
-  percent,
-  readableBounds,
-  readableTime,
-  shortened,
-  withReadableTimes,
-} from '../../util/text.ts';
+import { count, percent, readableBounds, readableTime, shortened, withoutFullStop } from '../../util/text.ts';
 
 /** Reads and writes can fail although the API says that it is ready. */
 export const OF_API = [
@@ -30,6 +24,8 @@ export const OF_API = [
 ] as const;
 /** More than a kept connection needs to time out, and to be opened again. */
 export const MUCH_LONGER_MS = 2000;
+/** The usual limit for a note in a table, in characters. */
+export const NOTE_LENGTH = 240;
 
 /** "drop-vrrp-only (2), attempt 2": unique within a run. */
 export function nameOf(scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'attempt'>): string {
@@ -62,16 +58,14 @@ export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
     .join('; ');
 }
 
-/** Of the explanation of a check; the table of checks has all of it. */
-export function firstSentence(text: string): string {
-  const [sentence = text] = text.split(/[.;:](?=\s|$)/, 1);
-  return `${sentence}.`;
+/** The main sentence of an explanation, as a note in a table. The table of checks has all of it. */
+export function reasonIn({ explanation, reason = explanation }: Explanation): string {
+  return shortened(withoutFullStop(reason), NOTE_LENGTH);
 }
 
-/** The beginning of a check's explanation, as a note in a table. */
-export function reasonIn(explanation: string, sentences = 1): string {
-  const first = withReadableTimes(explanation).split(/(?<=\.) /, sentences);
-  return shortened(first.join(' ').replace(/\.$/, ''), 240 * sentences);
+/** Most requests timed out, which does not prove that the server was down. */
+export function isUnanswered({ failureKind, status }: DisruptionResult): boolean {
+  return failureKind === 'timeout' && status === undefined;
 }
 
 export function apiProbes({ probes }: ScenarioResult): readonly ProbeResult[] {
@@ -95,7 +89,7 @@ export function apiImpact(result: ScenarioResult): string | undefined {
   const share = shareText(longest);
   if (share !== undefined) return `${name}: ${share}; ${succeeded}`;
   const others = outages.length > 1 ? ` (longest of ${outages.length} outages)` : '';
-  return `${name}: ${longest.reason?.startsWith('no answer') && result.changes ? 'no answer' : 'down'} for ${readableBounds(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
+  return `${name}: ${isUnanswered(longest) && result.changes ? 'no answer' : 'down'} for ${readableBounds(longest.lowerMs, longest.upperMs)}${others}, ${succeeded}`;
 }
 
 /** "51 of 117 requests failed within 11.6 s (44 %)"; undefined if nearly all failed. */
@@ -109,7 +103,7 @@ export function shareText(disruption: DisruptionResult): string | undefined {
 
 /** With the limit that would judge it. */
 export function notJudgedText({ what, why, limit }: NotJudged): string {
-  return `${what}: ${withReadableTimes(why)}${limit === undefined ? '' : `. --limit "${limit}" would judge it`}`;
+  return `${what}: ${why}${limit === undefined ? '' : `. --limit "${limit}" would judge it`}`;
 }
 
 function injectedMs({ faults }: ScenarioResult): number | undefined {

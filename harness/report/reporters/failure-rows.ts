@@ -8,10 +8,11 @@ import { groupedBy } from '../../util/grouped.ts';
 import type { ScenarioReport } from '../report.ts';
 import type { Night } from '../trend/measures.ts';
 import { columnOf } from './clients.ts';
-import { MUCH_LONGER_MS, nameOf, reasonIn } from './digest.ts';
+import { MUCH_LONGER_MS, nameOf, NOTE_LENGTH } from './digest.ts';
 import { byCost, worstCost, worstOfEach } from './failures.ts';
 import { labelOf, lossOf } from './loss.ts';
 import { causeTitles, type ViolationOfRun } from './worst-news.ts';
+import { shortened, withoutFullStop } from '../../util/text.ts';
 
 export interface FailureRow extends Omit<Failure, 'violations'> {
   /** Those of all failures in this row, the gravest first. */
@@ -34,15 +35,18 @@ export function rowsOf(results: readonly ScenarioResult[]): FailureRow[] {
 /** A scenario that did not pass always has a row, and so has every violation. */
 function failuresIn(scenario: ScenarioResult): FailureRow[] {
   const { verdict, checks, violations: all = [], failures = [] } = scenario;
-  const { explanation = '' } = checks.find((check) => check.verdict === verdict) ?? {};
+  const { explanation = '', reason = explanation } = checks.find((check) => check.verdict === verdict) ?? {};
   const unplaced = [...all.keys()].filter(
     (index) => !failures.some(({ violations }) => violations?.includes(index)),
   );
   const whole: Failure = {
     label: nameOf(scenario),
     outcome: verdict === 'fail' ? 'fails' : verdict === 'pass' ? 'weakness' : 'unclear',
-    // Without figures, the row has only this to say. The second sentence often has the remedy.
-    because: reasonIn(explanation, 2),
+    // Without figures, the row has only this to say. Later sentences often have the remedy.
+    because: shortened(
+      withoutFullStop(explanation.length <= NOTE_LENGTH ? explanation : reason),
+      2 * NOTE_LENGTH,
+    ),
     violations: unplaced,
   };
   const needsWhole = unplaced.length > 0 || (failures.length === 0 && verdict !== 'pass');
@@ -87,10 +91,10 @@ export function isMerelyUntold({
 
 /** Rows with the same key are merged. `soak` adds a harmless combination of faults every few seconds. */
 function causeOf(row: FailureRow): string {
-  const { label, outcome, because } = row;
+  const { label, parts, outcome, because } = row;
   if (because !== undefined && (outcome === 'fails' || outcome === 'weakness'))
     return `${outcome} ${because}`;
-  return isUnnoticed(row) && label.includes(' + ') ? 'harmless combinations' : `label ${outcome} ${label}`;
+  return isUnnoticed(row) && parts ? 'harmless combinations' : `label ${outcome} ${label}`;
 }
 
 function isUnnoticed({ outcome, api, application, others = [] }: FailureRow): boolean {

@@ -6,7 +6,7 @@ import type { Violation } from '../../judge/violations/schema.ts';
 import { isAccepted } from '../../judge/violations/violations.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { readableBounds, readableTime } from '../../util/text.ts';
-import { columnOf, subjectName } from './clients.ts';
+import { columnOf, partOf, subjectName } from './clients.ts';
 import { MUCH_LONGER_MS } from './digest.ts';
 import { isSingleFailure, labelOf } from './loss.ts';
 import type { Trial } from './trial.ts';
@@ -35,6 +35,8 @@ export function failuresOf(result: ScenarioResult, trials: readonly Trial[]): Fa
     );
     return {
       label: labelOf(trial.losses),
+      ...(trial.losses.length > 1 && { parts: trial.losses.map((loss) => labelOf([loss])) }),
+      failover: trial.failover,
       outcome: outcomeOf(trial),
       because: trial.because,
       api,
@@ -78,7 +80,8 @@ function decidingCost(
   );
   const found = violation && costOfViolation(violation, healedMs);
   if (!found) return undefined;
-  const cost = { ...found, of: partOf(subjectName(violation, result)) };
+  const series = result.probes.find(({ name }) => name === violation.probe);
+  const cost = { ...found, of: partOf(subjectName(violation, result), series ?? {}) };
   // The outage ended only because holdfast repaired the cluster.
   if (column === 'api' && api?.isEndless) return { ...cost, kind: 'no recovery' };
   const { lowerMs = Infinity, upperMs, limitMs = 0 } = violation.measured ?? {};
@@ -148,12 +151,11 @@ function outcomeOf({ outcome, isExpected, losses, deciding = [] }: Trial): Failu
 }
 
 function costOf(wait: Wait): Cost {
-  const { outcome, client, lowerMs, upperMs, repair, isEndless } = wait;
-  const of = partOf(client);
+  const { outcome, part: of, lowerMs, upperMs, repair, isEndless } = wait;
   if (isEndless) return { kind: 'no recovery', lowerMs, of };
   if (outcome === 'lost') return { ...afterRepair(repair), kind: 'until repair', of };
   if (repair && upperMs !== undefined && repair.lowerMs >= upperMs + LONGER_MS)
-    return { ...afterRepair(repair), of: repair.client === '' ? of : partOf(repair.client) };
+    return { ...afterRepair(repair), of: (repair.of ?? wait).part };
   const figure = { ...timesOf(wait), of: upperMs === 0 ? undefined : of };
   if (!wait.stretch) return { kind: 'outage', ...figure };
   return {
@@ -175,13 +177,6 @@ function timesOf({ lowerMs, upperMs, allowed, judged, stretch }: Figure): Omit<C
     judged,
     failedShare: stretch && stretch.failures / stretch.samples,
   };
-}
-
-/** "API reads" → "reads" */
-function partOf(client: string): string | undefined {
-  return ['API', 'API reads and writes', 'service'].includes(client)
-    ? undefined
-    : client.replace(/^API /, '');
 }
 
 /** For sorting: the worst first. */

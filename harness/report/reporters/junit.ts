@@ -4,7 +4,7 @@ import { type CheckResult, counts, type ScenarioResult } from '../../judge/resul
 import { isUndecided } from '../../judge/verdict.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
 import { byGravity } from '../../judge/violations/violations.ts';
-import { measure, withReadableTimes } from '../../util/text.ts';
+import { readableMeasure } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { nameOf, notJudgedText, notStarted } from './digest.ts';
 import { scenarioLines } from './sections/failure-table.ts';
@@ -120,8 +120,7 @@ function suiteOf(report: ScenarioReport): Suite {
 }
 
 function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult): Case {
-  const { name, verdict, measured, limit } = check;
-  const explanation = withReadableTimes(check.explanation);
+  const { name, verdict, measured, limit, explanation } = check;
   // An attempt that was retried is no error.
   const undecided = counts(scenario) ? 'error' : 'skipped';
   const violations = violationsOf([scenario]).filter((one) => one.check === name);
@@ -132,8 +131,8 @@ function caseOf(classname: string, check: CheckResult, scenario: ScenarioResult)
   const outcome = verdict === 'fail' ? failed : isUndecided(verdict) ? undecided : 'passed';
   const text = [
     explanation,
-    `measured: ${withReadableTimes(measure(measured))}`,
-    `required: ${withReadableTimes(limit)}`,
+    `measured: ${readableMeasure(measured)}`,
+    `required: ${limit}`,
     ...violationLines(violations).map((line) => `violation: ${line}`),
     ...causes.flatMap(({ title, remedy }) => [`cause: ${title}`, `what helps: ${remedy}`]),
   ].join('\n');

@@ -1,6 +1,7 @@
 // Labels a kind of failure: "Worker: power off", "VIP holder: apiserver hangs".
 import type { Description, HostPlan } from '../../domain/description.ts';
 import { zoneTargets } from '../../domain/zones.ts';
+import type { Failure } from '../../judge/failure-schema.ts';
 import type { FaultPrepared } from '../../record/events.ts';
 import { groupedBy } from '../../util/grouped.ts';
 import { capitalized } from '../../util/text.ts';
@@ -161,8 +162,26 @@ export function labelOf(losses: readonly Loss[]): string {
 }
 
 function hostsLabel({ kind, hosts: { length }, total, zone }: Loss): string {
-  const label = zone ?? (length === 1 ? kind : `${length === total ? 'all' : length} ${kind}s`);
-  return label.startsWith('etcd') ? label : capitalized(label);
+  if (zone !== undefined) return capitalized(zone);
+  if (length > 1) return `${length === total ? 'All' : length} ${kind}s`;
+  return kind === 'etcd member' ? kind : capitalized(kind);
+}
+
+/** undefined unless the faults amount to one sudden loss of the VIP holder, or of a control-plane node if no holder is known. */
+export function failoverOf(
+  faults: readonly FaultPrepared[],
+  [loss, ...others]: readonly Loss[],
+): Failure['failover'] {
+  const isServing = loss?.kind === 'VIP holder' || loss?.kind === 'control-plane node';
+  if (!isServing || loss.hosts.length > 1 || others.length > 0) return undefined;
+  const [first, ...later] = faults.map(({ kind, params: { direction = 'both', process, stays } }) => {
+    if (kind === 'power-off') return kind;
+    if (kind === 'isolate-host' && direction === 'both') return 'isolation';
+    return kind === 'kill-process' && process === 'kube-apiserver' && stays === true
+      ? 'apiserver-killed'
+      : undefined;
+  });
+  return later.every((one) => one === first) ? first : undefined;
 }
 
 /** A design is meant to survive the loss of one host or one zone, but not of more. */

@@ -38,7 +38,7 @@ describe('junit.xml', () => {
       `<testsuites name="holdfast 20260131-062720-9f3a" tests="${cases}" failures="0" errors="0">`,
     );
     expect(xml).toContain('<property name="upperMs" value="3480"/>');
-    expect(xml).toContain(`value="≤ 3879 ms until ${SUCCESSOR} holds the VIP"/>`);
+    expect(xml).toContain(`value="≤ 3.879 s until ${SUCCESSOR} holds the VIP"/>`);
     expectWellFormed(xml);
   });
 

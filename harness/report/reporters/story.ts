@@ -8,6 +8,7 @@ import type { StoryLine } from '../report.ts';
 import { changeText, commandText } from './cluster-change-text.ts';
 import { apiProbes, clientProbes, shareText } from './digest.ts';
 import { isMaintenance } from './loss.ts';
+import { shortened } from '../../util/text.ts';
 
 /** The main events of the scenario, in order of time. */
 export function storyOf(record: ScenarioRecord, result: ScenarioResult): StoryLine[] {
@@ -52,9 +53,12 @@ export function faultLines({ faults }: ScenarioResult): StoryLine[] {
 }
 
 function outageLines(disruption: DisruptionResult): StoryLine[] {
-  const { probe, startMs, endMs } = disruption;
-  const detail =
-    shareText(disruption) ?? (disruption.reason?.includes('HTTP') ? disruption.reason : disruption.cause);
+  const { probe, startMs, endMs, status, failureKind, reason, cause } = disruption;
+  // For these, the kind of failure alone does not help the reader.
+  const isVague = failureKind === 'tls' || failureKind === 'other';
+  const why =
+    status !== undefined ? reason : isVague && reason !== undefined ? shortened(reason, 120) : cause;
+  const detail = shareText(disruption) ?? why;
   const fails = { atMs: startMs, text: `${probe} fails${detail === undefined ? '' : `: ${detail}`}` };
   return endMs === undefined ? [fails] : [fails, { atMs: endMs, text: `${probe} recovers` }];
 }

@@ -144,7 +144,7 @@ function costLines(costs: Costs, paint: Paint): string[] {
 
 /** A line for each fault of a combination, because one long label would widen the whole table. */
 function faultByFault({ notes = [], ...row }: CostRow): CostRow[] {
-  return row.label.split(' + ').map((label, index, { length }) => ({
+  return (row.parts ?? [row.label]).map((label, index, { length }) => ({
     ...(index === 0
       ? { ...row, label }
       : { label: `+ ${label}`, cells: row.cells.map(() => ({ text: '' })) }),

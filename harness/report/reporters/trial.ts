@@ -1,7 +1,9 @@
 // What clients saw while something was lost: faults that were active at the same time, usually one. The outcome follows from the
 // verdicts on the promises, so that it cannot contradict the verdict of the scenario.
 import { damageBy } from '../../model/damage.ts';
+import { worstPredictions } from '../../judge/expectations/fault-spans.ts';
 import { recordedQuorum } from '../../judge/expectations/recorded-cluster.ts';
+import type { Failure } from '../../judge/failure-schema.ts';
 import { judgedPromises } from '../../judge/promises/judged.ts';
 import type { ScenarioResult } from '../../judge/result.ts';
 import { type InjectedFault, injectedFaults, recordEndMs, seriesOf } from '../../judge/scenario-view.ts';
@@ -13,26 +15,24 @@ import { hostsWithRole } from '../../domain/description.ts';
 import { type Capability, THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FaultEffect, ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { isServiceOfNode } from '../../record/live-state.ts';
-import { withReadableTimes } from '../../util/text.ts';
-import { clientName } from './clients.ts';
+import { clientName, partOf } from './clients.ts';
 import { MUCH_LONGER_MS, OF_API, reasonIn } from './digest.ts';
-import { type Loss, lossOf, combined } from './loss.ts';
+import { type Loss, lossOf, combined, failoverOf } from './loss.ts';
 import { type Seen, SHORT_MS, type Wait, waitIn } from './wait.ts';
 
 export interface Trial extends Wait {
   readonly losses: readonly Loss[];
+  readonly failover?: Failure['failover'];
   /** The outcomes of these two do not depend on the verdict. Absent if not measured. */
   readonly api?: Wait | undefined;
   readonly applications?: readonly Wait[];
   /** The clients that have no column in the table, such as those of DNS. */
-  readonly others?: readonly OtherWait[];
+  readonly others?: readonly Wait[];
   /** What decided the verdict under these faults: violations, or else limits that may have been broken. */
   readonly deciding?: readonly Violation[];
   /** Start of the first repair; absent if nothing needed one. */
   readonly healedMs?: number;
 }
-
-type OtherWait = Wait & Pick<ProbeDefinition, 'capability'>;
 
 type Client = readonly [name: string, isIncluded: (series: ProbeDefinition) => boolean];
 
@@ -72,6 +72,10 @@ export function trialsOf(record: ScenarioRecord, result: ScenarioResult): Trial[
       ...judged,
       because,
       losses,
+      failover: failoverOf(
+        faults.map(({ prepared }) => prepared),
+        losses,
+      ),
       api: together(api, pods),
       applications: applicationsIn(seen),
       others: othersIn(seen, losses),
@@ -134,7 +138,7 @@ function applicationsIn(seen: Seen): Wait[] {
 }
 
 /** A client on a host that the faults hit says nothing about the cluster. */
-function othersIn(seen: Seen, losses: readonly Loss[]): OtherWait[] {
+function othersIn(seen: Seen, losses: readonly Loss[]): Wait[] {
   const hit = losses.flatMap(({ hosts }) => hosts);
   return seriesOf(seen.record)
     .map(({ definition }) => definition)
@@ -143,10 +147,7 @@ function othersIn(seen: Seen, losses: readonly Loss[]): OtherWait[] {
         OTHER_CLIENTS.has(capability) && !hit.includes(from) && !hit.includes(host),
     )
     .flatMap((definition) =>
-      waitsOf([clientName(definition), (one) => one === definition], seen).map(({ wait }) => ({
-        ...wait,
-        capability: definition.capability,
-      })),
+      waitsOf([clientName(definition), (one) => one === definition], seen).map(({ wait }) => wait),
     );
 }
 
@@ -168,7 +169,12 @@ function waitsOf([client, isIncluded]: Client, seen: Seen): { wait: Wait; isGone
       );
       if (!promises.some(({ part }) => part.phase.kind === 'fault' && part.samples.length > 0)) return [];
       return {
-        wait: { client, ...waitIn(series, promises, seen) },
+        wait: {
+          client,
+          capability: series.definition.capability,
+          part: partOf(client, series.definition),
+          ...waitIn(series, promises, seen),
+        },
         isGone: promises.some(({ promised }) => promised.kind === 'loss'),
       };
     });
@@ -181,8 +187,8 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
   const [first, second] = lostOf(ofApi).filter(({ lowerMs }) => lowerMs >= longestMs / 2);
   const [firstOther, ...others] = lostOf(ofWorkload);
   if (first) {
-    const client = second && first.client !== 'API' ? 'API reads and writes' : first.client;
-    return { ...first, client, also: lostOf(ofWorkload).map((one) => one.client) };
+    const both = second && first.capability !== 'api' && { client: 'API reads and writes', part: undefined };
+    return { ...first, ...both, also: lostOf(ofWorkload).map((one) => one.client) };
   }
   if (firstOther) return { ...firstOther, also: others.map((one) => one.client) };
   const [api] = ofApi;
@@ -193,7 +199,7 @@ function together(ofApi: readonly Wait[], ofWorkload: readonly Wait[]): Wait | u
     ofApi.find(({ outcome, lowerMs }) => outcome === 'unclear' && lowerMs > 0) ??
     ofApi.find(({ lowerMs }) => lowerMs > 0) ??
     api;
-  const repairs = ofApi.flatMap(({ client, repair: cost }) => (cost ? { ...cost, client } : []));
+  const repairs = ofApi.flatMap(({ part, repair: cost }) => (cost ? { ...cost, of: { part } } : []));
   const repair = repairs.find(({ lowerMs }) =>
     repairs.every((one) => one.lowerMs <= lowerMs + MUCH_LONGER_MS),
   );
@@ -211,7 +217,7 @@ function withVerdict(
     return {
       ...wait,
       outcome: wait.outcome === 'lost' ? 'lost' : 'failed',
-      because: reasonIn(gravest.explanation),
+      because: reasonIn(gravest),
     };
   if (verdict === 'fail') return undefined;
   if (verdict === 'pass') return { ...wait, isExpected: true };
@@ -220,18 +226,18 @@ function withVerdict(
       own === verdict && (!moment || overlap(time, { fromMs: moment.fromMs, toMs: moment.toMs ?? Infinity })),
   );
   const reason = check ?? gravest;
-  return reason && { ...wait, outcome: 'unclear', because: reasonIn(reason.explanation) };
+  return reason && { ...wait, outcome: 'unclear', because: reasonIn(reason) };
 }
 
 /** Why the design does not survive these faults. */
 function reasonOf(
   faults: readonly InjectedFault[],
-  { client }: Wait,
-  { record, result }: Seen,
+  { capability }: Wait,
+  { record }: Seen,
 ): string | undefined {
   const { topology } = record.run;
   const damage = damageBy(...faults);
-  if (!client.startsWith('API')) return damage.refusesPods ? 'the API rejects every new pod' : undefined;
+  if (!THROUGH_VIP.has(capability)) return damage.refusesPods ? 'the API rejects every new pod' : undefined;
   const isServing = hostsWithRole(topology, 'master').some(({ name }) =>
     damage.runsProcess(name, 'kube-apiserver'),
   );
@@ -239,6 +245,5 @@ function reasonOf(
   const { members, needed, alive } = recordedQuorum(record, faults);
   if (alive.length < needed || members.some((member) => damage.impairment(member) !== undefined))
     return `etcd needs ${needed} of its ${members.length} members`;
-  const reason = result.expectations?.find(({ capability }) => capability === 'api-write')?.reason;
-  return reason && withReadableTimes(reason.replace(/^Until healed: /, '').replace(/\.$/, ''));
+  return worstPredictions(record)?.find((one) => one.capability === 'api-write')?.because;
 }

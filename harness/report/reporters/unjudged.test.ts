@@ -7,7 +7,10 @@ import { unjudgedIn } from './unjudged.ts';
 const judged = scenarioResult(recordOf(goodRun()));
 const open = {
   ...judged,
-  notJudged: ['API', 'other nodes'].map((what) => ({ what, why: 'the fault was too short' })),
+  notJudged: [
+    { what: 'API', capability: 'api' as const },
+    { what: 'other nodes', check: 'other-nodes-ready' },
+  ].map((subject) => ({ ...subject, why: 'the fault was too short' })),
 };
 const long = {
   ...judged,

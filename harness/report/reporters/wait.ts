@@ -11,7 +11,7 @@ import { eventsOfType, type Series } from '../../judge/scenario-view.ts';
 import { type Disruption, disruptionBetween, partialShare } from '../../judge/timelines/disruptions.ts';
 import { longestOf } from '../../judge/timelines/series.ts';
 import type { Span } from '../../judge/timelines/span.ts';
-import type { ScenarioRecord } from '../../record/events.ts';
+import type { Capability, ScenarioRecord } from '../../record/events.ts';
 
 /**
  * lost: only the repair ended the outage. failed: it ended earlier, but the scenario failed. impaired: a part of the requests failed until
@@ -39,12 +39,15 @@ export interface Wait extends Figure {
   readonly outcome: Outcome;
   /** What was unavailable: "API", "API reads and writes", "new pods". */
   readonly client: string;
+  readonly capability: Capability;
+  /** What was unavailable, if not all that its column stands for: "reads". */
+  readonly part?: string | undefined;
   /** Why it was lost, failed or is unclear, if known. */
   readonly because?: string | undefined;
   /** What else only the repair brought back. */
   readonly also?: readonly string[];
-  /** The longest time without it after the repair had begun, if clients noticed one. */
-  readonly repair?: (Figure & Pick<Wait, 'client'>) | undefined;
+  /** The longest time without it after the repair had begun, if clients noticed one. `of`: who noticed it; default: this client. */
+  readonly repair?: (Figure & { readonly of?: Pick<Wait, 'part'> }) | undefined;
   /** Not even the repair ended the outage. */
   readonly isEndless?: true;
   /** The design promises no better, and the scenario passed. */
@@ -64,7 +67,11 @@ export interface Seen {
 }
 
 /** @param promises of that series */
-export function waitIn(series: Series, promises: readonly JudgedPromise[], seen: Seen): Omit<Wait, 'client'> {
+export function waitIn(
+  series: Series,
+  promises: readonly JudgedPromise[],
+  seen: Seen,
+): Omit<Wait, 'client' | 'capability'> {
   const { record, result, time, healedMs } = seen;
   const { samples } = series;
   const disruptions = series.disruptions
@@ -106,7 +113,7 @@ export function waitIn(series: Series, promises: readonly JudgedPromise[], seen:
     ...(longest
       ? figureOf(series, longest, promises, record)
       : { lowerMs: 0, upperMs: 0, allowed: last && limitOf(last, record) }),
-    repair: repair && { client: '', ...figureOf(series, repair, promises, record) },
+    repair: repair && figureOf(series, repair, promises, record),
   };
 }
 
@@ -124,7 +131,7 @@ function untilRepair(
   early: readonly Disruption[],
   promises: readonly JudgedPromise[],
   { record, healedMs }: Seen,
-): Omit<Wait, 'client'> | undefined {
+): Omit<Wait, 'client' | 'capability'> | undefined {
   const { phase, open } = last.part;
   const whole =
     open && phase.untilMs === healedMs && early.findLast(({ startMs }) => startMs <= open.lastFailedMs);
@@ -140,9 +147,7 @@ function untilRepair(
     part.phase.kind === 'return' && figure && !figure.isSum ? figure : [],
   );
   const repair =
-    lowerMs < SHORT_MS
-      ? undefined
-      : { client: '', lowerMs, upperMs, allowed: byDesign(longestOf(figures)?.limitMs) };
+    lowerMs < SHORT_MS ? undefined : { lowerMs, upperMs, allowed: byDesign(longestOf(figures)?.limitMs) };
   if (!neededRepair(last, downMs, record)) {
     // The repair came too early to tell whether it was needed, but clients did wait this long.
     return { outcome: 'unclear', lowerMs: whole.lowerMs, upperMs: undefined, allowed: limitOf(last, record) };

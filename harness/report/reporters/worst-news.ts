@@ -98,7 +98,7 @@ export function violationLines(violations: readonly ViolationOfRun[], shown?: Sc
         first.measured && first.subject !== 'bystanders' && !isInColumn(first)
           ? figureText(first)
           : undefined;
-      return `${hasCause ? 'Unexplained: ' : ''}${figure ?? reasonIn(first.explanation)}`;
+      return `${hasCause ? 'Unexplained: ' : ''}${figure ?? reasonIn(first)}`;
     }
     const figures = same.flatMap((one) => (isInColumn(one) ? [] : (figureText(one) ?? one.summary ?? [])));
     const details = figures.length === 0 ? '' : ` (${figures.join('; ')})`;

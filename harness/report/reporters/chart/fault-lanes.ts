@@ -2,7 +2,6 @@
 import type { CheckResult } from '../../../judge/result.ts';
 import { eventsOfType, faultCourses } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { withReadableTimes } from '../../../util/text.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import type { Lane } from '../../chart.ts';
 import { type Axis, type StateChange, span, spansOf } from './axis.ts';
@@ -22,8 +21,7 @@ export function checkLanes(checks: readonly CheckResult[], axis: Axis): Lane[] {
   return checks.flatMap(({ name, verdict, explanation, moment }) => {
     if (!moment) return [];
     const { fromMs, toMs = axis.endMs } = moment;
-    const label = withReadableTimes(explanation);
-    return { name, spans: [span(axis, fromMs, toMs, verdict === 'fail' ? 'bad' : 'unsure', label)] };
+    return { name, spans: [span(axis, fromMs, toMs, verdict === 'fail' ? 'bad' : 'unsure', explanation)] };
   });
 }
 

@@ -16,7 +16,7 @@ export function graveAction(results: readonly ScenarioResult[]): Action | undefi
   const [gravest] = violationsOf(results);
   if (gravest?.harm !== 'data') return undefined;
   return {
-    why: `Data was lost or wrong in ${nameOf(gravest.scenario)}. ${reasonIn(gravest.explanation)}`,
+    why: `Data was lost or wrong in ${nameOf(gravest.scenario)}. ${reasonIn(gravest)}`,
     what: "No outage explains that. Keep etcd's data and logs, and compare its members with etcdctl endpoint hashkv --cluster.",
   };
 }

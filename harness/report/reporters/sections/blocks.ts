@@ -54,6 +54,8 @@ export interface Costs {
 
 export interface CostRow {
   readonly label: string;
+  /** The label of each fault, if the row is about a combination. */
+  readonly parts?: readonly string[] | undefined;
   /** Leads to its timeline. */
   readonly href?: string | undefined;
   readonly answer?: MarkedText | undefined;

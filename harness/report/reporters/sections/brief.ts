@@ -56,11 +56,7 @@ function whatWentWrong({ scenarios }: RunResultFile): Block {
   return shortList([
     ...scenarios
       .filter(({ cleanliness }) => cleanliness === 'dirty')
-      .map((one): Text[] => [
-        `${nameOf(one)},`,
-        { text: 'dirty:', badge: 'dirty' },
-        one.findings[0]?.split(': ', 2).join(': ') ?? '',
-      ]),
+      .map((one): Text[] => [`${nameOf(one)},`, { text: 'dirty:', badge: 'dirty' }, one.dirtyReason ?? '']),
     ...scenarios.flatMap((one) =>
       one.unavailable === undefined ? [] : [[`${nameOf(one)} is unavailable: ${one.unavailable}`]],
     ),

@@ -6,7 +6,7 @@ import { circumstancesOf, noteAt } from '../../../judge/results/cluster-changes.
 import { partialShare } from '../../../judge/timelines/disruptions.ts';
 import { longestOf } from '../../../judge/timelines/series.ts';
 import { APISERVER } from '../../../record/cluster-changes.ts';
-import { count, readableBounds, readableTime, utcTime } from '../../../util/text.ts';
+import { count, readableBounds, readableTime, utcTime, withoutFullStop } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { changeText } from '../cluster-change-text.ts';
 import { apiImpact, apiProbes, isJudged, shareText, writesSummary } from '../digest.ts';
@@ -127,19 +127,17 @@ function inWords(outage: Interruption, result: ScenarioResult): string {
   const share = shareText(outage);
   const length = share === undefined ? `for ${readableBounds(lowerMs, upperMs)}` : 'again and again';
   const details = share === undefined ? '' : `: ${share}`;
-  return `${timeOf(outage, result)}: ${what} ${length}${meanwhile}${details}.${reason ? ` Reason: ${reason.replace(/\.$/, '')}.` : ''}${last}`;
+  return `${timeOf(outage, result)}: ${what} ${length}${meanwhile}${details}.${reason ? ` Reason: ${withoutFullStop(reason)}.` : ''}${last}`;
 }
 
 /** The longest outages, each beside the limit for its series. */
 function costs(result: ScenarioResult): Block {
-  const given = result.checks.find(({ name }) => name === 'limits-kept')?.limit ?? '';
-  const limits = given.split('; ').filter((text) => /^\S+ outage \S+$/.test(text));
   const rows = byWeight(interruptions(result), result)
     .slice(0, SHOWN_MAX)
     .map((one): CostRow => {
       const { when = '', changes = [] } = around(one, result) ?? {};
       const series = result.probes.find(({ name }) => name === one.probe);
-      const limitMs = series && outageLimitMs(limits, series);
+      const limitMs = series && outageLimitMs(result.limits ?? [], series);
       const { lowerMs, upperMs } = one;
       const failedShare = partialShare(one);
       const text = costText({

@@ -45,6 +45,7 @@ export function failureTable(
         )?.referenceMs;
       return {
         label: labelText(row),
+        parts: isSummarized(row) ? undefined : row.parts,
         href: scenario && `#${slug(nameOf(scenario))}`,
         answer: answerOf(row),
         notes: notesOf(row),
@@ -66,8 +67,12 @@ function answerOf({ outcome, scenario, violations }: FailureRow): MarkedText {
   return verdict === 'inconclusive' ? { text: 'Inconclusive', badge: verdict } : ANSWERS[outcome];
 }
 
-function labelText({ label, labels: { length }, outcome }: FailureRow): string {
-  return length > 1 && outcome === 'survives' ? `${length} combinations of faults` : label;
+function isSummarized({ labels, outcome }: FailureRow): boolean {
+  return labels.length > 1 && outcome === 'survives';
+}
+
+function labelText(row: FailureRow): string {
+  return isSummarized(row) ? `${row.labels.length} combinations of faults` : row.label;
 }
 
 function notesOf(row: FailureRow): string[] {

@@ -1,6 +1,8 @@
 // The opening of a report about holdfast's own faults: what each kind of failure cost, and why scenarios failed.
+import { FAILOVERS } from '../../../judge/failure-schema.ts';
 import { counts, type ScenarioResult } from '../../../judge/result.ts';
 import { isUndecided, type Verdict } from '../../../judge/verdict.ts';
+import type { Capability } from '../../../record/capabilities.ts';
 import { count, readableTime } from '../../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../../report.ts';
 import { sinceLastTime } from '../../trend/last-time.ts';
@@ -39,10 +41,8 @@ const RESTORED = {
   unknown: { text: 'It was not verified whether the cluster was restored.', badge: 'unknown' },
 } as const;
 
-/** The failures that stand for a failover in the headline, in order of preference. */
-const FAILOVERS = ['power off', 'isolated', 'apiserver killed'].flatMap((event) =>
-  ['VIP holder', 'Control-plane node'].map((host) => `${host}: ${event}`),
-);
+/** The headline names these if they were not judged. */
+const MAIN_CAPABILITIES: readonly (Capability | undefined)[] = ['api', 'api-read', 'api-write'];
 
 /** @param shared the findings that all scenarios have */
 export function openingOfFaults(report: RunReport, shared: readonly string[]): Opening {
@@ -109,8 +109,8 @@ function tally({ scenarios, plan }: RunReport): string {
 
 /** The longest outage beyond a limit, or else the length of a failover, and what a reader must not miss beside the verdict. */
 function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioResult[]): string[] {
-  const failovers = FAILOVERS.flatMap((label) => {
-    const { api, outcome } = rows.find((row) => row.label === label) ?? {};
+  const failovers = FAILOVERS.flatMap((failover) => {
+    const { api, outcome } = rows.find((row) => row.failover === failover) ?? {};
     if (outcome !== 'survives' || !api?.upperMs || (api.kind !== 'outage' && api.kind !== 'partial'))
       return [];
     const share =
@@ -121,7 +121,7 @@ function mainFindings(rows: readonly FailureRow[], results: readonly ScenarioRes
   const accepted = weak.filter(({ violations }) => violations.length > 0).length;
   const weaknesses = (number: number, kind: string): string[] =>
     number === 0 ? [] : [`${number} ${kind} ${number === 1 ? 'weakness' : 'weaknesses'}`];
-  const open = notJudgedSubjects(results).filter((subject) => /^API( reads| writes)?$/.test(subject));
+  const open = notJudgedSubjects(results, ({ capability }) => MAIN_CAPABILITIES.includes(capability));
   return [
     ...[...longestViolation(results), ...failovers].slice(0, 1),
     ...weaknesses(accepted, 'accepted'),

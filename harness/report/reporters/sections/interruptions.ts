@@ -4,6 +4,7 @@ import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/r
 import { disruptionsIn } from '../../../judge/results/outage-results.ts';
 import { longestOf } from '../../../judge/timelines/series.ts';
 import { API_CLIENTS } from '../../../record/live-state.ts';
+import { isUnanswered } from '../digest.ts';
 
 /** What each probe stands for. One that is not listed explains outages instead of measuring what clients see. */
 const CLIENTS: readonly (readonly [isIncluded: (probe: ProbeResult) => boolean, what: string])[] = [
@@ -30,6 +31,9 @@ const INSIDE = [
   ['service-from-', 'could not reach a Service'],
 ] as const;
 
+/** Wrong credentials, missing rights, and throttling. */
+const REJECTIONS: readonly (number | undefined)[] = [401, 403, 429];
+
 export interface Interruption extends DisruptionResult {
   /** "the API was down", "pods on cp-1 could not reach the API" */
   readonly what: string;
@@ -51,7 +55,11 @@ export function interruptions(result: ScenarioResult): Interruption[] {
       if (
         !found.some((one) => isSame(one, outage) && (isDeciding(one, result) || !isDeciding(outage, result)))
       )
-        found.push({ ...outage, what: wording(what, outage), kind: what });
+        found.push({
+          ...outage,
+          what: isIncluded === API_CLIENTS.api ? wording(what, outage) : what,
+          kind: what,
+        });
   }
   const services = probes.filter(({ capability }) => capability === 'own').map(({ name }) => name);
   const others = outages.filter(({ probe }) => services.includes(probe));
@@ -97,12 +105,9 @@ export function isDeciding(disruption: DisruptionResult, { violations, undecided
 }
 
 /** An API that is only silent, or that rejects requests, is not known to be down. */
-function wording(what: string, { reason = '', cause = '' }: DisruptionResult): string {
-  if (reason.startsWith('no answer') && !cause.includes('refused'))
-    return what.replace('was down', 'did not answer');
-  return /^(throttled|credentials|forbidden)/.test(reason)
-    ? what.replace('was down', 'refused requests')
-    : what;
+function wording(otherwise: string, outage: DisruptionResult): string {
+  if (isUnanswered(outage) && !outage.failureKinds?.includes('refused')) return 'the API did not answer';
+  return REJECTIONS.includes(outage.status) ? 'the API refused requests' : otherwise;
 }
 
 /** One that lasted much longer is another interruption. */

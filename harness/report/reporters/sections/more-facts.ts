@@ -90,11 +90,12 @@ export function moreFacts(result: ScenarioResult): (string | undefined)[][] {
 }
 
 export function latencies(...valuesMs: readonly number[]): string {
-  const texts = valuesMs.map((valueMs) =>
-    valueMs < 99.5 ? `${valueMs.toFixed(1)} ms` : readableTime(valueMs),
-  );
-  // The unit follows the last of those that have it.
-  return texts
-    .map((text, index) => (texts[index + 1]?.endsWith(' ms') ? text.replace(/ ms$/, '') : text))
+  // Of several values in milliseconds, only the last has the unit.
+  return valuesMs
+    .map((valueMs, index) => {
+      if (valueMs >= 995) return readableTime(valueMs);
+      const number = valueMs < 99.5 ? valueMs.toFixed(1) : String(Math.round(valueMs / 10) * 10);
+      return (valuesMs[index + 1] ?? Infinity) < 995 ? number : `${number} ms`;
+    })
     .join(' / ');
 }

@@ -1,4 +1,5 @@
 // What the verdict of a run does not cover.
+import type { NotJudged } from '../../../judge/promises/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { groupedBy } from '../../../util/grouped.ts';
 import { nameOf, notJudgedText } from '../digest.ts';
@@ -18,6 +19,15 @@ export function notJudgedFacts(results: readonly ScenarioResult[]): Block {
 }
 
 /** Each subject once: "DNS", "other nodes". */
-export function notJudgedSubjects(results: readonly ScenarioResult[]): string[] {
-  return [...new Set(unjudgedIn(results).map(({ what }) => what))];
+export function notJudgedSubjects(
+  results: readonly ScenarioResult[],
+  isIncluded: (one: NotJudged) => boolean = () => true,
+): string[] {
+  return [
+    ...new Set(
+      unjudgedIn(results)
+        .filter(isIncluded)
+        .map(({ what }) => what),
+    ),
+  ];
 }

@@ -71,7 +71,7 @@ export function violationTable(result: ScenarioResult): Block {
   return table(
     ['violation', 'check', 'cause', 'terms of the limit'],
     distinct(violationsOf([result])).map((one) => [
-      figureText(one) ?? one.summary ?? reasonIn(one.explanation),
+      figureText(one) ?? one.summary ?? reasonIn(one),
       one.check,
       [causeTitles(one), acceptanceText(one) ?? []].flat().join('; ') || 'unexplained',
       termsText(one.measured?.terms ?? []),

@@ -47,5 +47,6 @@ test('the summary says why a scenario was unavailable', () => {
     ...one,
     result: { ...one.result, unavailable: 'no etcdctl' },
   }));
-  expect(reportMd({ ...report, scenarios })).toContain('**Unavailable here:** etcd-full: no etcdctl');
+  const result = { ...report.result, scenarios: scenarios.map((one) => one.result) };
+  expect(reportMd({ ...report, result, scenarios })).toContain('**Unavailable here:** etcd-full: no etcdctl');
 });

@@ -4,7 +4,6 @@ import { isFullPace, paceInWords } from '../../../domain/pace.ts';
 import { memoize } from '../../../util/remembered.ts';
 import { count, minute } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { readableResult } from '../readable.ts';
 import { appendix, facts, type ReportSections, section, type Section } from './blocks.ts';
 import { openingOfChanges } from './cluster-changes.ts';
 import { clusterSections } from './cluster.ts';
@@ -16,8 +15,7 @@ import { scenarioSection, timelineOf } from './scenario.ts';
 /** Computed once for all media. */
 export const sectionsOf = memoize(computeSections, ({ scenarios }) => scenarios.length);
 
-function computeSections(exact: RunReport): ReportSections {
-  const report = withReadableResults(exact);
+function computeSections(report: RunReport): ReportSections {
   const { result, scenarios, topology } = report;
   const { run, pace } = result;
   const shared = findingsOfAll(result.scenarios.filter(counts));
@@ -63,13 +61,4 @@ function runDetails({ result }: RunReport, seed: string | undefined): Section {
       ['Kubernetes release', run.profileReason],
     ),
   );
-}
-
-function withReadableResults(report: RunReport): RunReport {
-  const scenarios = report.scenarios.map((one) => ({ ...one, result: readableResult(one.result) }));
-  return {
-    ...report,
-    scenarios,
-    result: { ...report.result, scenarios: scenarios.map(({ result }) => result) },
-  };
 }

@@ -1,14 +1,7 @@
 // The section of one scenario.
 import type { Decomposition, ProbeResult, ProbeWindow, ScenarioResult } from '../../../judge/result.ts';
 import { unexplainedIn } from '../../../judge/violations/violations.ts';
-import {
-  count,
-  measure,
-  percent,
-  readableBounds,
-  readableTime,
-  withReadableTimes,
-} from '../../../util/text.ts';
+import { count, percent, readableBounds, readableMeasure, readableTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import {
   apiImpact,
@@ -86,7 +79,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
         'Events',
         table(
           [sinceOrigin(result), 'event'],
-          story.map((line) => [relativeTime(line.atMs, result), withReadableTimes(line.text)]),
+          story.map((line) => [relativeTime(line.atMs, result), line.text]),
         ),
       ),
       appendix('Logs around the fault', ...allLogs(scenario), ...excerpts),
@@ -112,7 +105,7 @@ export function scenarioSection(scenario: ScenarioReport, isAlone: boolean): Sec
 }
 
 function mispredicted({ mispredicted: sentences = [] }: ScenarioResult): string[] {
-  return ['Otherwise than predicted, without effect on the verdict', ...sentences.map(withReadableTimes)];
+  return ['Otherwise than predicted, without effect on the verdict', ...sentences];
 }
 
 /** To the section of a scenario. */
@@ -135,7 +128,7 @@ function checkTable(checks: ScenarioResult['checks']): Block {
     checks.map(({ name, verdict, measured, limit, explanation, accepted }) => [
       name,
       accepted ? { text: 'accepted', badge: 'inconclusive' } : { text: verdict, badge: verdict },
-      withReadableTimes(measure(measured)),
+      readableMeasure(measured),
       limit,
       explanation,
     ]),
