@@ -3,14 +3,14 @@ import { posix } from 'node:path';
 import { type Host, pasteableCommand } from '../hosts/host.ts';
 import { EnvironmentError } from '../util/errors.ts';
 
-/** Also mounted into the probe pods (fixtures/manifests/probe-pods.yaml). Only root can write there. */
+/** The default folder for uploaded programs, which only root can write to. The probe pods mount it (fixtures/manifests/probe-pods.yaml). */
 const PROGRAMS = '/usr/local/lib/holdfast';
 const NOT_OWN = 73;
 const OWN_FOLDER = `mkdir -p -m 755 "$1" && { [ ! -L "$1" ] && [ -O "$1" ] || exit ${NOT_OWN}; }`;
 
 /**
- * @param folder instead of the default, which needs root. It can be in /tmp, where another user could create it first and then replace the
- *   program, which gets the credentials of the cluster.
+ * @param folder replaces the default folder, which needs root. Its owner is checked, because in /tmp another user could create it first and
+ * replace the program, which gets the cluster's credentials.
  * @returns the path of the program on the host
  * @throws EnvironmentError if the folder belongs to another user, or is a link
  */

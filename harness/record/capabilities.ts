@@ -1,4 +1,7 @@
-/** What clients do with a cluster. node-api, pod-api: the API as kubelets and pods reach it; own: probes of the user; control: the measurement itself. */
+/**
+ * The capabilities of a cluster that probes measure. "node-api" and "pod-api" are the API as kubelets and pods reach it, "own" stands for
+ * user-defined probes, and "control" measures the prober itself.
+ */
 export const CAPABILITIES = [
   'api',
   'api-read',
@@ -18,7 +21,7 @@ export const CAPABILITIES = [
 
 export type Capability = (typeof CAPABILITIES)[number];
 
-/** What clients do with the API through the VIP. */
+/** The capabilities that clients use through the VIP. */
 export const THROUGH_VIP: ReadonlySet<Capability | undefined> = new Set([
   'api',
   'api-read',
@@ -26,5 +29,5 @@ export const THROUGH_VIP: ReadonlySet<Capability | undefined> = new Set([
   'api-watch',
 ]);
 
-/** The subject of a limit for all workloads that no fault was aimed at. */
+/** The name under which a user sets a limit for all workloads that no fault was aimed at. */
 export const BYSTANDERS = 'bystanders';

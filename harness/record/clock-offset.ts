@@ -1,21 +1,24 @@
-// The offset between a host's monotonic clock and holdfast's own, as an interval that certainly contains it. Pure arithmetic.
+// Computes the offset between a host's monotonic clock and holdfast's, as an interval that certainly contains the true offset. This file
+// does no I/O.
 //
-// Each request to the host gives an interval (Cristian 1989; RFC 5905 section 8): the host read its clock after the request was sent
-// and before the answer arrived. The exchange with the shortest round trip gives the narrowest one (RFC 5905 section 10), even if the
-// two directions take different times.
+// Each request to the host gives an interval (Cristian 1989; RFC 5905 section 8), because the host read its clock after the request was
+// sent and before the answer arrived. The exchange with the shortest round trip gives the narrowest interval (RFC 5905 section 10), even if
+// the two directions take different times.
 
-/** Nanoseconds. `asked` and `heard` are the harness's CLOCK_MONOTONIC. */
+/**
+ * One request for a host's clocks. `askedNs` and `heardNs` are the times of the request and of the answer on holdfast's CLOCK_MONOTONIC.
+ */
 export interface ClockExchange {
   readonly askedNs: bigint;
   readonly heardNs: bigint;
-  /** The host's CLOCK_MONOTONIC before it read its wall clock, and after. */
+  /** The host's CLOCK_MONOTONIC just before and just after it read its wall clock. */
   readonly beforeNs: bigint;
   readonly afterNs: bigint;
   /** The host's wall clock, since 1970. */
   readonly wallNs: bigint;
 }
 
-/** Readings are rounded down to these units. */
+/** The resolution of a host's clocks. Readings are rounded down to multiples of these values. */
 export interface Resolution {
   readonly monotonicNs: bigint;
   readonly wallNs: bigint;
@@ -37,12 +40,15 @@ export interface ClockMeasure extends OffsetInterval {
 }
 
 /**
- * Maximum drift between two clocks: the kernel's limit for slewing (adjtimex(2)), which is far more than hardware clocks differ. Each
- * measurement checks this for the time since the previous one.
+ * The maximum drift between two clocks. It is the kernel's limit for slewing (adjtimex(2)), and far more than hardware clocks differ. Each
+ * measurement checks this bound for the time since the previous measurement.
  */
 const DRIFT_PPM = 500;
 
-/** @throws RangeError without any exchange */
+/**
+ * Derives the clock offset from the exchange with the shortest round trip.
+ * @throws RangeError if there are no exchanges
+ */
 export function measureOf(exchanges: readonly ClockExchange[], resolution: Resolution): ClockMeasure {
   const [best] = exchanges.toSorted((one, other) => Number(roundTripNs(one) - roundTripNs(other)));
   if (!best) throw new RangeError('no exchange');
@@ -57,7 +63,7 @@ export function measureOf(exchanges: readonly ClockExchange[], resolution: Resol
   };
 }
 
-/** Without the time that the host needed to read its clocks. */
+/** Returns the round trip of an exchange, without the time that the host needed to read its clocks. */
 function roundTripNs({ askedNs, heardNs, beforeNs, afterNs }: ClockExchange): bigint {
   return heardNs - askedNs - (afterNs - beforeNs);
 }
@@ -66,20 +72,20 @@ export function middleOf({ leastNs, mostNs }: OffsetInterval): bigint {
   return (leastNs + mostNs) / 2n;
 }
 
-/** Half the interval's width, in ms. */
+/** Returns half the width of the interval, in ms. */
 export function uncertaintyOf({ leastNs, mostNs }: OffsetInterval): number {
   return Number(mostNs - leastNs) / 2e6;
 }
 
-/** An offset to translate by: one value of all that it can be. */
+/** An interval of possible offsets, with the one value in it that is used to convert timestamps. */
 export interface ClockOffset extends OffsetInterval {
   readonly offsetNs: bigint;
 }
 
 /**
- * The offset after another measure of the same boot. It stays what it was for as long as it can be right, so that what is
- * told by this one clock is not shifted against itself.
- * @returns undefined when both cannot be true: one of the clocks was stopped, or slewed faster than clocks are
+ * Updates an offset with a new measurement from the same boot. The value in use stays the same while it is still possible, so that the
+ * timestamps of one host do not shift against each other.
+ * @returns undefined if the measurements contradict each other, because a clock was stopped or changed faster than the maximum drift
  */
 export function followed(previous: ClockOffset, next: OffsetInterval): ClockOffset | undefined {
   const slackNs = driftNs(previous, next.atNs);
@@ -96,15 +102,18 @@ export function begun(measure: OffsetInterval): ClockOffset {
   return { leastNs, mostNs, atNs, offsetNs: middleOf(measure) };
 }
 
-/** By how much a translation by this offset may be off, for a stamp of this moment of the harness's clock; ms, rounded up. */
+/**
+ * Returns the maximum error, in ms and rounded up, of a timestamp that is converted with this offset at the time `atNs` of holdfast's
+ * clock.
+ */
 export function uncertaintyAt(offset: ClockOffset, atNs: bigint): number {
   const { leastNs, mostNs, offsetNs } = offset;
   const offNs = larger(mostNs - offsetNs, offsetNs - leastNs) + driftNs(offset, atNs);
-  // Hundredths of a millisecond: finer would only make the record longer.
+  // The result is rounded to hundredths of a millisecond, because more digits would only make the journal longer.
   return Math.ceil(Number(offNs) / 1e4) / 100;
 }
 
-/** By how much two measures of one boot contradict each other; ms, 0 when both can be true. */
+/** Returns by how many ms two measurements from the same boot contradict each other, or 0 if both can be true. */
 export function contradictionMs(
   one: { readonly atMs: number; readonly offsetMs: number; readonly uncertaintyMs: number },
   other: { readonly atMs: number; readonly offsetMs: number; readonly uncertaintyMs: number },

@@ -1,16 +1,16 @@
-// What happened on a cluster, from holdfast's watch on its API: nodes, versions, leaders and restarts.
+// Derives the changes of a cluster, such as node states, versions, leaders and restarts, from holdfast's watch on its API.
 import type { ClusterWatch, JournalEvent, LeaseSeen, NodeCondition, PodState } from './events.ts';
 
-/** It happened between the two times. */
+/** A change of the cluster that happened at some time between `fromMs` and `atMs`. */
 export interface ClusterChange {
   readonly fromMs: number;
   readonly atMs: number;
   readonly what: (typeof CLUSTER_CHANGES)[number];
-  /** The node. Absent for leaders, and for the apiservers of a managed cluster. */
+  /** The node that changed. It is absent for leader changes, notes, and the apiservers of a managed cluster. */
   readonly host?: string | undefined;
-  /** Absent for the node itself. */
+  /** The program that changed. It is absent if the change concerns the node itself. */
   readonly program?: string | undefined;
-  /** Versions or leaders. A note has only its text, in `is`. */
+  /** The version or leader before and after the change. For a note, `is` holds the text. */
   readonly was?: string | undefined;
   readonly is?: string | undefined;
 }
@@ -32,7 +32,10 @@ export const CLUSTER_CHANGES = [
 /** Lists, and the events that were missed, arrive within this time after the watch has opened. */
 const LISTS_MS = 1_000;
 export const APISERVER = 'kube-apiserver';
-/** When a static pod is upgraded, its kubelet first reports the new start with the old version: in a real upgrade, for 0.8 s. */
+/**
+ * A restart this shortly before a version change is part of the upgrade. The kubelet first reports an upgraded static pod's new start with
+ * the old version, which lasted 0.8 s in a real upgrade.
+ */
 const REPLACED_MS = 5_000;
 
 /** Takes events in the order of the journal, and returns the changes that each one shows. */
@@ -62,7 +65,10 @@ export class ClusterChanges {
     }
   }
 
-  /** While the watch was closed, a change may have happened at any time. */
+  /**
+   * Returns the time span of a change. A change that arrives just after a reconnect may have happened at any time while the watch was
+   * closed.
+   */
   #span(atMs: number): Pick<ClusterChange, 'fromMs' | 'atMs'> {
     return { fromMs: atMs - this.#openedMs < LISTS_MS ? Math.min(atMs, this.#closedMs) : atMs, atMs };
   }
@@ -76,7 +82,7 @@ export class ClusterChanges {
     this.#firstMs ??= atMs;
     const was = this.#version;
     this.#version = version ?? was;
-    // Pods say it for each apiserver. Managed clusters do not show them.
+    // If static pods are visible, they report the version of each apiserver. This fallback is for managed clusters, which hide those pods.
     if (this.#pods.size > 0 || was === undefined || version === undefined || version === was) return [];
     return [{ ...this.#span(atMs), what: 'version', program: APISERVER, was, is: version }];
   }
@@ -107,17 +113,17 @@ export class ClusterChanges {
     ];
   }
 
-  /** Only static pods have a version. */
+  /** Only static pods are tracked here. Other pods have no `version`. */
   #seePod(event: PodState): ClusterChange[] {
     const { pod, node: host = '', version, started, atMs, deleted } = event;
     if (version === undefined || deleted !== undefined) return [];
     const before = this.#pods.get(pod);
     const isNew = before !== undefined && before.version !== version;
-    // A container that is starting has no time yet.
+    // A container that is still starting has no start time yet.
     this.#pods.set(pod, { ...event, started: started ?? (isNew ? undefined : before?.started) });
     if (!before) return [];
     const name = pod.slice(pod.indexOf('/') + 1);
-    // kubelet appends the name of its node.
+    // The kubelet appends the node's name to the name of a static pod.
     const program = name.endsWith(`-${host}`) ? name.slice(0, -host.length - 1) : name;
     const change = { ...this.#span(atMs), host, program };
     if (isNew) return [{ ...change, what: 'version', was: before.version, is: version }];
@@ -129,14 +135,14 @@ export class ClusterChanges {
   #seeLease(event: LeaseSeen): ClusterChange[] {
     const { lease: program, holder: is, atMs } = event;
     const before = this.#leases.get(program);
-    // One that ends in an orderly way releases its lease first.
+    // A leader that shuts down cleanly releases its lease first. Keep the old holder, so that the next holder counts as a change.
     this.#leases.set(program, is === undefined && before ? { ...before, atMs } : event);
     if (!before || is === undefined || is === before.holder) return [];
     return [{ fromMs: before.atMs, atMs, what: 'leader', program, was: before.holder, is }];
   }
 }
 
-/** In order of time. */
+/** Returns the changes in order of time. A restart that is part of an upgrade is left out. */
 export function changesIn(events: readonly JournalEvent[]): readonly ClusterChange[] {
   const seen = new ClusterChanges();
   const changes = events.flatMap((event) => seen.see(event)).toSorted((one, other) => one.atMs - other.atMs);

@@ -1,4 +1,4 @@
-// What the API and etcd said about nodes, pods, leases and members.
+// Journal events with what the API and etcd reported about nodes, pods, leases and etcd members.
 import type { Stamp } from '../util/clock.ts';
 import type {
   AnswersCompared,
@@ -16,14 +16,17 @@ export interface NodesSeen {
   readonly notReady: readonly string[];
 }
 
-/** holdfast's own watch on the cluster, directly on one apiserver at a time. While it is closed, nothing is seen. */
+/**
+ * holdfast's own watch on the cluster has opened or closed. The watch connects directly to one apiserver at a time, and sees no changes
+ * while it is closed.
+ */
 export interface ClusterWatch extends Stamp {
   readonly type: 'cluster.watch';
   /** The apiserver's host. */
   readonly host: string;
   readonly change: 'opened' | 'closed';
   readonly detail?: string | undefined;
-  /** Of the apiserver, such as "v1.34.3". Only recorded by `holdfast watch`. */
+  /** The version of the apiserver, such as "v1.34.3". Only `holdfast watch` records it. */
   readonly version?: string | undefined;
 }
 
@@ -33,11 +36,11 @@ export interface NodeCondition extends Stamp {
   readonly node: string;
   readonly ready: 'True' | 'False' | 'Unknown';
   readonly reason?: string | undefined;
-  /** It accepts no new pods. Like the following, absent in older records. */
+  /** Set if the node accepts no new pods. Older records lack this field and the following fields. */
   readonly cordoned?: true;
-  /** Version of its kubelet. */
+  /** The version of the node's kubelet. */
   readonly kubelet?: string | undefined;
-  /** Changes when it boots. */
+  /** The node's boot ID, which changes at each boot. */
   readonly boot?: string | undefined;
   readonly deleted?: true;
 }
@@ -45,23 +48,23 @@ export interface NodeCondition extends Stamp {
 /** A pod's state, at the start and after each change. */
 export interface PodState extends Stamp, Partial<Workload> {
   readonly type: 'pod';
-  /** <namespace>/<name> */
+  /** The pod's name, as "<namespace>/<name>". */
   readonly pod: string;
   readonly node?: string | undefined;
   readonly phase: string;
   readonly ready: boolean;
-  /** begun: it is being deleted; gone: it is deleted. */
+  /** "begun" means that the pod is terminating, and "gone" that it has been deleted. */
   readonly deleted?: 'begun' | 'gone' | undefined;
-  /** Of static pods: the tag of its image. Absent in older records. */
+  /** The image tag, only for static pods. Older records lack this field. */
   readonly version?: string | undefined;
-  /** Of static pods: when its container started, by the clock of its node. */
+  /** When the container started, by the clock of its node. Only static pods have this field. */
   readonly started?: string | undefined;
 }
 
 /** A leader-election lease, at the start and after each renewal. */
 export interface LeaseSeen extends Stamp {
   readonly type: 'lease';
-  /** kube-controller-manager, kube-scheduler */
+  /** The name of the lease: kube-controller-manager or kube-scheduler. */
   readonly lease: string;
   /** The holder's host, or its identity if that contains no host. Absent without a holder. */
   readonly holder?: string | undefined;
@@ -74,12 +77,12 @@ export interface EtcdMember extends Stamp {
   readonly type: 'etcd.member';
   readonly host: string;
   readonly memberId: string;
-  /** Absent if it knows no leader. */
+  /** The member ID of the leader. It is absent if this member knows no leader. */
   readonly leaderId?: string | undefined;
   readonly term: number;
 }
 
-/** What each etcd member stores, compared after a scenario at one revision. */
+/** The hash of each etcd member's data at one revision, taken after a scenario to compare the members. */
 export interface EtcdHashes {
   readonly type: 'etcd.hashes';
   readonly atMs: number;
@@ -88,10 +91,10 @@ export interface EtcdHashes {
     | {
         readonly host: string;
         readonly hash: number;
-        /** Revision of its last compaction. Hashes of different ones cannot be compared. */
+        /** The revision of the member's last compaction. Hashes can only be compared if this revision is equal. */
         readonly compacted: number;
       }
-    /** Why there is no hash. */
+    /** If a member has no hash, `unknown` gives the reason. */
     | { readonly host: string; readonly hash?: undefined; readonly unknown: string }
   )[];
 }

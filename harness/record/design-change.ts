@@ -1,23 +1,23 @@
-// A change of the design that a run tries, with what was measured without it.
+// A design change that a run tries with --change, and the results of the run without that change.
 
-/** The longest outage in each repetition of a scenario: the shortest and the longest of these. */
+/** The range of a scenario's longest outage over all its repetitions. */
 export interface OutageRange {
   readonly scenario: string;
-  /** api, api-read, api-write or vip. */
+  /** The capability that had the outage: api, api-read, api-write or vip. */
   readonly capability: string;
   readonly lowerMs: number;
-  /** Absent if one of them did not end. */
+  /** The upper end of the range. It is absent if an outage never ended. */
   readonly upperMs?: number | undefined;
 }
 
 export interface DesignChange {
-  /** "keepalived.advertInterval=500ms" */
+  /** The changed settings, such as "keepalived.advertInterval=500ms". */
   readonly settings: readonly string[];
   /** ID of the run without the change. */
   readonly before: string;
-  /** Of that run. */
+  /** The outages that the run without the change measured. */
   readonly outages: readonly OutageRange[];
-  /** The longest outages that the design allows, in the words of `holdfast predict`. */
+  /** The longest outages that the design allows before and after the change, as `holdfast predict` prints them. */
   readonly predicted: readonly {
     readonly scenario: string;
     readonly capability: string;

@@ -33,15 +33,15 @@ export interface RunStarted {
   readonly provider: string;
   /** Scenario names in the order in which they are to run. */
   readonly plan: readonly string[];
-  /** Set by --shard. */
+  /** The part of the plan that this run performs, if --shard was given. */
   readonly shard?: ShardOfRun;
-  /** Set by --change, for the run with the change. */
+  /** The design change that this run tries. With --change, only the run that has the change sets this field. */
   readonly change?: DesignChange;
-  /** From holdfast.yaml; absent without any. */
+  /** The weaknesses that holdfast.yaml accepts. The field is absent if there are none. */
   readonly accept?: readonly AcceptedWeakness[];
 }
 
-/** One of several parts of a run, from 1. */
+/** One of several parts of a run. `current` counts from 1. */
 export interface Shard {
   readonly current: number;
   readonly total: number;
@@ -55,7 +55,7 @@ export interface ShardOfRun extends Shard {
 export interface StepEvent {
   readonly type: 'step.started' | 'step.finished' | 'step.failed';
   readonly atMs: number;
-  /** engine, images, hosts, cluster, teardown. */
+  /** The phase of the run: engine, images, hosts, cluster or teardown. */
   readonly phase: string;
   readonly step: string;
   readonly durationMs?: number;
@@ -81,18 +81,21 @@ export interface ScenarioStarted {
   readonly type: 'scenario.started';
   readonly atMs: number;
   readonly scenario: string;
-  /** Which of the repeats, from 1. */
+  /** The number of the repetition, starting at 1. */
   readonly iteration: number;
-  /** From 2 for retries; absent for the first attempt. */
+  /** The number of the attempt, starting at 2 for the first retry. It is absent for the first attempt. */
   readonly attempt?: number;
   readonly hypothesis: string;
-  /** Names of the checks that judge it. */
+  /** The names of the checks that judge the scenario. */
   readonly checks: readonly string[];
-  /** For the check limits-kept: "api outage 5s". */
+  /** The limits that the check limits-kept enforces, such as "api outage 5s". */
   readonly limits?: readonly string[];
   /** The scenario injects no fault, so nothing may fail. */
   readonly faultless?: true;
-  /** Others change the cluster and holdfast does not, so the design promises nothing. Only the checks above judge it. */
+  /**
+   * Set if someone other than holdfast changes the cluster, as during a watch. The design then promises nothing, and only the checks in
+   * `checks` judge the scenario.
+   */
   readonly changedByOthers?: true;
 }
 
@@ -101,7 +104,7 @@ export interface CommandRan {
   readonly type: 'command';
   readonly atMs: number;
   readonly line: string;
-  /** Absent when it starts. After a signal: 128 + its number. */
+  /** The exit code, which is absent in the event for the command's start. After a signal, it is 128 plus the signal number. */
   readonly exitCode?: number;
 }
 
@@ -114,12 +117,12 @@ export interface VrrpConfigured {
 export interface SteadyState {
   readonly type: 'steady';
   readonly atMs: number;
-  /** between: during the scenario, after a fault was healed. */
+  /** "between" means during the scenario, after a fault was healed. */
   readonly when: 'before' | 'between' | 'after';
   readonly ok: boolean;
   /** One line per requirement, with what was found. */
   readonly findings: readonly string[];
-  /** How long each condition was the one to wait for, in milliseconds. Older records lack it. */
+  /** How many milliseconds were spent waiting for each condition. Older records lack this field. */
   readonly waitedMs?: Readonly<Record<string, number>>;
 }
 
@@ -130,21 +133,24 @@ export interface DemandMade {
   readonly atMs: number;
   /** When the wait began. */
   readonly fromMs: number;
-  /** Such as "12 replicas of logapi available". */
+  /** The required state, such as "12 replicas of logapi available". */
   readonly what: string;
   readonly kept: boolean;
   /** The last state that was found. */
   readonly found: string;
-  /** Absent if the state was required immediately. */
+  /** How long the scenario was prepared to wait. The field is absent if the state was required immediately. */
   readonly limitMs?: number;
 }
 
-/** What the hosts that took over have answered through the clients' address. Without answers, the API was down. */
+/**
+ * The answers to test requests that were sent through the clients' address to the hosts that took over. If there are no answers, the API
+ * was down.
+ */
 export interface SurvivorAsked {
   readonly type: 'survivor.asked';
   readonly fromMs: number;
   readonly atMs: number;
-  /** Several behind a balancer. */
+  /** The hosts that took over. Behind a load balancer, there can be several. */
   readonly hosts: readonly string[];
   readonly answers: readonly Answer[];
 }
@@ -154,7 +160,7 @@ export interface FingerprintTaken {
   readonly type: 'fingerprint';
   readonly atMs: number;
   readonly when: 'before' | 'after';
-  /** "<host> <aspect>" or "cluster <aspect>" → its normalized text. */
+  /** Maps "<host> <aspect>" or "cluster <aspect>" to the normalized text of that aspect. */
   readonly parts: Readonly<Record<string, string>>;
 }
 
@@ -162,7 +168,7 @@ export interface FingerprintTaken {
 export interface SafetyAborted {
   readonly type: 'safety.abort';
   readonly atMs: number;
-  /** As given: "api down 60s". */
+  /** The condition as the user wrote it, such as "api down 60s". */
   readonly condition: string;
   readonly sinceMs: number;
   readonly detail: string;
@@ -172,27 +178,27 @@ export interface Note {
   readonly type: 'note';
   readonly atMs: number;
   readonly text: string;
-  /** Written by `holdfast note`. */
+  /** Set if the user wrote the note with `holdfast note`. */
   readonly by?: 'user';
 }
 
-/** Hosts kept sending to a master that had released the VIP, until holdfast deleted their ARP entries. */
+/** Some hosts kept sending packets to a control-plane node that had released the VIP, until holdfast deleted their stale ARP entries. */
 export interface MisledMended {
   readonly type: 'vip.misled';
   readonly atMs: number;
-  /** The master that held the VIP. */
+  /** The control-plane node that held the VIP. */
   readonly holder: string;
   readonly hosts: readonly string[];
-  /** Minimum duration. */
+  /** A lower bound of how long the stale ARP entries lasted. */
   readonly forMs: number;
 }
 
-/** Former holders of the VIP still waited for answers to connections from that address, until holdfast ended these. */
+/** Former VIP holders still had connections from the VIP that waited for answers, until holdfast ended these connections. */
 export interface ConnectionsEnded {
   readonly type: 'connections.ended';
   readonly atMs: number;
   readonly hosts: readonly string[];
-  /** Minimum duration. */
+  /** A lower bound of how long the connections were stuck. */
   readonly forMs: number;
 }
 
@@ -217,9 +223,9 @@ export interface RunInterrupted {
 export interface CleanupFailed {
   readonly type: 'cleanup.failed';
   readonly atMs: number;
-  /** faults: healing them; namespace: removing one of holdfast's; lab: removing the lab. */
+  /** The step that failed: healing the faults, removing a namespace of holdfast's, or removing the lab. */
   readonly what: 'faults' | 'namespace' | 'lab';
-  /** The one that is left, unless it is `holdfast`. */
+  /** The namespace that is left behind. The field is absent for the namespace `holdfast`. */
   readonly namespace?: string | undefined;
   readonly reason: string;
 }
@@ -263,22 +269,28 @@ export interface JournalWriter {
 export interface ScenarioRecord {
   readonly run: RunStarted;
   readonly started: ScenarioStarted;
-  /** Only what the scenario's own process wrote. */
+  /** The events of the scenario, without the faults that were healed after its process died. */
   readonly events: readonly JournalEvent[];
-  /** undefined if the scenario's process died. */
+  /** The end of the scenario, or undefined if its process died. */
   readonly finished: ScenarioFinished | undefined;
-  /** Faults healed by the run or `holdfast heal` after that process died. Nothing was measured then, so no check uses them. */
+  /**
+   * The faults that the run or `holdfast heal` healed after the scenario's process had died. Nothing was measured then, so no check uses
+   * them.
+   */
   readonly healedAfterwards: readonly FaultHealed[];
-  /** Absent if it passed, and in older journals. For causes and reports: no check reads what programs log. */
+  /**
+   * The logs of the cluster's programs. They are absent if the scenario passed, and in older journals. Only causes and reports use them; no
+   * check does.
+   */
   readonly logs?: LogsCollected | undefined;
 }
 
 /** The events about a run as a whole, without those of its scenarios. */
 export interface RunFrame {
   readonly run: RunStarted;
-  /** In the order of the journal. Always contains its last event. */
+  /** The events in the order of the journal. The journal's last event is always included. */
   readonly events: readonly JournalEvent[];
-  /** Number of lines that could not be read. A journal that ends in the middle of a line has one. */
+  /** The number of lines that could not be parsed. A journal that ends in the middle of a line has one such line. */
   readonly unreadableLines: number;
 }
 

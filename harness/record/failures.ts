@@ -1,4 +1,4 @@
-// What a failed sample means.
+// Classifies and describes failed and slow samples.
 import { readableTime } from '../util/text.ts';
 import type { ProbeDefinition, Sample } from './observations.ts';
 
@@ -14,17 +14,20 @@ const BY_KIND = {
   slow: 'slow answers',
 };
 
-/** /readyz fails on purpose while an apiserver still serves before its shutdown. Other failed checks are listed before this one. */
+/**
+ * Returns whether a sample failed only because the apiserver is shutting down. /readyz then fails on purpose while the apiserver still
+ * serves. Any other failed check would be listed before "shutdown".
+ */
 export function isDraining({ detail }: Pick<Sample, 'detail'>): boolean {
   return detail?.startsWith('[-]shutdown failed') === true;
 }
 
-/** It succeeded, but took more than half of the time that the baseline leaves until the timeout. */
+/** Returns whether a sample succeeded, but took longer than halfway between its usual duration and its timeout. */
 export function isSlow({ usualMs, timeoutMs }: ProbeDefinition, { ok, durationMs }: Sample): boolean {
   return ok && usualMs !== undefined && durationMs > (usualMs + timeoutMs) / 2;
 }
 
-/** "throttled, HTTP 429: Too many requests", "no answer within 1.0 s" */
+/** Returns a text such as "throttled, HTTP 429: Too many requests" or "no answer within 1.0 s". */
 export function failureInWords(
   sample: Pick<Sample, 'failure' | 'status' | 'detail'>,
   timeoutMs: number,

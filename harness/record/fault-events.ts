@@ -1,4 +1,4 @@
-// The events in the life of a fault.
+// The journal events of a fault, from its preparation to its healing.
 import type { ProcessName } from '../domain/description.ts';
 import type { ClusterState } from '../domain/snapshot.ts';
 
@@ -19,7 +19,7 @@ export interface SnapshotTaken {
   readonly snapshot: ClusterState;
 }
 
-/** Written before the injection, so that any process can undo it. */
+/** A fault is about to be injected. This event is written first, so that any process can undo the fault. */
 export interface FaultPrepared {
   readonly type: 'fault.prepared';
   readonly atMs: number;
@@ -31,7 +31,7 @@ export interface FaultPrepared {
   /** After this time the fault is undone automatically. Absent in older journals. */
   readonly limitMs?: number;
   readonly effect?: FaultEffect;
-  /** Set for a step of maintenance, which is not healed: the parts of the fingerprint that it changes for good. */
+  /** Set for a maintenance step, which is not healed. It lists the parts of the fingerprint that the step changes permanently. */
   readonly changes?: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export interface FaultPrepared {
 export interface FaultEffect {
   /** Hosts without power. */
   readonly hostsDown?: readonly string[];
-  /** Those of `hostsDown` that boot again while the fault is active. */
+  /** The hosts in `hostsDown` that boot again while the fault is active. */
   readonly hostsComeBack?: readonly string[];
   /** Hosts whose processes are paused while the kernel still answers: connections open, requests hang. */
   readonly hostsFrozen?: readonly string[];
@@ -47,17 +47,18 @@ export interface FaultEffect {
     readonly host: string;
     readonly process: ProcessName;
     /**
-     * stopped: asked to end, so it can clean up; killed (the default): ended immediately; paused: it exists but does nothing.
+     * "stopped" means that the process was asked to exit and could clean up. "killed" (the default) means that it ended immediately, and
+     * "paused" that it still exists but does nothing.
      */
     readonly how?: 'stopped' | 'killed' | 'paused';
-    /** Its supervisor restarts it while the fault is active. */
+    /** Set if the process's supervisor restarts it while the fault is active. */
     readonly comesBack?: true;
   }[];
-  /** Lost packets, in one direction each. */
+  /** The links that drop packets. Each entry covers one direction. */
   readonly cuts?: readonly {
     readonly from: string;
     readonly to: string;
-    /** vrrp: only VRRP adverts. */
+    /** "vrrp" means that only VRRP adverts are dropped. */
     readonly traffic: 'all' | 'vrrp';
   }[];
   /** Links on which connections to some TCP ports fail. The target of the fault, `from`, is also listed as impaired. */
@@ -74,11 +75,11 @@ export interface FaultEffect {
   readonly podsRefused?: true;
   /** Nodes whose pods may start again at any time, while the rest of the host works. */
   readonly podsRestart?: readonly string[];
-  /** etcd gets the data of a snapshot with this revision, so writes after it are lost, and no others. */
+  /** The revision of the snapshot from which etcd is restored. Writes after that revision are lost, and no other writes may be lost. */
   readonly etcdRestoredTo?: number;
 }
 
-/** A fault that was not allowed. Nothing was touched. */
+/** The safety rules refused a fault, so nothing was changed. */
 export interface FaultRefused {
   readonly type: 'fault.refused';
   readonly atMs: number;
@@ -103,17 +104,20 @@ export interface FaultEvidence {
   readonly evidence: readonly Evidence[];
 }
 
-/** Whether the fault was still in force just before its healing. Absent in older journals, and if holdfast healed it in a hurry. */
+/**
+ * Evidence of whether the fault was still in effect just before it was healed. The event is absent in older journals, and if holdfast had
+ * to heal the fault urgently.
+ */
 export interface FaultRemained {
   readonly type: 'fault.remained';
   readonly atMs: number;
   readonly id: string;
   readonly evidence: readonly Evidence[];
-  /** Why the witnesses could not be asked. */
+  /** Why the evidence could not be collected. */
   readonly unread?: string;
 }
 
-/** What an independent witness found about a fault. */
+/** An independent observation that shows whether a fault is in effect. `witness` names the source of the observation. */
 export interface Evidence {
   readonly witness: string;
   readonly holds: boolean;
@@ -129,7 +133,7 @@ export interface FaultHealed {
   readonly by: 'scenario' | 'harness';
 }
 
-/** An attempt to heal has failed. The fault may have lost its effect nevertheless, since `fromMs`. */
+/** An attempt to heal a fault has failed. The fault may still have lost its effect at any time since `fromMs`. */
 export interface HealingFailed {
   readonly type: 'healing.failed';
   readonly atMs: number;

@@ -1,33 +1,36 @@
-// Keeps the journal of a long watch small: steady stretches are folded, outages are kept whole.
+// Keeps the journal of a long watch small. Consecutive samples with the same result are folded into one sample, but outages are recorded in
+// full.
 import type { JournalEvent, JournalWriter, ProbeDefinition, ProberNoise, Sample } from './events.ts';
 import { isDraining, isSlow } from './failures.ts';
 import type { FoldedSamples } from './observations.ts';
 
-/** Of the measurement so far, one folded sample covers this share at most, which is less than its chart can show. */
+/** One folded sample covers at most this share of the measurement so far, which is less than the report's chart can show. */
 const SHARE = 1 / 600;
-/** Shorter stretches are not folded, so the first five minutes are kept whole. */
+/** Folding starts only when a folded sample may cover this much time, so the first five minutes are recorded in full. */
 const SHORTEST_MS = 500;
-/** What is lost if holdfast is killed. */
+/** This limit on a folded sample also limits how much data is lost if holdfast is killed. */
 const LONGEST_MS = 60_000;
-/** Of a longer outage, the rest is folded too: its server may be gone for good. */
+/** Only this much of an outage is recorded in full. The rest is folded, because the server may be gone for good. */
 const OUTAGE_MS = 60_000;
-/** Samples arrive in the order in which they end, and the lines of the prober some milliseconds later. */
+/**
+ * Samples arrive in the order in which they end, and slightly later than that. Folding waits this much beyond the timeout for late samples.
+ */
 const DELAY_MS = 1_000;
 
-/** A gap of this many intervals could hide a relevant outage. */
+/** A gap of more than this many intervals between two samples could hide a relevant outage. */
 export const HOLE_INTERVALS = 5;
 /**
- * Control samples go to a server inside the sampler. If one fails or takes more than this share of its timeout, the machine itself had a
- * problem that may affect all other samples at that time.
+ * Control samples go to a server inside the prober. If such a sample fails or takes more than this share of its timeout, the machine itself
+ * had a problem that may affect all other samples at that time.
  */
 const CONTROL_SHARE = 1 / 4;
 
-/** Whether a sample of the control series shows such a problem. */
+/** Returns whether a sample of the control series shows that the measuring machine itself had a problem. */
 export function isTroubled({ timeoutMs }: ProbeDefinition, { ok, durationMs }: Sample): boolean {
   return !ok || durationMs > CONTROL_SHARE * timeoutMs;
 }
 
-/** How many samples this one stands for. */
+/** Returns how many samples a possibly folded sample stands for. */
 export function weightOf({ folded }: Pick<Sample, 'folded'>): number {
   return 1 + (folded?.count ?? 0);
 }
@@ -53,12 +56,12 @@ export class FoldingJournal implements JournalWriter {
       this.#journal.append(event);
     }
     if (event.type !== 'probes.started') return;
-    // Each write is compared with the ledger.
+    // Write samples are never folded, because each write is compared with the ledger.
     const folded = event.probes.filter(({ task }) => task !== 'append');
     for (const one of folded) this.#series.set(one.name, new SeriesFold(one, this.#journal));
   }
 
-  /** Writes what is held back. Idempotent. */
+  /** Writes all buffered samples and noise to the journal. The call is idempotent. */
   flush(): void {
     for (const series of this.#series.values()) series.flush();
     if (this.#noise) this.#journal.append(this.#noise);
@@ -73,7 +76,7 @@ export class FoldingJournal implements JournalWriter {
   }
 }
 
-/** The worst of both windows. */
+/** Merges two consecutive noise windows: delays take the maximum, shares are averaged, and counts are added. */
 function joined(one: ProberNoise, next: ProberNoise): ProberNoise {
   const most = (of: (noise: ProberNoise) => number): number => Math.max(of(one), of(next));
   const windowMs = one.windowMs + next.windowMs;
@@ -92,14 +95,17 @@ function joined(one: ProberNoise, next: ProberNoise): ProberNoise {
   };
 }
 
-/** Of one series. The first and the last sample of each stretch with the same result are kept, so that outages keep their bounds. */
+/**
+ * Folds the samples of one series. In each sequence with the same result, the first and the last sample are kept, so that outages keep
+ * their exact start and end.
+ */
 class SeriesFold {
   readonly #definition: ProbeDefinition;
   readonly #journal: JournalWriter;
-  /** Not written yet, in the order of their arrival. All have the same result. */
+  /** The samples that are not written yet, in the order of their arrival. All have the same result. */
   #held: Sample[] = [];
   #result: string | undefined;
-  /** Since when there was no other result. */
+  /** When the current sequence of equal results began. */
   #sinceMs = 0;
   #newestMs = -Infinity;
 
@@ -131,7 +137,10 @@ class SeriesFold {
     this.#fold(() => true);
   }
 
-  /** A timeout arrives later than good samples that started after it. */
+  /**
+   * Starts a new sequence of equal results. Buffered samples may have started after `sample`, because a timeout arrives late; they are
+   * written unfolded.
+   */
   #begin(sample: Sample): void {
     this.#fold(({ atMs }) => atMs < sample.atMs);
     for (const later of this.#held) this.#journal.append(later);
@@ -140,7 +149,7 @@ class SeriesFold {
     this.#sinceMs = sample.atMs;
   }
 
-  /** Writes the last of these samples, which stands for the others. */
+  /** Folds the matching buffered samples into the last of them, and writes that sample. */
   #fold(isIncluded: (sample: Sample) => boolean): void {
     const included = this.#held.filter(isIncluded).toSorted((one, other) => one.atMs - other.atMs);
     this.#held = this.#held.filter((sample) => !isIncluded(sample));

@@ -1,10 +1,10 @@
-// Keeps secrets out of journals, and so out of every report. Only the record of a cluster has its commands and passwords.
+// Keeps secrets out of journals, and thus out of every report. Only the stored record of a cluster keeps the user's commands and passwords.
 import type { Description } from '../domain/description.ts';
 import { secretMask } from '../util/secrets.ts';
 
 const NOT_TOLD = '(not told)';
 
-/** Parent key → keys of the description with a password, or with a command of the user, which may have one in any form. */
+/** The fields of a cluster description to mask, by parent key. Each holds a password, or a user's command that may contain a password. */
 const PRIVATE: ReadonlyMap<string, readonly string[]> = new Map([
   ['keepalived', ['authPass']],
   ['power', ['off', 'on']],
@@ -12,10 +12,13 @@ const PRIVATE: ReadonlyMap<string, readonly string[]> = new Map([
   ['ssh', ['proxyCommand']],
 ]);
 
-/** Sentences, commands and URLs. Names and IDs stay as they are, because healing and judging depend on them. */
+/**
+ * Matches the strings that are searched for secrets: sentences, commands and URLs. Names and IDs are never masked, because healing and
+ * judging depend on them.
+ */
 const FREE_TEXT = /[\s=]|:\/\/|^exec:/;
 
-/** A replacer for JSON.stringify. */
+/** Returns a replacer for JSON.stringify that masks secrets. */
 export function journalMask(cluster?: Description): (key: string, value: unknown) => unknown {
   const reached = cluster ? [...cluster.hosts, cluster.observer] : [];
   const withoutSecrets = secretMask(reached.flatMap(({ ssh }) => ssh?.passwordFrom ?? []));
@@ -34,7 +37,10 @@ export function journalMask(cluster?: Description): (key: string, value: unknown
   };
 }
 
-/** Errors quote them. A command without arguments has no secret, and may be an ordinary word. The longest comes first. */
+/**
+ * Returns the user's commands, which must be masked where errors quote them, with the longest first. A command without arguments is left
+ * out, because it holds no secret and may be an ordinary word.
+ */
 function commandsOf({ hosts, observer, upgrade }: Description): readonly string[] {
   const commands = [
     ...hosts.flatMap(({ power }) => [power?.off, power?.on]),
@@ -46,7 +52,7 @@ function commandsOf({ hosts, observer, upgrade }: Description): readonly string[
     .sort((one, other) => other.length - one.length);
 }
 
-/** Also matches the command if it was quoted for a shell or indented, and if ssh has replaced its %h and %p. */
+/** Returns a pattern that matches the command even if it was quoted for a shell or indented, or ssh has replaced its %h and %p. */
 function patternOf(command: string): RegExp {
   const words = command
     .split(/[\s'\\]+/)

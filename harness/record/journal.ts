@@ -18,15 +18,16 @@ const NEWLINE = 0x0a;
 const CHUNK_BYTES = 4 * 1024 * 1024;
 
 export interface Journal extends JournalWriter {
-  /** Idempotent; an append afterwards throws. */
+  /** Closes the file. The call is idempotent, and any later `append` throws. */
   close(): void;
 }
 
 /**
- * Opens a journal for appending, and creates it if it does not exist. Several processes may append to one journal, because each event
- * is a single write with O_APPEND, which the kernel does not interleave with others.
- * @param cluster whose secrets are masked in addition to those of `secretMask`. Default: that of the events written so far
- * @throws HoldfastError when the file cannot be opened, or (from `append`) written
+ * Opens a journal for appending, and creates it if it does not exist. Several processes may append to one journal, because each event is a
+ * single write with O_APPEND, which the kernel does not interleave with other writes.
+ * @param cluster the cluster whose secrets are masked in addition to the secrets of `secretMask`; by default, it is taken from the events
+ * written so far
+ * @throws HoldfastError if the file cannot be opened, or (from `append`) written
  */
 export function openJournal(path: string, cluster?: Description): Journal {
   const file = attempt(`cannot open the journal ${path}`, () => openSync(path, 'a+'));
@@ -40,7 +41,7 @@ export function openJournal(path: string, cluster?: Description): Journal {
       if (event.type === 'lab.ready') mask = journalMask(event.descriptor.topology);
       const line = Buffer.from(`${JSON.stringify(event, mask)}\n`);
       const written = attempt(`cannot write to the journal ${path}`, () => writeSync(file, line));
-      // Writing the rest would be a second write, between which another process may write its own.
+      // The rest cannot be written separately, because another process may write its own event in between.
       if (written < line.length) throw new HoldfastError(`the journal ${path} took only half an event`);
     },
     close() {
@@ -59,7 +60,7 @@ function endCutLine(file: number): void {
 
 /** Reads a journal in steps: each call of `read` returns the events written since the previous call. */
 export class JournalReader {
-  /** Lines that are not an event, such as the last line of a killed writer. */
+  /** The number of lines that were not an event, such as the last line of a killed writer. */
   unreadableLines = 0;
   readonly #path: string;
   #position: number;
@@ -82,7 +83,7 @@ export class JournalReader {
     try {
       for (let chunk = next(); chunk.length > 0; chunk = next()) {
         this.#position += chunk.length;
-        // Split as bytes: a chunk may end inside a character.
+        // Lines are split before decoding, because a chunk may end inside a UTF-8 character.
         const text = Buffer.concat([this.#rest, chunk]);
         const end = text.lastIndexOf(NEWLINE) + 1;
         this.#rest = text.subarray(end);
@@ -111,7 +112,7 @@ export class JournalReader {
   }
 }
 
-/** Allocates no more than there is to read, because journals are read many times a second and little is new each time. */
+/** Allocates only as much as there is to read, because journals are read many times a second and little is new each time. */
 function readChunk(file: number, position: number): Buffer {
   const chunk = Buffer.alloc(Math.min(CHUNK_BYTES, Math.max(0, fstatSync(file).size - position)));
   return chunk.subarray(0, readSync(file, chunk, 0, chunk.length, position));
@@ -133,12 +134,15 @@ export function readRun(path: string): RunRecord {
   return runRecord(events, reader.unreadableLines, path);
 }
 
-/** @param name of the journal, for errors */
+/**
+ * Groups the events of a journal into the record of a run.
+ * @param name the name of the journal, for error messages
+ */
 export function runRecord(events: readonly JournalEvent[], unreadableLines: number, name: string): RunRecord {
   const run = requireRunStarted(events[0], name);
   const splitter = new ScenarioSplitter(run);
   const records = [...events.flatMap((event) => splitter.add(event)), ...splitter.end()];
-  // Of two records of one scenario, the later one is complete.
+  // The splitter returns a scenario a second time when its logs arrive. The later record is the complete one.
   const scenarios = [...new Map(records.map((record) => [record.started, record])).values()];
   return { run, events, scenarios, unreadableLines };
 }
@@ -160,7 +164,7 @@ export function requireRunStarted(first: JournalEvent | undefined, name: string)
   return first;
 }
 
-/** undefined for a line that is not an event. */
+/** Parses one line of a journal. Returns undefined if the line is not an event. */
 export function parseEvent(line: string): JournalEvent | undefined {
   try {
     const value: unknown = JSON.parse(line);
@@ -170,7 +174,10 @@ export function parseEvent(line: string): JournalEvent | undefined {
   }
 }
 
-/** Checks only what every reader relies on. A check that finds a malformed event throws, which makes its verdict "invalid". */
+/**
+ * Validates only the fields that every reader relies on. If a check of the judge meets a malformed event, it throws, and its verdict is
+ * "invalid".
+ */
 function isEvent(value: unknown): value is JournalEvent {
   if (typeof value !== 'object' || value === null) return false;
   const { type, atMs } = value as Partial<Record<string, unknown>>;
@@ -178,14 +185,14 @@ function isEvent(value: unknown): value is JournalEvent {
 }
 
 export interface FollowOptions {
-  /** Ends after the events that are in the journal by then. */
+  /** When this signal is aborted, the iteration ends after the events that are in the journal by then. */
   readonly signal: AbortSignal;
-  /** Default 200. */
+  /** How often the file is polled. The default is 200 ms. */
   readonly intervalMs?: number;
   readonly fromByte?: number;
 }
 
-/** The events of a growing journal. The file does not have to exist yet. */
+/** Yields the events of a journal while it grows. The file does not have to exist yet. */
 export async function* followJournal(
   path: string,
   { signal, intervalMs = 200, fromByte }: FollowOptions,
@@ -198,7 +205,7 @@ export async function* followJournal(
   }
 }
 
-/** Adds what was attempted to the errors of Node. */
+/** Runs `work`, and prefixes any error with a description of what failed. */
 function attempt<T>(what: string, work: () => T, ErrorClass: typeof HoldfastError = HoldfastError): T {
   try {
     return work();

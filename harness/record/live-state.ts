@@ -1,4 +1,4 @@
-// What is known of a running scenario at this moment, from its events as they are written.
+// The current state of a running scenario, updated from its events as they are written.
 import type { VrrpInstance } from '../domain/vrrp.ts';
 import { THROUGH_VIP } from './capabilities.ts';
 import type {
@@ -12,7 +12,7 @@ import type {
 import { isDraining } from './failures.ts';
 import type { PodState } from './observations.ts';
 
-/** Of a definition or a result. */
+/** The fields that describe a series' requests. Both probe definitions and probe results have them. */
 type Requests = {
   readonly [Key in 'capability' | 'connection' | 'httpVersion' | 'cached']?: ProbeDefinition[Key] | undefined;
 };
@@ -34,14 +34,14 @@ export const API_CLIENTS = {
   'api-write': ({ capability }) => capability === 'api-write',
 } as const satisfies Readonly<Partial<Record<Capability, (series: Requests) => boolean>>>;
 
-/** What clients of a series see now. */
+/** The current state of one series, as its clients see it. */
 export interface LiveSeries {
   readonly capability: Capability;
-  /** Start of the newest request that has ended. */
+  /** The start time of the newest request that has ended. */
   readonly newestMs: number;
-  /** Start of the first failed request since the newest good one; undefined while they do not fail. */
+  /** The start time of the first failed request since the last success. It is undefined while requests succeed. */
   readonly failingSinceMs?: number | undefined;
-  /** Duration of the newest good request. */
+  /** The duration of the newest successful request. */
   readonly latencyMs?: number | undefined;
 }
 
@@ -55,15 +55,15 @@ interface SeriesState extends LiveSeries {
 
 /** A fault that is not healed yet. */
 export interface LiveFault extends FaultPrepared {
-  /** Absent until it is injected. */
+  /** When the injection began. The field is absent until the fault is injected. */
   readonly injectedMs?: number;
   /** How long the injection took. */
   readonly injectionMs?: number;
-  /** Of the VIP, before the fault. */
+  /** The host that held the VIP before the fault. */
   readonly holder?: string | undefined;
 }
 
-/** Of the holder of a lease. */
+/** The current holder of a leader-election lease, with the times of its election and its last renewal. */
 export interface Leadership {
   readonly holder: string | undefined;
   readonly leadsSinceMs: number;
@@ -78,7 +78,7 @@ export class LiveState {
   readonly #vipHolders = new Set<string>();
   readonly #advertisedMs = new Map<string, number>();
   readonly #nodesNotReady = new Set<string>();
-  /** At index n − 1: since when at least n nodes are not Ready. */
+  /** Entry n − 1 is the time since which at least n nodes have been not Ready. */
   readonly #notReadySinceMs: number[] = [];
   readonly #readyPods = new Set<string>();
   readonly #hurtPods = new Set<string>();
@@ -98,7 +98,7 @@ export class LiveState {
           this.#series.set(name, series);
           if (isApiClient(definition)) this.#apiClient = series;
           if (definition.task === 'new-pod') this.#newPods = definition;
-          // Silence counts from the moment at which an answer could have come.
+          // The time without answers is counted from the start of the probes, because no answer could come earlier.
           if (!this.#answeredMs.has(capability)) this.#answeredMs.set(capability, event.atMs);
         }
         return;
@@ -157,7 +157,7 @@ export class LiveState {
     this.#nodeController = { holder, leadsSinceMs, renewedMs: atMs };
   }
 
-  /** The leading controller-manager, which marks silent nodes; undefined if its lease is not watched. */
+  /** The leading controller-manager, whose node controller marks unresponsive nodes. It is undefined if its lease is not watched. */
   get nodeController(): Leadership | undefined {
     return this.#nodeController;
   }
@@ -201,17 +201,17 @@ export class LiveState {
     return [...this.#series].filter(([, { isFailing }]) => isFailing).map(([name]) => name);
   }
 
-  /** The series that creates pods, if there is one. */
+  /** The series of the probe `new-pod`, if it is running. */
   get newPods(): ProbeDefinition | undefined {
     return this.#newPods;
   }
 
-  /** By name. */
+  /** The state of each series, by name. */
   get series(): ReadonlyMap<string, LiveSeries> {
     return this.#series;
   }
 
-  /** Start of the first failed request of API clients since the newest good one; undefined while they do not fail. */
+  /** Returns the start time of the first failed request of API clients since their last success, or undefined while requests succeed. */
   failingSinceMs(): number | undefined {
     return this.#apiClient?.failingSinceMs;
   }
@@ -221,12 +221,12 @@ export class LiveState {
     return this.#clientFailedMs;
   }
 
-  /** keepalived's, as last read. */
+  /** The VRRP instances of keepalived, as they were last read. */
   get instances(): readonly VrrpInstance[] {
     return this.#instances;
   }
 
-  /** Duration of the newest good request of API clients. */
+  /** Returns the duration of the newest successful request of API clients. */
   latencyMs(): number | undefined {
     return this.#apiClient?.latencyMs;
   }
@@ -241,7 +241,7 @@ export class LiveState {
     return this.#healingMs;
   }
 
-  /** The last good sample of any series of this capability; undefined if none measures it. */
+  /** Returns when a series of this capability last got a successful answer, or undefined if no series measures the capability. */
   answeredMs(capability: Capability): number | undefined {
     return this.#answeredMs.get(capability);
   }
@@ -250,12 +250,12 @@ export class LiveState {
     return [...this.#vipHolders];
   }
 
-  /** Since when no master holds the VIP; undefined while one does, and before any was seen. */
+  /** The time since which no host has held the VIP. It is undefined while a host holds the VIP, and before the first address event. */
   get vipLostSinceMs(): number | undefined {
     return this.#vipLostSinceMs;
   }
 
-  /** The host's last VRRP advert on the wire. */
+  /** Returns when the host's last VRRP advert was captured. */
   advertisedMs(host: string): number | undefined {
     return this.#advertisedMs.get(host);
   }
@@ -264,7 +264,7 @@ export class LiveState {
     return [...this.#nodesNotReady];
   }
 
-  /** Since when at least so many nodes are not Ready at the same time; undefined while fewer are. */
+  /** Returns the time since which at least this many nodes have been not Ready, or undefined while fewer nodes are not Ready. */
   notReadySinceMs(nodes: number): number | undefined {
     return this.#notReadySinceMs[nodes - 1];
   }

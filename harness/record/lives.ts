@@ -1,8 +1,8 @@
 // Keys in the vitals of a host that have a special meaning. Older records contain them too, so they must not change.
 
-/** When the host booted. */
+/** The key whose value tells when the host booted. */
 export const BOOT = 'boot';
-/** Number of processes that were killed because memory ran out. */
+/** The key whose value is the number of processes that were killed because memory ran out. */
 export const OOM_KILLS = 'OOM kills';
-/** Precedes the start time of a running process. */
+/** The word that precedes the start time of a running process. */
 export const SINCE = 'since';

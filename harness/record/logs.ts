@@ -1,26 +1,26 @@
-// What the parts of a cluster logged during a scenario that did not pass. Part of the journal (harness/record/events.ts).
+// The journal events that hold the logs of a cluster's programs during a scenario that did not pass.
 import type { ProcessName } from '../domain/description.ts';
 import type { Stamp } from '../util/clock.ts';
 
-/** "containerd" stands for any container runtime. */
+/** The programs whose logs are collected. "containerd" stands for any container runtime. */
 export type LoggingProgram = ProcessName | 'haproxy' | 'kube-proxy';
 
-/** Written after scenario.finished, once for each attempt. */
+/** The logs of one attempt of a scenario. This event is written after scenario.finished. */
 export interface LogsCollected {
   readonly type: 'logs.collected';
   readonly atMs: number;
-  /** In order of time: those that matter for an outage, not the whole log. */
+  /** The log lines that are relevant to an outage, in order of time. This is not the whole log. */
   readonly lines: readonly LogLine[];
-  /** Logs that could not be collected, with the reason: "cp-a: no answer". */
+  /** The logs that could not be collected, each with the reason, such as "cp-a: no answer". */
   readonly missing: readonly string[];
 }
 
-/** With the time at which the program logged it, converted to that of the run. */
+/** One log line. Its timestamp is the time at which the program logged it, converted to run time. */
 export interface LogLine extends Stamp {
   readonly host: string;
   readonly program: LoggingProgram;
-  /** As logged, without time and secrets. Long lines are cut. */
+  /** The logged text, without its timestamp and with secrets masked. Long lines are truncated. */
   readonly text: string;
-  /** How many lines with this message the program logged within 10 s; absent: one. */
+  /** How many lines with this message the program logged within 10 s. The field is absent for a single line. */
   readonly times?: number;
 }

@@ -1,5 +1,5 @@
-// Events of the measurement: samples of the probes, holders of the VIP, VRRP and ARP packets, and the state of the cluster. Part of the
-// journal (harness/record/events.ts). Events that extend Stamp were timestamped by a host: the observer, or the one they name.
+// The journal events of the measurement: samples of the probes, holders of the VIP, VRRP and ARP packets, and the state of the cluster.
+// Events that extend Stamp were timestamped by a host: either the observer, or the host that the event names.
 import type { Pace } from '../domain/pace.ts';
 import type { Stamp } from '../util/clock.ts';
 import type { Capability } from './capabilities.ts';
@@ -16,27 +16,36 @@ export interface ProbeDefinition {
   readonly kind: 'https' | 'http' | 'dns' | 'tcp' | 'exec';
   readonly url: string;
   readonly connection: 'new' | 'reused';
-  /** Absent: HTTP/1.1. */
+  /** If absent, the series uses HTTP/1.1. */
   readonly httpVersion?: '2';
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** Its outages are the times in which requests succeed, but only after more than this. Other series count the failures. */
+  /**
+   * If set, the series measures slowness: its outages are the times in which requests succeed but take longer than this. Failures are left
+   * to other series.
+   */
   readonly slowMs?: number;
   /** Duration of a request in the baseline. Absent in runs at full pace. */
   readonly usualMs?: number;
-  /** What clients do with it. */
+  /** The capability of the cluster that the series measures. */
   readonly capability: Capability;
-  /** The host that the series is about, if it is a single one. */
+  /** The host that the series measures, if it measures a single host. */
   readonly host?: string;
-  /** The host on which the series runs, inside a pod; absent: on the observer. */
+  /** The host on which the series runs, inside a pod. If absent, the series runs on the observer. */
   readonly from?: string;
   /** The name of the user's probe, if it has one series on each worker. Limits use that name. */
   readonly partOf?: string;
-  /** Set if curl samples it on that host, outside a pod: path of the kubeconfig whose certificate it presents. */
+  /**
+   * Set if the series is sampled with curl directly on the host `from`, outside a pod. It is the path of the kubeconfig whose certificate
+   * curl presents.
+   */
   readonly kubeconfig?: string;
-  /** Presents a client certificate. */
+  /** Set if requests carry credentials: a client certificate or authentication headers. */
   readonly authenticated?: true;
-  /** With the login of a user, which can expire. HTTP status 401 is then an outage only if that login works later. */
+  /**
+   * Set if requests use a user's login, which can expire. HTTP status 401 then counts as an outage only if the same login works again
+   * later.
+   */
   readonly loginExpires?: true;
   /**
    * What a sample does instead of a plain GET. append: adds a numbered record to the ledger; watch: waits until a watch delivers a
@@ -44,15 +53,15 @@ export interface ProbeDefinition {
    * new-pod: creates a pod and waits until it runs.
    */
   readonly task?: 'append' | 'watch' | 'follow' | 'new-pod';
-  /** Reads from the apiserver's cache, which does not need etcd. */
+  /** Set if the series reads from the apiserver's cache, which does not need etcd. */
   readonly cached?: true;
-  /** A status, or text in the body. Default: any 2xx status. */
+  /** The expected HTTP status, or a text that the body must contain. By default, any 2xx status is a success. */
   readonly expect?: number | string;
-  /** Sent with each request. */
+  /** Additional HTTP headers for each request. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** File with further trusted certificates. */
+  /** The path of a file with additional trusted CA certificates. */
   readonly ca?: string;
-  /** Checked in the server's certificate instead of the address. */
+  /** The name to verify in the server's certificate instead of its address. */
   readonly serverName?: string | undefined;
 }
 
@@ -72,16 +81,16 @@ export interface Sample extends Stamp {
   readonly probe: string;
   readonly ok: boolean;
   readonly durationMs: number;
-  /** Delay of the start against the schedule. */
+  /** How much later than scheduled the request started. */
   readonly lateMs: number;
   readonly failure?: FailureKind;
   readonly status?: number;
   readonly detail?: string | undefined;
-  /** From the start until the connection was established; absent on an existing connection. */
+  /** The time from the start until the TCP connection was established. The field is absent on an existing connection. */
   readonly connectMs?: number | undefined;
-  /** From there until the TLS handshake was complete. */
+  /** The duration of the TLS handshake. */
   readonly tlsMs?: number | undefined;
-  /** From sending the request until the first byte of the response. */
+  /** The time from sending the request until the first byte of the response. */
   readonly firstByteMs?: number | undefined;
   /** The host that answered, identified by its certificate; "unknown" if no host of the cluster has that certificate. */
   readonly answeredBy?: string | undefined;
@@ -96,21 +105,24 @@ export interface PendingSample extends Stamp {
   readonly waitedMs: number;
 }
 
-/** Earlier samples of the series with the same result, without gaps, which `holdfast watch` does not record one by one. */
+/** A summary of earlier consecutive samples with the same result, which `holdfast watch` does not record one by one. */
 export interface FoldedSamples {
-  /** Start of the first one. */
+  /** The start time of the first folded sample. */
   readonly fromMs: number;
   readonly count: number;
-  /** Of good ones: how many took so long. Milliseconds with two digits. */
+  /** A histogram of the successful samples: it maps a duration in ms, rounded to two significant digits, to a count. */
   readonly latenciesMs: Readonly<Record<string, number>>;
 }
 
 /** The result of writing one record to the ledger (harness/measure/prober/programs/ledger.ts). */
 export interface LedgerAppend {
   readonly key: string;
-  /** Counted over all keys. */
+  /** The number of the record. All keys share one sequence of numbers. */
   readonly record: number;
-  /** indeterminate: no clear answer, so it may have been written; refused: certainly not written. */
+  /**
+   * "indeterminate" means that there was no clear answer, so the record may have been written. "refused" means that it was certainly not
+   * written.
+   */
   readonly outcome: 'acknowledged' | 'refused' | 'indeterminate';
   /** metadata.resourceVersion of an acknowledged record. */
   readonly revision?: number | undefined;
@@ -123,7 +135,7 @@ export interface LedgerRead {
   /** The host that answered. */
   readonly host: string;
   readonly entries: readonly { readonly key: string; readonly record: number; readonly revision: number }[];
-  /** These records were removed afterwards, so the next reading only has later ones. */
+  /** Set if these records were removed after reading, so that the next `ledger.read` event has only later records. */
   readonly removed?: true;
 }
 
@@ -136,17 +148,17 @@ export interface WatchChanged extends Stamp {
   readonly answeredBy?: string | undefined;
 }
 
-/** How well the prober itself worked, every few seconds and at the end. */
+/** The prober's own timing noise and resource use, recorded every few seconds and at the end. */
 export interface ProberNoise extends Stamp {
   readonly type: 'noise';
   /** The prober's host; absent for the observer. */
   readonly from?: string;
-  /** Over the window since the last one. */
+  /** The length of the window that this event covers, which began at the previous noise event. */
   readonly windowMs: number;
   readonly latenessMsP99: number;
   readonly latenessMsMax: number;
   readonly eventLoopStallMsMax: number;
-  /** Samples that were due but never sent. */
+  /** The number of samples that were due but never sent. */
   readonly lost: number;
   /** CPU time of the prober in the window, as a share of one core. */
   readonly proberCpuShare: number;
@@ -162,32 +174,38 @@ export interface ProberNoise extends Stamp {
 export interface CpuMeasured {
   readonly type: 'cpu';
   readonly atMs: number;
-  /** By process, as a share of one core. */
+  /** The CPU use of each process, as a share of one core. */
   readonly shares: Readonly<Record<string, number>>;
 }
 
-/** Load of the machine, if it runs the whole lab. Cores are CPU seconds per second. */
+/** The CPU load of this machine, recorded if it runs the whole lab. Load is measured in cores, that is, CPU seconds per second. */
 export interface MachineLoad {
   readonly type: 'machine';
   readonly atMs: number;
-  /** Over the window since the last one. */
+  /** The length of the window that this event covers, which began at the previous event of this type. */
   readonly windowMs: number;
-  /** Number of cores. */
+  /** The number of cores that the machine has. */
   readonly cores: number;
   /** All cores that were not idle, including those taken by other virtual machines. */
   readonly busyCores: number;
-  /** Of those, used by the hosts of the lab and the observer. */
+  /** The part of `busyCores` that the lab's hosts and the observer used. */
   readonly labCores: number;
-  /** Of those, used by holdfast. */
+  /** The part of `busyCores` that holdfast's own processes used. */
   readonly harnessCores: number;
 }
 
-/** Something on this machine disturbed the measurement at that time. Only recorded by `holdfast watch`. */
+/**
+ * This machine slept or changed its network between `fromMs` and `atMs`, which disturbed the measurement. Only `holdfast watch` records
+ * this event.
+ */
 export interface MachineAway {
   readonly type: 'away';
   readonly fromMs: number;
   readonly atMs: number;
-  /** sleep: also if holdfast was stopped; network: its address towards the API has changed, or there is no way to the API. */
+  /**
+   * "sleep" also covers a suspended holdfast process. "network" means that the machine's source address towards the API has changed, or
+   * that it has no route to the API.
+   */
   readonly why: 'sleep' | 'network';
 }
 
@@ -196,7 +214,7 @@ export interface ProbesStopped {
   readonly atMs: number;
   /** The prober's host; absent for the observer. */
   readonly from?: string;
-  /** Whether holdfast stopped them. */
+  /** True if holdfast stopped the probes, and false if they ended by themselves. */
   readonly ordered: boolean;
   readonly reason: string;
 }
@@ -208,13 +226,16 @@ export interface ClockMeasured {
   readonly host: string;
   /** Identifies the boot. Only measurements of the same boot can be compared. */
   readonly boot: string;
-  /** How the host read its clock (harness/measure/clock/ways.ts); same kernel: nothing had to be measured. */
+  /**
+   * How the host read its clock (harness/measure/clock/read-methods.ts). "same kernel" means that the host shares holdfast's clock, so
+   * nothing had to be measured.
+   */
   readonly way: 'same kernel' | 'perl' | 'python' | 'node' | 'timer_list' | 'uptime';
   /** The host's CLOCK_MONOTONIC minus holdfast's, in nanoseconds, as a decimal string (JSON has no bigint). */
   readonly offsetNs: string;
   /** Maximum error of the offset. */
   readonly uncertaintyMs: number;
-  /** Of the exchange with the shortest round trip, which gave the offset. */
+  /** The shortest round trip of the measurement. The offset was taken from that exchange. */
   readonly roundTripMs?: number;
   /** The host's wall clock minus its CLOCK_MONOTONIC, as a decimal string. Changes when the wall clock is set. */
   readonly wallAheadNs?: string;
@@ -226,7 +247,7 @@ export interface VitalsTaken {
   readonly type: 'vitals';
   readonly atMs: number;
   readonly when: 'before' | 'after';
-  /** Host → boot or service → its start, as text that is equal as long as nothing restarted. */
+  /** For each host, the start of its boot and of each service, as a text that stays the same as long as nothing restarts. */
   readonly lives: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
@@ -234,30 +255,30 @@ export interface VitalsTaken {
 export interface LoadMeasured {
   readonly type: 'load';
   readonly atMs: number;
-  /** light, busy, heavy, or a rate such as 200/s */
+  /** The load level: light, busy, heavy, or a rate such as 200/s. */
   readonly level: string;
   /** Requests per second of this level. */
   readonly perS: number;
   readonly windowMs: number;
   readonly requests: number;
   readonly failures: number;
-  /** Latency of good requests in ms, with two significant digits → number. */
+  /** A histogram of the successful requests: it maps a latency in ms, rounded to two significant digits, to a count. */
   readonly latenciesMs: Readonly<Record<string, number>>;
   /** CPU time of the clients. */
   readonly cpuMs: number;
-  /** Requests per second to which the clients held themselves, because the machine was busy. */
+  /** The request rate that the clients allowed themselves. It is lower than `perS` if the machine was busy. */
   readonly allowedPerS: number;
   readonly objects: number;
 }
 
-/** Before the first scenario. */
+/** The pace of the probes, which is measured before the first scenario. */
 export interface BaselineTaken {
   readonly type: 'baseline';
   readonly atMs: number;
   readonly pace: Pace;
 }
 
-/** From now on, requests have other credentials. */
+/** The user's login was renewed, so later requests use new credentials. */
 export interface LoginRenewed {
   readonly type: 'login.renewed';
   readonly atMs: number;

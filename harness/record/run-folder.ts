@@ -10,7 +10,7 @@ export interface RunFolder {
   readonly journal: string;
 }
 
-/** Ids sort by time: 20261123-064501-9f3a. */
+/** Returns an id such as 20261123-064501-9f3a. Ids sort by time. */
 export function newRunId(now: Date): string {
   const stamp = now.toISOString().replaceAll(/[-:]/g, '').replace('T', '-').slice(0, 15);
   return `${stamp}-${randomBytes(2).toString('hex')}`;
@@ -29,7 +29,7 @@ export function linkLatest(reports: string, id: string): void {
   symlinkSync(id, latest);
 }
 
-/** Without a folder for the logs of hosts. `latest` does not change. */
+/** Creates a run folder only for a journal: it has no subfolder for the logs of hosts, and the link `latest` is not changed. */
 export function makeJournalFolder(reports: string, id: string): RunFolder {
   const path = join(reports, id);
   try {

@@ -20,7 +20,7 @@ const ENDS_KILLED_SCENARIO: ReadonlySet<JournalEvent['type']> = new Set<JournalE
   'run.finished',
 ]);
 
-/** Takes events in the order of the journal. */
+/** Splits a journal into the records of its scenarios. Add the events in the order of the journal. */
 export class ScenarioSplitter {
   #run: RunStarted;
   #started: ScenarioStarted | undefined;
@@ -32,7 +32,7 @@ export class ScenarioSplitter {
     this.#run = run;
   }
 
-  /** @returns the scenario that this event completes, if any. When its logs follow, it is returned again with them. */
+  /** @returns the scenario that this event completes, if any. If its logs arrive later, the scenario is returned again with the logs. */
   add(event: JournalEvent): ScenarioRecord[] {
     if (event.type === 'scenario.finished') return this.#close(event);
     if (event.type === 'scenario.started') {
@@ -58,7 +58,7 @@ export class ScenarioSplitter {
     return this.#close(undefined);
   }
 
-  /** With the latest description of its cluster. */
+  /** The run.started event, updated with the latest description of the cluster. */
   get run(): RunStarted {
     return this.#run;
   }
@@ -68,7 +68,7 @@ export class ScenarioSplitter {
     return this.#record(undefined);
   }
 
-  /** The run collects logs between scenarios, so one that has not finished was killed. */
+  /** The run collects logs only between scenarios, so a scenario that has not finished by then was killed. */
   #addLogs(logs: LogsCollected): ScenarioRecord[] {
     this.#close(undefined);
     return this.#closed ? [{ ...this.#closed, logs }] : [];

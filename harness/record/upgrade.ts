@@ -1,5 +1,5 @@
-// Upgrades what earlier versions of holdfast stored, when it is read: records of clusters, journals and results. No other file depends
-// on their age.
+// Converts what earlier versions of holdfast stored (cluster records, journals and results) to the current format when it is read. No other
+// file has to know the old formats.
 import { CONTROL_PLANE_PODS, controlPlanePods } from '../domain/control-plane-pods.ts';
 import {
   type ClusterDescription,
@@ -16,9 +16,9 @@ import { describePlan, type Topology } from '../domain/topology/topology.ts';
 import type { FaultHealed, FaultPrepared, JournalEvent } from './events.ts';
 import type { ProbeDefinition } from './observations.ts';
 
-// Records of clusters. Those of labs had only a topology, and those of attached clusters their description under `found`.
+// Cluster records. In the old format, a lab had only a topology, and an attached cluster had its description under `found`.
 
-/** What a record of an attached cluster had. */
+/** The description of an attached cluster, as earlier versions stored it. */
 interface FormerDescription extends Omit<
   ClusterDescription,
   'isLab' | 'components' | 'etcd' | 'timers' | 'unknown' | 'vip'
@@ -65,7 +65,7 @@ function upgradedDescription(stored: Description): Description {
   return { ...topology, cluster };
 }
 
-/** It was assumed that an apiserver beside a member uses only that one if etcd runs as static pods. */
+/** Earlier versions assumed that an apiserver uses only its local etcd member if etcd runs as static pods, and all members otherwise. */
 function formerServers(topology: Topology, supervisor: Supervisor): ClusterDescription['etcd']['servers'] {
   const members = hostsWithRole(topology, 'etcd').map(({ name }) => name);
   return Object.fromEntries(
@@ -87,19 +87,24 @@ function nodeGraceOf(version: string): ClusterTimers {
   return { nodeGrace: { value: releaseFacts(version).nodeGraceMs, from: FROM } };
 }
 
-// Journals
+// The following code upgrades journals.
 
-/** The end of probes that holdfast stopped had only this text. */
+/** In old journals, only this reason shows that holdfast itself stopped the probes. */
 const ORDERED = 'stopped by the harness';
 
-/** Only the reason of a failed cleanup named it. */
+/** Old journals name a leftover namespace only in the reason text of the failed cleanup. */
 const OWN_NAMESPACE = /\bholdfast-(?:watch|load)-[\da-f]{8}\b/;
 
-/** The former type of connections.ended. */
+/** Old journals use this type for the event connections.ended. */
 const ENDED = 'vip.deaf';
-/** Of faults: the longest scenario of those versions that did not record it. */
+/**
+ * The time limit assumed for faults in old journals that do not record a limit. It is the length of the longest scenario of those versions.
+ */
 const FORMER_LIMIT_MS = 300_000;
-/** Journals that lack the start of healing hold only power cuts, and a host needs longer than this to boot. */
+/**
+ * The assumed duration of a healing in old journals that lack its start. They contain only power cuts, and a host needs longer than this to
+ * boot.
+ */
 const HEALING_TOOK_MS = 3_000;
 
 export function upgradedEvent(event: JournalEvent): JournalEvent {
@@ -141,7 +146,7 @@ function upgradedProbe(probe: ProbeDefinition): ProbeDefinition {
   };
 }
 
-/** Adds what follows from other events of the same scenario. */
+/** Adds fields that old journals lack, and that can be derived from other events of the same scenario. */
 export function upgradedScenario(
   events: readonly JournalEvent[],
   description: Description,
@@ -151,7 +156,8 @@ export function upgradedScenario(
       return { ...event, fromMs: healingBegan(event, events) };
     if (event.type === 'fault.prepared') return withPortCuts(event, description);
     if (event.type !== 'fingerprint' || CONTROL_PLANE_PODS in event.parts) return event;
-    // Their state is taken from the watch on the API. Of several entries with one key a Map keeps the last.
+    // Old fingerprints lack the control-plane pods, so their state is taken from pod events. A Map keeps the last entry of each pod;
+    // reversing gives the first.
     const seen = events.flatMap((one) => (one.type === 'pod' ? [[one.pod, one.ready] as const] : []));
     const { ready } = controlPlanePods(
       description,
@@ -163,7 +169,7 @@ export function upgradedScenario(
   });
 }
 
-/** The effect of a cut of some ports named only its targets. */
+/** Adds `portCuts` to a cut of some ports. In old journals, its effect lists only the impaired hosts. */
 function withPortCuts(event: FaultPrepared, description: Description): FaultPrepared {
   const { kind, effect, params } = event;
   if (kind !== 'cut-link' || !effect?.impaired || effect.portCuts) return event;
@@ -180,9 +186,9 @@ function healingBegan({ id, atMs }: FaultHealed, events: readonly JournalEvent[]
   return Math.max(injected?.toMs ?? 0, atMs - HEALING_TOOK_MS);
 }
 
-// Results
+// The following code upgrades results.
 
-/** What trends compare. Results had only the names of the probes. */
+/** The capabilities of the probes that trends compare, by probe name. Old results have only the names. */
 const FORMER_PROBES = [
   [/^api-vip-new$/, { capability: 'api', connection: 'new' }],
   [/^api-write$/, { capability: 'api-write' }],

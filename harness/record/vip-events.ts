@@ -1,11 +1,14 @@
-// What the monitors saw of the VIP: its holders, and VRRP and ARP packets.
+// The journal events of the VIP's monitors: the holders of the VIP, and VRRP and ARP packets.
 import type { Stamp } from '../util/clock.ts';
 
 export interface VipAddress extends Stamp {
   readonly type: 'vip.address';
   readonly host: string;
   readonly present: boolean;
-  /** snapshot: the state at the start; event: a change reported by the kernel; lost: the watch ended with its host. */
+  /**
+   * "snapshot" is the state at the start, and "event" is a change that the kernel reported. "lost" means that the monitor ended because its
+   * host went down.
+   */
   readonly source: 'snapshot' | 'event' | 'lost';
 }
 
@@ -16,11 +19,11 @@ export interface PowerChanged {
   readonly state: 'on' | 'off';
 }
 
-/** Link-layer addresses of the masters, to identify them in ARP packets. */
+/** The MAC addresses of the control-plane nodes, which identify these nodes in ARP packets. */
 export interface LinkAddresses {
   readonly type: 'link.addresses';
   readonly atMs: number;
-  /** Host → address, lower case with colons. */
+  /** The MAC address of each host, in lower case with colons. */
   readonly addresses: Readonly<Record<string, string>>;
 }
 
@@ -38,10 +41,10 @@ export interface CaptureChanged {
 export interface VrrpAdvert extends Stamp {
   readonly type: 'vrrp.advert';
   readonly source: string;
-  /** The host with that address; absent for an unknown sender. */
+  /** The host that has the source address. The field is absent for an unknown sender. */
   readonly host?: string;
   readonly virtualRouterId: number;
-  /** 0: the sender releases the address. */
+  /** The sender's VRRP priority. Priority 0 means that the sender is releasing the VIP. */
   readonly priority: number;
   readonly advertIntervalS: number;
 }
@@ -56,12 +59,18 @@ export interface GratuitousArp extends Stamp {
 /** The observer's own ARP entry for the VIP. */
 export interface ArpEntry extends Stamp {
   readonly type: 'arp.entry';
-  /** Absent without a resolved entry. */
+  /** The MAC address. It is absent if there is no resolved entry. */
   readonly linkAddress?: string;
   readonly host?: string;
-  /** The kernel's state: REACHABLE, STALE, DELAY, PROBE, INCOMPLETE, FAILED …; absent: no entry. */
+  /**
+   * The kernel's state of the entry, such as REACHABLE, STALE, DELAY, PROBE, INCOMPLETE or FAILED. The field is absent if there is no
+   * entry.
+   */
   readonly state?: string;
-  /** snapshot: the state at the start; event: a change reported by the kernel; lost: the watch ended, so nothing is known. */
+  /**
+   * "snapshot" is the state at the start, and "event" is a change that the kernel reported. "lost" means that the monitor has ended, so the
+   * entry is unknown.
+   */
   readonly source: 'snapshot' | 'event' | 'lost';
 }
 

@@ -2,28 +2,28 @@
 import type { ClusterPods } from '../domain/pods.ts';
 import type { Stamp } from '../util/clock.ts';
 
-/** Of a pod that is meant to keep running, and is no part of the control plane or of holdfast. */
+/** The workload details of a pod that is meant to keep running, and belongs to neither the control plane nor holdfast. */
 export interface Workload {
-  /** "Deployment/shop"; without a controller, the pod itself. */
+  /** The pod's controller, such as "Deployment/shop". A pod without a controller is its own owner. */
   readonly owner: string;
-  /** Hash of its template. */
+  /** The hash of the pod's template. */
   readonly revision?: string | undefined;
-  /** Of all its containers. Absent without any. */
+  /** The total restart count of the pod's containers. The field is absent if there were no restarts. */
   readonly restarts?: number | undefined;
-  /** How the last of its containers ended: "exit code 1", "OOMKilled". */
+  /** How the most recently terminated container ended, such as "exit code 1" or "OOMKilled". */
   readonly ended?: string | undefined;
   /** Reason of the condition DisruptionTarget, such as DeletionByTaintManager. */
   readonly disruption?: string | undefined;
-  /** Set if it was restarting again and again when it was first seen: the last time, by the clock of its node. */
+  /** Set if the pod was in a crash loop when it was first seen. The value is the time of its last crash, by the clock of its node. */
   readonly loopedAt?: string | undefined;
 }
 
 /** The lease of a workload, at the start and when its holder changes. */
 export interface LeaseHeld extends Stamp {
   readonly type: 'lease.held';
-  /** <namespace>/<name> */
+  /** The name of the lease, as "<namespace>/<name>". */
   readonly lease: string;
-  /** Its whole identity, which changes with each start. Absent if the lease was released. */
+  /** The holder's full identity, which changes each time the holder starts. The field is absent if the lease was released. */
   readonly holder?: string | undefined;
   readonly durationS: number;
 }
@@ -31,14 +31,17 @@ export interface LeaseHeld extends Stamp {
 /** A Deployment or StatefulSet, at the start and after each change of its spec. Absent in older records. */
 export interface ReplicasWanted extends Stamp {
   readonly type: 'replicas';
-  /** "Deployment shop/web" */
+  /** The workload's kind and name, such as "Deployment shop/web". */
   readonly workload: string;
-  /** 0 once it is deleted. */
+  /** The desired number of replicas, which is 0 once the workload is deleted. */
   readonly wanted: number;
   readonly generation: number;
 }
 
-/** What the model needs to predict the loss of workloads: before a fault that may cost pods, and at the start of a watch. */
+/**
+ * The pod data from which the model predicts the loss of workloads. It is read before a fault that may affect pods, and at the start of a
+ * watch.
+ */
 export interface PodsRead {
   readonly type: 'pods';
   readonly atMs: number;
@@ -48,7 +51,7 @@ export interface PodsRead {
 /** How many answers were compared with acknowledged writes since the last event of this type. */
 export interface AnswersCompared extends Stamp {
   readonly type: 'answers';
-  /** By apiserver, or ENDPOINT. */
+  /** The number of reads that were checked, by the apiserver's host or API_ENDPOINT_NAME. `changes` counts watch events in the same way. */
   readonly reads: Readonly<Record<string, number>>;
   readonly changes: Readonly<Record<string, number>>;
 }
@@ -62,5 +65,7 @@ export interface WrongAnswer extends Stamp {
   readonly detail: string;
 }
 
-/** The detail of a `cluster.watch` that holdfast closed itself. Stored journals contain it. */
+/**
+ * The `detail` of a `cluster.watch` event when holdfast itself closed the watch. Stored journals contain this text, so it must not change.
+ */
 export const WATCH_STOPPED = 'the watch was stopped';

@@ -1,4 +1,4 @@
-// The capture with a scripted tcpdump. The format of real lines is tested in wire-lines.test.ts.
+// The capture with a scripted tcpdump. The format of real lines is tested in tcpdump-lines.test.ts.
 import { describe, expect, it } from 'vitest';
 import { ScriptedHost } from '../../../test/support/hosts/scripted-host.ts';
 import { sharedClocks } from '../../../test/support/probes/shared-clocks.ts';

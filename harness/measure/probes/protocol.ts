@@ -61,7 +61,7 @@ export interface ProberConfig {
   /** The write ledger: numbered records, each in its own ConfigMap, distributed over several keys. */
   readonly ledger?:
     | {
-        /** Value of the LEDGER_LABEL of new records. Each mark changes it. */
+        /** The value of the label LEDGER_ID_LABEL on new records. Each mark changes the value. */
         id: string;
         readonly keys: number;
       }

@@ -1,4 +1,4 @@
-// The recorder as a process of its own: how a run starts it, and how a scenario opens its window in it.
+// Controls the recorder process: how a run starts the process, and how a scenario connects to it to open and close its window.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -16,28 +16,28 @@ import type { ProbeSelection } from '../probes/probe.ts';
 import type { Measuring, WindowRequest } from './cluster-recorder.ts';
 
 const START_TIMEOUT_MS = 30_000;
-/** Time to end an open window. */
+/** This timeout leaves the recorder enough time to close an open window. */
 const STOP_TIMEOUT_MS = 45_000;
 const LIVE_INTERVAL_MS = 25;
 
-/** Sent to the process as its first message. */
+/** The configuration that the recorder process receives as its first message. */
 export interface RecorderOrder {
   readonly descriptor: TestbedDescriptor;
   readonly journal: string;
   readonly clock: ClockOrigin;
   readonly durationMs?: number | undefined;
-  /** Added by the user. */
+  /** The intervals and timeouts that the cluster can sustain. */
   readonly pace?: Pace | undefined;
   readonly ownProbes: readonly ProbeDefinition[];
-  /** Of the pods that a probe creates. */
+  /** The image of the pods that the probe `new-pod` creates. */
   readonly podImage?: string | undefined;
 }
 
-/** One line to the process; the answer is one line too. */
+/** A request to the recorder process. Each request and each answer is one line of JSON. */
 export type RecorderRequest =
   | { readonly prepare: ProbeSelection }
   | { readonly open: WindowRequest }
-  /** With the probes of the next scenario, if there is one. */
+  /** `next` holds the probes of the next scenario, if there is a next scenario. */
   | {
       readonly close: { readonly next?: ProbeSelection | undefined; readonly healedMs?: number | undefined };
     };
@@ -45,31 +45,34 @@ export interface RecorderAnswer {
   readonly error?: { readonly message: string; readonly isEnvironment: boolean };
 }
 
-/** A recorder that is started again after its death. It ends with this process, whatever happens to it. */
+/** Owns the recorder process, and starts a new process if the old one has died. The recorder also exits if this process is killed. */
 export class RecorderProcess {
   #child = startProcess();
   #socket: Promise<string> | undefined;
 
-  /** Where a scenario connects. @param order the same in every call */
+  /**
+   * Returns the path of the socket to which a scenario connects.
+   * @param order must be the same in every call
+   */
   socket(order: RecorderOrder): Promise<string> {
     if (!isRunning(this.#child)) [this.#child, this.#socket] = [startProcess(), undefined];
     return (this.#socket ??= send(this.#child, order));
   }
 
-  /** Starts these probes before a scenario asks for them. */
+  /** Starts these probes ahead of the scenario that needs them. */
   async prepare(order: RecorderOrder, probes: ProbeSelection = {}): Promise<void> {
     const connection = await connectRecorder(await this.socket(order));
     await connection.prepare(probes).finally(() => connection.end());
   }
 
-  /** Resolves when no window is open, for example after the death of a scenario. */
+  /** Closes any window that is still open, for example because a scenario process has died. */
   async settled(): Promise<void> {
     if (!this.#socket || !isRunning(this.#child)) return;
     try {
       const connection = await connectRecorder(await this.#socket);
       await connection.close().finally(() => connection.end());
     } catch {
-      // The scenario has the same error, or the recorder has died.
+      // Ignored: either the scenario reports the same error, or the recorder has died.
     }
   }
 
@@ -86,7 +89,10 @@ function startProcess(): ChildProcess {
   return startOwnProcess('recorder', ['ignore', 'ignore', 'inherit', 'ipc']);
 }
 
-/** @returns the socket of the process */
+/**
+ * Sends the configuration to the recorder process.
+ * @returns the path of its socket, once it is ready
+ */
 async function send(child: ChildProcess, order: RecorderOrder): Promise<string> {
   child.send(order);
   const ready = once(child, 'message').then(([socket]) => String(socket));
@@ -98,13 +104,13 @@ async function send(child: ChildProcess, order: RecorderOrder): Promise<string> 
 }
 
 export interface RecorderConnection extends Measuring {
-  /** Starts these probes before the window opens, unless they run already. */
+  /** Starts these probes before the window opens, unless they are already running. */
   prepare(probes: ProbeSelection): Promise<void>;
   end(): void;
 }
 
 interface ConnectionOptions {
-  /** Follows the window's events there, for `live`. */
+  /** The path of the journal, from which the connection reads new events to keep `live` up to date. */
   readonly journal?: string;
   /** Which probes the next scenario needs; they start when the window closes. */
   readonly next?: ProbeSelection | undefined;

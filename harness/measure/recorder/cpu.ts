@@ -8,7 +8,7 @@ import { idleSeconds, TICKS_PER_SECOND } from '../../util/processes/cpu-time.ts'
 import { withTimeout } from '../../util/wait.ts';
 
 const WINDOW_MS = 5_000;
-/** The kernel counts in ticks of 10 ms. */
+/** Shorter windows would be inaccurate, because the kernel counts CPU time in ticks of 10 ms. */
 const SHORTEST_WINDOW_MS = 500;
 
 /** Process ids by name. */
@@ -18,14 +18,15 @@ export interface CpuMonitorOptions {
   readonly testbed: Testbed;
   readonly journal: JournalWriter;
   readonly clock: RunClock;
-  /** holdfast's own. */
+  /** holdfast's own processes. */
   readonly processes: Processes;
 }
 
 /**
- * Records a window every few seconds, unless the lab runs on another machine, and in the end the CPU use of each process of
- * holdfast.
- * @returns a function that ends the watch with a last window, without which a stall of the last seconds would count against the cluster
+ * Records the machine's CPU load every few seconds, unless the lab runs on another machine. At the end, it also records the CPU use of each
+ * holdfast process.
+ * @returns a function that stops the monitor and records a last window; without that window, a stall in the last seconds would count
+ * against the cluster
  */
 export function startCpuMonitor(options: CpuMonitorOptions): () => Promise<void> {
   const { testbed, journal, clock, processes } = options;
@@ -39,7 +40,7 @@ export function startCpuMonitor(options: CpuMonitorOptions): () => Promise<void>
 
 function startWindows(options: CpuMonitorOptions): () => Promise<void> {
   let isWatching = true;
-  // Sequential, so a slow container engine only makes a window longer. A failed measurement must not end the scenario.
+  // Readings run one after another, so a slow container engine only makes a window longer. A failed reading must not end the scenario.
   let counters = readCounters(options).catch(() => undefined);
   const next = async (from: Counters | undefined): Promise<Counters | undefined> => {
     if (from && performance.now() - from.atMs < SHORTEST_WINDOW_MS) return from;
@@ -71,7 +72,7 @@ export function measureCpu(processes: Processes): () => Readonly<Record<string, 
   };
 }
 
-/** CPU time by name. */
+/** CPU seconds by the name of a process or host. */
 type Seconds = ReadonlyMap<string, number>;
 
 function cpuSeconds(processes: Processes): Seconds {
@@ -89,7 +90,7 @@ function cpuSeconds(processes: Processes): Seconds {
   return seconds;
 }
 
-/** The counter of a host restarts at zero when the host is switched off and on. */
+/** Returns the CPU seconds used between two readings. A host's counter restarts at zero when the host is switched off and on. */
 function usedSince(from: Seconds, to: Seconds): readonly (readonly [name: string, seconds: number])[] {
   return [...to].map(([name, now]) => {
     const before = from.get(name) ?? 0;

@@ -1,4 +1,5 @@
-// What a watch does on the cluster itself. Only what the user asked for: otherwise a watch changes nothing.
+// The parts of `holdfast watch` that create objects in the cluster: writes and probe pods. They run only if the user asks for them;
+// otherwise a watch changes nothing.
 import type { KubeClient } from '../../kube/client.ts';
 import type { ApiAccess } from '../../kube/login/access.ts';
 import { ofThisProcess, OwnNamespace } from '../../kube/namespace.ts';
@@ -32,15 +33,15 @@ interface Parts {
 }
 
 export class InsideCluster {
-  /** For the prober on this machine. */
+  /** The write series that the prober on this machine must run. */
   readonly definitions: readonly ProbeDefinition[];
   readonly #parts: Parts;
-  /** Nodes without a pod, and why. */
+  /** One message for each node on which no probe pod runs, with the reason. */
   #missing: readonly string[] = [];
 
   /**
-   * Creates nothing.
-   * @throws EnvironmentError if the user may not do this, or the cluster has no node for a pod
+   * Plans the probes without creating anything.
+   * @throws EnvironmentError if the user lacks the permissions, or the cluster has no node for a probe pod
    */
   static async plan(
     request: InsideRequest,
@@ -65,7 +66,7 @@ export class InsideCluster {
     this.definitions = definitions;
   }
 
-  /** For the probers in pods. */
+  /** The series that run in the probe pods. */
   get inPods(): readonly ProbeDefinition[] {
     return this.#parts.pods?.definitions ?? [];
   }
@@ -75,18 +76,21 @@ export class InsideCluster {
     return writes ? new Ledger({ api, namespace, clock, isContinuous: true }) : undefined;
   }
 
-  /** undefined if nothing is done on the cluster. */
+  /** The name of the namespace that the watch uses, or undefined if it creates nothing in the cluster. */
   get namespace(): string | undefined {
     const { writes, pods, namespace } = this.#parts;
     return writes || pods ? namespace.name : undefined;
   }
 
-  /** Of the writes, if they are measured and limits judge the watch. */
+  /** The checks that judge the writes of a watch that has limits. The list is empty if writes are not measured. */
   get checks(): readonly string[] {
     return this.#parts.writes ? ['acknowledged-writes-kept', 'answers-right'] : [];
   }
 
-  /** Resolves when everything runs. @throws HoldfastError; then something may have to be removed */
+  /**
+   * Creates the namespace and the probe pods, and resolves when they run.
+   * @throws HoldfastError, after which `remove` must still be called
+   */
   async open(): Promise<void> {
     const { pods, namespace, image } = this.#parts;
     if (!this.namespace) return;
@@ -94,7 +98,7 @@ export class InsideCluster {
     this.#missing = (await pods?.create(namespace.name, image)) ?? [];
   }
 
-  /** Brings the samples of the pods into the journal. */
+  /** Starts to copy the samples of the probe pods into the journal. */
   record(recorder: Recorder, journal: JournalWriter, clock: RunClock): void {
     const { pods, namespace, client: api } = this.#parts;
     for (const text of this.#missing) {
@@ -108,7 +112,7 @@ export class InsideCluster {
       );
   }
 
-  /** Idempotent. */
+  /** Removes everything that was created in the cluster. The call is idempotent. */
   async remove(): Promise<void> {
     this.#parts.pods?.stop();
     if (this.namespace) await this.#parts.namespace.remove();

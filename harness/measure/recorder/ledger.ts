@@ -1,4 +1,4 @@
-// The writes of a measurement, in parts that are read back and removed while the next one is written.
+// The ledger of a measurement's writes. It is divided into parts, and each part is read back and removed while the next part is written.
 import { randomUUID } from 'node:crypto';
 import type { Api } from '../../kube/client.ts';
 import type { OwnNamespace } from '../../kube/namespace.ts';
@@ -11,14 +11,17 @@ export interface LedgerPlace {
   readonly api: Api;
   readonly namespace: OwnNamespace;
   readonly clock: RunClock;
-  /** All parts are judged together, so one that cannot be read now is read with the next. Otherwise each belongs to one scenario. */
+  /**
+   * Set if all parts are judged together. A part that cannot be read now is then read with the next part. Otherwise, each part belongs to
+   * one scenario.
+   */
   readonly isContinuous?: true;
 }
 
 export class Ledger {
   readonly #place: LedgerPlace;
   #id: string = randomUUID();
-  /** Complete parts, with the time until which they contain every acknowledged write. */
+  /** The completed parts that have not been read back, each with the time up to which it contains every acknowledged write. */
   #unread: { readonly id: string; readonly atMs: number }[] = [];
   readonly #closed = new AbortController();
 
@@ -26,12 +29,15 @@ export class Ledger {
     this.#place = place;
   }
 
-  /** For the prober. */
+  /** The ledger settings for the prober. */
   get config(): NonNullable<ProberConfig['ledger']> {
     return { id: this.#id, keys: LEDGER_KEYS };
   }
 
-  /** Completes the current part. @returns the ID of the next */
+  /**
+   * Completes the current part of the ledger.
+   * @returns the ID of the next part
+   */
   turnOver(): string {
     const { clock, isContinuous } = this.#place;
     this.#unread = [...(isContinuous ? this.#unread : []), { id: this.#id, atMs: clock.now() }];
@@ -39,22 +45,25 @@ export class Ledger {
     return this.#id;
   }
 
-  /** In the order of writing, because each reading vouches for all writes before it. */
+  /**
+   * Reads the completed parts into the journal. They are read in the order of writing, because each `ledger.read` event covers all writes
+   * before it.
+   */
   async readBack(journal: JournalWriter): Promise<void> {
     const { api, namespace, clock, isContinuous } = this.#place;
     for (let part = this.#unread[0]; part; part = this.#unread[0]) {
       const extent = isContinuous ? { atMs: part.atMs, removed: isContinuous } : { atMs: clock.now() };
       const content = await readLedger(api, namespace.name, part.id);
-      // Others may have deleted the namespace, which is no loss of writes.
+      // If someone else has deleted the namespace, the missing records must not count as lost writes.
       if (isContinuous) await namespace.requireIntact();
       journal.append({ type: 'ledger.read', ...extent, ...content });
       this.#unread.shift();
-      // What is left goes with the namespace, or when the next measurement starts.
+      // Records that cannot be removed now are deleted with the namespace, or when the next measurement starts.
       void removeLedger(api, namespace.name, part.id, this.#closed.signal).catch(() => undefined);
     }
   }
 
-  /** Ends the removal of records. */
+  /** Cancels any removal of records that is still running. */
   close(): void {
     this.#closed.abort();
   }

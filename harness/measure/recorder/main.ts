@@ -1,4 +1,4 @@
-// The recorder's process. It measures one cluster for one run, and outlives the scenarios that come and go: if one dies, the
+// The recorder process. It measures one cluster for a whole run, so it outlives the scenario processes. If a scenario process dies, the
 // rest of its window is still recorded.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { withTimeout } from '../../util/wait.ts';
 import { ClusterRecorder } from './cluster-recorder.ts';
 import type { RecorderAnswer, RecorderOrder, RecorderRequest } from './connection.ts';
 
-/** More than a scenario needs to heal. */
+/** How long the recorder waits for the last scenario to disconnect. This is longer than a scenario needs to heal its faults. */
 const LAST_SCENARIO_MS = 2 * 60_000;
 
 async function main(): Promise<void> {
@@ -22,12 +22,12 @@ async function main(): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => undefined);
   if (!process.connected) return;
   const ended = once(process, 'disconnect');
-  // A run that gets no cluster sends no order.
+  // If the run never gets a cluster, it disconnects without sending a configuration.
   const [order] = (await Promise.race([once(process, 'message'), ended])) as [RecorderOrder?];
   if (!order) return;
   const recorder = await recorderFor(order);
 
-  // One after the other: a scenario may be gone before its window is open.
+  // Requests are handled one after another, because a scenario may die before its window has finished opening.
   let work: Promise<unknown> = Promise.resolve();
   const perform = (request: RecorderRequest): Promise<RecorderAnswer> => {
     const answer = work.then(() => answerTo(recorder, request));
@@ -40,12 +40,12 @@ async function main(): Promise<void> {
   await once(server, 'listening');
   process.send?.(socket);
   await ended;
-  // If the run was killed, its scenario still heals.
+  // If the run was killed, its scenario process is still healing faults, so wait until it disconnects.
   const left = new Promise((resolve) => server.close(resolve));
   await withTimeout('the last scenario', LAST_SCENARIO_MS, left).catch(() => undefined);
   rmSync(folder, { recursive: true, force: true });
   await perform({ close: {} });
-  // The probes end when their connection to this process does.
+  // The probers exit when their connection to this process closes.
   process.exit(0);
 }
 
@@ -80,7 +80,7 @@ async function answerTo(recorder: ClusterRecorder, request: RecorderRequest): Pr
   }
 }
 
-/** Closes the window of a scenario that has died. */
+/** Answers the requests of one scenario. When the connection closes, the window is closed too, in case the scenario has died. */
 function serve(connection: Socket, perform: (request: RecorderRequest) => Promise<RecorderAnswer>): void {
   connection.on('error', () => undefined);
   createInterface({ input: connection })

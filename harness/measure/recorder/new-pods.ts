@@ -10,13 +10,13 @@ import type { NewPods } from '../probes/protocol.ts';
 import { PROBE_OBJECT } from '../workload/ledger.ts';
 import { NEW_PODS, newPod, newPodName } from '../workload/new-pod.ts';
 
-/** The nodes may have to pull the image. */
+/** The timeout of the trial pod is long, because the nodes may have to pull the image. */
 const TRIAL_MS = 30_000;
 
 /**
- * Removes pods of killed runs and tries one.
- * @param image default: the pause image that all nodes have
- * @throws HoldfastError with the reason if it does not run
+ * Removes the pods that killed runs have left, and starts a trial pod.
+ * @param image defaults to the pause image that all nodes have
+ * @throws HoldfastError with the reason if the trial pod does not run
  */
 export async function prepareNewPods(api: Api, image?: string): Promise<NewPods> {
   const { name: namespace } = OF_RUNS;
@@ -61,7 +61,10 @@ function whyNot(pod: V1Pod | undefined): string {
   );
 }
 
-/** Nothing has to be pulled for it: every node needs one for its pods. Nodes list the names of up to 50 images. */
+/**
+ * Finds a pause image that all schedulable nodes have. It needs no pull, because every node needs it for its pods. A node's status lists at
+ * most 50 images.
+ */
 async function pauseImage(api: Api): Promise<string | undefined> {
   const nodes = await listNodes(api);
   const images = nodes

@@ -37,29 +37,29 @@ export interface MeasuredCluster {
   readonly clock: RunClock;
   /** Which probes run, and how often. */
   readonly selection: ProbeSelection;
-  /** Added by the user; they run whatever the selection. */
+  /** The user-defined probes, which run regardless of the selection. */
   readonly ownProbes: readonly ProbeDefinition[];
-  /** Of the pods that a probe creates. Default: one that all nodes have. */
+  /** The image of the pods that the probe `new-pod` creates. The default is a pause image that all nodes have. */
   readonly podImage?: string | undefined;
-  /** Default: the full one. */
+  /** The intervals and timeouts that the cluster can sustain. The default is the full pace. */
   readonly pace?: Pace | undefined;
   /** After this time the probes end by themselves, in case holdfast is gone. */
   readonly maxDurationMs: number;
 }
 
-/** The end of a scenario. */
+/** What the measurement needs to know when a scenario ends. */
 export interface Ending {
-  /** For what belongs to the scenario, but is only known afterwards. */
+  /** Receives the events that belong to the scenario but are known only after its end. */
   readonly journal: JournalWriter;
-  /** Time since the last fault was healed, if pods that were created since may stay pending. */
+  /** The time since the last fault was healed. If it is set, pods that were created since then may be left pending. */
   readonly recoveryMs?: number | undefined;
-  /** The probes of the next scenario, if they differ. */
+  /** The probes of the next scenario, if they differ from the running probes. */
   readonly next?: ProbeSelection | undefined;
 }
 
 /**
- * Separates two scenarios: waits for the samples that have begun, reads the scenario's ledger back, and starts another one.
- * @returns when the probes of the next scenario were running; undefined if they need a new measurement
+ * Separates two scenarios: waits for the samples in flight, reads the scenario's ledger back, and starts a new ledger.
+ * @returns the time at which the next scenario's probes were running; undefined if the probes were not switched
  */
 export type MarkProbes = (ending: Ending) => Promise<number | undefined>;
 
@@ -118,7 +118,7 @@ export async function startAllProbes(
   };
 }
 
-/** The probes of the next scenario, if the running ones can change to them. */
+/** Returns the series of the next scenario if the running prober can switch to them, and undefined otherwise. */
 function switchable(
   running: readonly ProbeDefinition[],
   next: ProbeSelection,
@@ -133,7 +133,10 @@ function switchable(
   }
 }
 
-/** @param from the node with the pod of the prober; undefined: the observer */
+/**
+ * Returns the series that one prober runs.
+ * @param from the node whose probe pod runs the prober; undefined for the observer
+ */
 function ofProber(definitions: readonly ProbeDefinition[], from?: string): readonly ProbeDefinition[] {
   return definitions.filter((one) => one.from === from && one.kubeconfig === undefined);
 }
@@ -147,7 +150,7 @@ function startOnNodes(
   return startNodeProbes(testbed, own, { journal, clock, clocks, maxDurationMs });
 }
 
-/** The probes of a selection that this cluster supports. */
+/** Returns the series of a selection that this cluster supports. */
 type Selector = (selection: ProbeSelection) => readonly ProbeDefinition[];
 
 async function selectorFor(
@@ -177,10 +180,10 @@ function wantsNewPods({ only = [NEW_POD], without = [] }: ProbeSelection): boole
   return only.includes(NEW_POD) && !without.includes(NEW_POD);
 }
 
-/** undefined if the scenario does not measure them, or the cluster does not run them. */
+/** Returns the settings of the probe `new-pod`, or undefined if the scenario does not use that probe or the cluster cannot run its pods. */
 async function newPodsFor(measured: MeasuredCluster): Promise<NewPods | undefined> {
   const { cluster, selection, podImage, windows, clock } = measured;
-  // With older releases, it was not tried.
+  // The probe `new-pod` has not been tested with old Kubernetes releases.
   const isOld = !releaseOf(cluster.topology).hasOwnSteps;
   if (isOld || !wantsNewPods(selection)) return undefined;
   try {
@@ -193,7 +196,7 @@ async function newPodsFor(measured: MeasuredCluster): Promise<NewPods | undefine
   }
 }
 
-/** Members of etcd that the observer cannot query. */
+/** Returns the etcd members that the observer cannot probe, and writes a note about them. */
 async function etcdWithoutProbe(
   { testbed, windows, clock, cluster: { topology } }: MeasuredCluster,
   etcd: KubeCredentials | undefined,
@@ -214,7 +217,7 @@ interface InsidePods extends Omit<ProbeContext, 'topology'> {
   readonly nodesWithoutPod: readonly string[];
 }
 
-/** Addresses for probes inside pods, and the nodes that cannot run them. */
+/** Finds the addresses for probes inside pods, and the workers that have no probe pod. */
 async function insidePods({ testbed, windows, clock, cluster }: MeasuredCluster): Promise<InsidePods> {
   if (!cluster.topology.cluster.hasWorkload) return { nodesWithoutPod: [] };
   const nodes = hostsWithRole(cluster.topology, 'node').map(({ name }) => name);

@@ -9,7 +9,7 @@ import type { Mark } from '../probes/protocol.ts';
 import { type ProbesOptions, type RunningProbes, startProbes } from '../probes/sampler.ts';
 import type { Ledger } from './ledger.ts';
 
-/** Longer than any part needs for its last samples. */
+/** This timeout is longer than any prober or monitor needs for its last samples. */
 const STOP_TIMEOUT_MS = 60_000;
 
 export class Recorder {
@@ -18,16 +18,16 @@ export class Recorder {
   readonly #parts = new Scope();
   readonly #inPods: RunningProbes[] = [];
   #onObserver: RunningProbes | undefined;
-  /** Set by `readBackEvery`. */
+  /** Reads back the last part of the ledger. It is set by `readBackEvery`. */
   #lastReading: (() => Promise<void>) | undefined;
 
-  /** @param ledger undefined if nothing is written */
+  /** @param ledger undefined if the measurement makes no writes */
   constructor(clock: RunClock, ledger: Ledger | undefined) {
     this.#clock = clock;
     this.#ledger = ledger;
   }
 
-  /** Stops it at the end of the measurement. */
+  /** Registers a prober or monitor, so that it is stopped at the end of the measurement. */
   keep(name: string, part: Monitor): void {
     this.#parts.push({ name: `stopping ${name}`, timeoutMs: STOP_TIMEOUT_MS, undo: () => part.stop() });
   }
@@ -47,7 +47,10 @@ export class Recorder {
     await Promise.all(starting);
   }
 
-  /** Waits for the samples that have begun. Later writes go to the next part of the ledger. Only the observer can change its series. */
+  /**
+   * Waits for the samples in flight, and directs later writes to the next part of the ledger. Only the observer's prober can change its
+   * series.
+   */
   async mark({ probes, recoveryMs }: Omit<Mark, 'ledger'> = {}): Promise<void> {
     const mark = { ledger: this.#ledger?.turnOver() ?? '', recoveryMs };
     await Promise.all([
@@ -56,7 +59,7 @@ export class Recorder {
     ]);
   }
 
-  /** The writes before the last mark. A failure becomes a note. */
+  /** Reads back the writes made before the last mark. A failure is recorded as a note. */
   async readBack(journal: JournalWriter): Promise<void> {
     await this.#ledger?.readBack(journal).catch((thrown: unknown) => {
       const text = `cannot read back all writes: ${asError(thrown).message}`;
@@ -64,7 +67,7 @@ export class Recorder {
     });
   }
 
-  /** For a measurement that no scenarios divide. `stop` reads the rest. */
+  /** Reads the ledger back at regular intervals, for a measurement that is not divided into scenarios. `stop` reads the last part. */
   readBackEvery(intervalMs: number, journal: JournalWriter): void {
     const ledger = this.#ledger;
     if (!ledger) return;

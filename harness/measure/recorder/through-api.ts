@@ -18,9 +18,9 @@ import type { WatchedCluster } from './api-series.ts';
 import type { InsideCluster } from './inside-cluster.ts';
 import { Recorder } from './recorder.ts';
 
-/** The prober also ends with this process, so this is only the longest timer of Node.js. */
+/** The longest delay that a Node.js timer supports. No real limit is needed, because the prober exits together with this process. */
 const NO_LIMIT_MS = 2 ** 31 - 1;
-/** Keeps fewer than 2,000 records on the cluster. */
+/** Reading back and removing records at this interval keeps fewer than 2,000 records in the cluster. */
 const READING_INTERVAL_MS = 5 * 60_000;
 
 export interface WatchSubject {
@@ -32,9 +32,9 @@ export interface WatchSubject {
 }
 
 export interface WatchProbing {
-  /** Aborted when the prober has ended by itself, with the reason. */
+  /** Aborted, with the reason, if the prober has ended by itself or the journal cannot be written. */
   readonly lost: AbortSignal;
-  /** Series of clients whose last sample failed, and pods that are no longer Ready. */
+  /** Returns the names of the client series whose last sample failed, and of the pods that are no longer Ready. */
   readonly failing: () => readonly string[];
   stop(): Promise<void>;
 }
@@ -67,7 +67,7 @@ export async function startWatchProbing(
     try {
       folding.append(event);
     } catch (thrown) {
-      // The disk may be full.
+      // The journal cannot be written, perhaps because the disk is full.
       lost.abort(explainError(thrown));
       throw thrown;
     }
@@ -99,7 +99,7 @@ export async function startWatchProbing(
   return { lost: lost.signal, failing, stop };
 }
 
-/** @param programs folder for the prober */
+/** @param programs the folder to which the prober is copied */
 function onThisMachine(
   programs: string,
   clock: WakingClock,

@@ -1,4 +1,5 @@
-// Measures a cluster: the VIP on its hosts, on the wire and in the observer's ARP entry, and the probes.
+// Measures a cluster through its hosts: runs the probes, and monitors the VIP in the hosts' kernels, in network packets and in the
+// observer's ARP cache.
 import { readLinkAddresses } from '../../cluster/state/link-addresses.ts';
 import type { Host } from '../../hosts/host.ts';
 import { OF_RUNS, OwnNamespace } from '../../kube/namespace.ts';
@@ -38,7 +39,7 @@ export async function startMeasurement(measured: MeasuredCluster): Promise<Measu
       ? startVipMonitors(measured, clocks, recorder)
       : undefined;
     const probing = startAllProbes(measured, clocks, recorder);
-    // If one fails, the other must have kept its watches before they are stopped.
+    // Wait for both even if one fails, so that all their monitors are registered before `stop` is called.
     await Promise.allSettled([watching, probing]);
     const [capture, markProbes] = [await watching, await probing];
     return {
@@ -61,7 +62,7 @@ function isWithoutLinux({ observer }: Description): boolean {
   return observer.local === true && process.platform !== 'linux';
 }
 
-/** Watches the VIP from three sides: the kernels of its hosts, the wire, and the ARP entry of a client. */
+/** Monitors the VIP in three places: the addresses of the control-plane nodes, the packets on the network, and the observer's ARP cache. */
 async function startVipMonitors(
   { testbed, windows, clock, cluster: { masters, topology } }: MeasuredCluster,
   clocks: HostClocks,
@@ -79,7 +80,7 @@ async function startVipMonitors(
   await readOwners(masters);
   const vip = topology.vip.address;
   const options: ArpMonitorOptions = { host: testbed.observer, vip, owners, journal: windows, clock, clocks };
-  // Some hosts have another link address after each boot.
+  // Some hosts get a new MAC address at each boot.
   const onReturn = (host: Host): void => void readOwners([host]).catch(() => undefined);
   recorder.keep(
     "the monitor of the VIP's addresses",
@@ -100,7 +101,7 @@ async function startVipMonitors(
       recorder.keep(`the monitor of ${what}`, monitor);
       return monitor;
     } catch (thrown) {
-      // The observer may not be allowed to capture packets. The addresses are enough.
+      // The observer may not be allowed to capture packets. Monitoring the hosts' addresses is enough.
       const text = `cannot watch ${what}: ${asError(thrown).message}`;
       windows.append({ type: 'note', atMs: clock.now(), text });
       return undefined;
@@ -114,11 +115,11 @@ async function startVipMonitors(
 }
 
 interface Capture extends Monitor {
-  /** Resolves when the old capture has stopped. */
+  /** Starts a new capture, and resolves as soon as the old capture has stopped. */
   restart(): Promise<void>;
 }
 
-/** Only a capture that stops reports its dropped packets, so each scenario has one of its own. */
+/** The capture is restarted for each scenario, because tcpdump reports dropped packets only when it stops. */
 async function startCapture(options: ArpMonitorOptions): Promise<Capture> {
   let running = startWireMonitor(options);
   await running;

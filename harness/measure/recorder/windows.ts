@@ -1,20 +1,20 @@
-// Divides a continuous measurement into scenarios. Between two windows, events are kept back; when a window opens, it begins with
-// the state of the cluster at that moment.
+// Divides a continuous measurement into one window per scenario. Between two windows, events are buffered. Each window begins with events
+// that describe the state of the cluster at that moment.
 import type { JournalEvent, JournalWriter } from '../../record/events.ts';
 
 export class Windows implements JournalWriter {
   readonly #journal: JournalWriter;
-  /** By subject, the last event that describes something which lasts. */
+  /** The last event for each piece of lasting state, such as a pod or a lease. */
   readonly #states = new Map<string, JournalEvent>();
   #kept: JournalEvent[] = [];
   #hasOpened = false;
-  /** Events from then on belong to the next window; -Infinity without a window, Infinity while one is open. */
+  /** Events from this time on belong to the next window. The value is -Infinity without a window, and Infinity while a window is open. */
   #endMs = -Infinity;
-  /** End of the last window; -Infinity before. */
+  /** The end of the last window, or -Infinity before any window has ended. */
   endedMs = -Infinity;
-  /** Since when nothing has failed or moved; -Infinity if nothing ever did. */
+  /** The time since which no sample has failed and the VIP has not moved, or -Infinity if neither has ever happened. */
   calmSinceMs = -Infinity;
-  /** The probes on the observer have ended, so the measurement has to start again. */
+  /** Set when the observer's prober has ended, so that the measurement must be restarted. */
   hasEnded = false;
 
   constructor(journal: JournalWriter) {
@@ -27,7 +27,7 @@ export class Windows implements JournalWriter {
     else if (event.atMs < this.#endMs) this.#write(event);
     else this.#kept.push(event);
     if (isTrouble(event)) this.calmSinceMs = Math.max(this.calmSinceMs, event.atMs + 1);
-    // Probes on nodes start again by themselves, those on the observer do not.
+    // Probers on nodes are restarted automatically, but the observer's prober is not.
     if (event.type === 'probes.stopped' && event.from === undefined) this.hasEnded = true;
   }
 
@@ -41,12 +41,12 @@ export class Windows implements JournalWriter {
     this.#hasOpened = true;
   }
 
-  /** Events from before `atMs` may still arrive, and belong to the window until `close`. */
+  /** Sets the end of the window. Events from before `atMs` may still arrive, and are added to the window until `close`. */
   end(atMs: number): void {
     this.#endMs = Math.min(this.#endMs, atMs);
   }
 
-  /** @param nowMs the end of the window, unless `end` has set it */
+  /** @param nowMs the end of the window, unless `end` has set an earlier time */
   close(nowMs: number): void {
     const atMs = Math.min(this.#endMs, nowMs);
     const end = { ordered: true, reason: 'the scenario has ended' };
@@ -65,7 +65,7 @@ export class Windows implements JournalWriter {
   }
 
   #remember(event: JournalEvent): void {
-    // Notes from the start say what is not measured; later ones tell of a moment.
+    // Notes from before the first window say what is not measured, so every window repeats them. Later notes describe only one moment.
     if (event.type === 'note' && this.#hasOpened) return;
     const [subject, isOver] = stateOf(event) ?? [];
     if (subject === undefined) return;
@@ -74,21 +74,25 @@ export class Windows implements JournalWriter {
   }
 }
 
-/** Whether a part of the measurement reports about the time before `endMs`, which it can only do afterwards. */
+/** Returns whether an event describes the time before `endMs`, although it could only be written afterwards. */
 function isReportAbout(event: JournalEvent, endMs: number): boolean {
-  // Dropped packets are counted when the capture has stopped, which can take seconds. Of that time the window has no packets.
+  // Dropped packets are counted only when the capture has stopped, which can take seconds. Packets from those seconds are not part of the
+  // window.
   if (event.type === 'capture') return event.state === 'stopped';
   return event.type === 'noise' && event.atMs - event.windowMs / 2 < endMs;
 }
 
-/** A scenario must not begin while this happens. */
+/** Returns whether an event is a failed sample or a move of the VIP. A scenario must not begin while such events occur. */
 function isTrouble(event: JournalEvent): boolean {
   return (
     (event.type === 'sample' && !event.ok) || (event.type === 'vip.address' && event.source !== 'snapshot')
   );
 }
 
-/** What an event describes that lasts, and whether it has ended. undefined for a moment that passes, such as a sample. */
+/**
+ * Returns a key for the lasting state that an event describes, and whether the event ends that state. Returns undefined for a momentary
+ * event, such as a sample.
+ */
 function stateOf(event: JournalEvent): readonly [subject: string, isOver: boolean] | undefined {
   switch (event.type) {
     case 'probes.started':

@@ -9,25 +9,25 @@ import { HoldfastError } from '../../util/errors.ts';
 import { letTimePass } from '../../util/wait.ts';
 import { KEY_LABEL, LEDGER_LABEL, RECORD_LABEL } from '../probes/protocol.ts';
 
-/** The object that the read probes of a run request. */
+/** The name of the ConfigMap that the read probes of a run request. */
 export const PROBE_OBJECT = 'holdfast-probe';
 
 /** Page sizes that keep each request well below one second: a deletion takes 7 ms, or 40 ms on a busy machine. */
 const READ_PAGE = 500;
 const REMOVAL_PAGE = 25;
-/** So many records are written at the same time. */
+/** The number of keys in the ledger. Each key has its own connection, so this many records can be written at the same time. */
 export const LEDGER_KEYS = 4;
-/** Records are removed while others are written, a little faster than new ones appear. */
+/** The pause between two pages of deletions. It removes old records only a little faster than the prober writes new records. */
 const REMOVAL_PAUSE_MS = 3_000;
-/** Far more than a scenario can write. */
+/** A bound against an endless loop: this is far more pages than a scenario can write. */
 const MOST_PAGES = 5_000;
-/** Kubernetes deletes the records one by one, and a scenario of ten minutes writes 3,000. */
+/** The timeout is long because Kubernetes deletes the records one by one, and a scenario of ten minutes writes 3,000 records. */
 const REMOVAL_TIMEOUT_MS = 180_000;
 
-/** Apiservers that have just started may not answer yet. */
+/** Requests are retried, because apiservers that have just started may not answer yet. */
 const RETRIES = { retries: 4, minTimeout: 500 };
 
-/** Path of the records in a namespace. */
+/** Returns the API path of the ledger's ConfigMaps in a namespace. */
 export function recordsIn(namespace: string): string {
   return `/api/v1/namespaces/${namespace}/configmaps`;
 }
@@ -37,7 +37,7 @@ export async function prepareLedger(api: Api): Promise<void> {
   const { name: namespace } = OF_RUNS;
   const data = { purpose: 'read by the probes of holdfast' };
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: PROBE_OBJECT }, data };
-  // 403: holdfast may not create namespaces, so an administrator has.
+  // 403 means that holdfast may not create namespaces. An administrator must then have created this namespace.
   await new OwnNamespace(api, OF_RUNS).create().catch(unless(403, 409));
   await call(api, ({ core }) => core.createNamespacedConfigMap({ namespace, body })).catch(unless(409));
   await removeRecords(api, namespace, LEDGER_LABEL);
@@ -90,7 +90,10 @@ function entryOf({ metadata }: V1ConfigMap): LedgerRead['entries'][number] {
   return { key, record, revision };
 }
 
-/** Slowly, so that the cluster has time for other work. Idempotent. @throws HoldfastError if some records are left */
+/**
+ * Removes the records of one ledger slowly, so that the cluster has time for other work. The call is idempotent.
+ * @throws HoldfastError if some records are left
+ */
 export function removeLedger(api: Api, namespace: string, id: string, signal?: AbortSignal): Promise<void> {
   return removeRecords(api, namespace, `${LEDGER_LABEL}=${id}`, () => letTimePass(REMOVAL_PAUSE_MS, signal));
 }

@@ -1,5 +1,5 @@
-// The logapi workload, through the same API calls as kubectl: scale, update, delete pods. Never waits for a result; that is up
-// to the scenario.
+// Operates the logapi workload with the same API calls as kubectl: scale, update, and delete pods. No method waits for the result; the
+// scenario does that.
 import type { V1Deployment, V1PodSpec } from '@kubernetes/client-node';
 import { call, listPods, sendTo, unless } from '../../kube/calls.ts';
 import type { Api } from '../../kube/client.ts';
@@ -7,19 +7,19 @@ import type { ReleaseFacts } from '../../domain/release-facts.ts';
 
 const namespace = 'default';
 const NODE_LOST = 'node.kubernetes.io/unreachable';
-/** From fixtures/manifests/logapi.yaml. */
+/** These values must match fixtures/manifests/logapi.yaml. */
 export const LOGAPI_AS_DEPLOYED = { replicas: 6, version: 'v1' } as const;
-/** Retries after a conflicting change (HTTP 409). */
+/** How often an update is attempted if it conflicts with another change (HTTP 409). */
 const CHANGE_ATTEMPTS = 5;
 
 export interface LogapiState {
   readonly wanted: number;
   readonly available: number;
-  /** Pods of the current version. */
+  /** The number of pods that run the current version. */
   readonly updated: number;
-  /** Pods of any version, except those being deleted. */
+  /** The number of pods of any version, except pods that are being deleted. */
   readonly total: number;
-  /** Image tag: v1 or v2. */
+  /** The image tag: v1 or v2. */
   readonly version: string;
   /** Whether the controller has processed the latest change; until then the other numbers are outdated. */
   readonly observed: boolean;
@@ -32,7 +32,7 @@ export interface LogapiPod {
   readonly ready: boolean;
   readonly deleting: boolean;
   readonly restarts: number;
-  /** How long Kubernetes leaves the pod on a node that it has lost. */
+  /** How long Kubernetes waits before it evicts the pod from an unreachable node. */
   readonly staysMs: number;
 }
 
@@ -120,7 +120,7 @@ export class Logapi {
   }
 }
 
-/** Describes the state, or returns undefined if exactly these pods are available. */
+/** Returns undefined if exactly this many pods of this version are available. Otherwise it describes the current state. */
 export function missingOf(
   state: LogapiState,
   { replicas, version }: { readonly replicas: number; readonly version: string },

@@ -6,12 +6,11 @@ const NAMESPACE = 'holdfast';
 export const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
 const LABEL = 'holdfast.purpose';
 const PURPOSE = 'new-pod';
-/** Selects all of them. */
 export const NEW_PODS = `${LABEL}=${PURPOSE}`;
 const PREFIX = 'holdfast-new-pod-';
-/** Then it ends, even if holdfast can no longer delete it. */
+/** The pod's deadline ends it after this time, even if holdfast can no longer delete it. */
 const LONGEST_S = 120;
-/** As in the pause images of Kubernetes. */
+/** Kubernetes' pause images run as this user too. */
 const USER = 65_535;
 
 export function isNewPod(namespace: string, name: string): boolean {
@@ -22,7 +21,7 @@ export function newPodName(suffix: string): string {
   return `${PREFIX}${suffix}`;
 }
 
-/** It may run wherever Pod Security allows only restricted pods. Its owner keeps it from stopping `kubectl drain`. */
+/** Returns a pod that meets the restricted Pod Security Standard. It has an owner so that it does not block `kubectl drain`. */
 export function newPod(name: string, { image, owner }: NewPods): V1Pod {
   const securityContext = {
     allowPrivilegeEscalation: false,
