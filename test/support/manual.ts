@@ -38,7 +38,7 @@ export function commandsOn(page: string): readonly DocumentedCommand[] {
       return command === undefined ? [] : [{ command, output }];
     });
   });
-  const sentences = [...text.replaceAll(/^```[^]*?^```$/gm, '').matchAll(/`holdfast ([^`<>…]+)`/g)];
+  const sentences = [...withoutExamples(text).matchAll(/`holdfast ([^`<>…]+)`/g)];
   return [
     ...examples.map((one) => ({ ...one, isMention: false })),
     ...sentences.map(([, command = '']) => ({ command, output: [], isMention: true })),
@@ -64,12 +64,20 @@ function blocksIn(text: string, languages: readonly string[]): readonly string[]
   );
 }
 
-/** Addresses of the headings, as GitHub and the website make them. */
+/** The anchors of the headings, as GitHub and the website make them. A comment in an example is not a heading. */
 export function anchorsOn(page: string): readonly string[] {
-  return [...textOfPage(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+  const slugs = [...withoutExamples(textOfPage(page)).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
     heading
       .toLowerCase()
       .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
       .replaceAll(' ', '-'),
   );
+  return slugs.map((slug, index) => {
+    const earlier = slugs.slice(0, index).filter((other) => other === slug).length;
+    return earlier === 0 ? slug : `${slug}-${earlier}`;
+  });
+}
+
+function withoutExamples(text: string): string {
+  return text.replaceAll(/^```[^]*?^```$/gm, '');
 }
