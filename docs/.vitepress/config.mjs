@@ -49,6 +49,7 @@ export default {
           images: 'Share host images',
           vagrant: 'Virtual machines and bare hosts',
           'seed-v1.4.5': 'Kubernetes v1.4.5',
+          bundle: 'The bundle for v1.4.5',
         }),
       },
       {
@@ -92,6 +93,7 @@ export default {
         items: [
           ...pages('docs/', {
             measuring: 'Measuring and judging',
+            expectations: 'What the design promises',
             'track-record': 'Track record',
             architecture: 'Architecture',
           }),
